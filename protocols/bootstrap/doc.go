@@ -69,8 +69,9 @@
 // of a wrong path. Zab, Paxos and Raft know which disk has the vote. Under a protocol with fixed nodes, the first
 // message that a node sends with one disk makes its earlier disks count as rolled back.
 //
-// Restarts alone never cost a disk its serial. While a peer is away, the list of incarnations grows with
-// every start. It is trimmed to the last 1000 once the observations of all configured peers have been checked.
+// Restarts alone never cost a disk its serial. While a peer is away, the list of incarnations grows by
+// at most 20 bytes with every start. It is trimmed to the last 1000 once the observations of all nodes that the
+// cluster has had have been checked, and so never after a node has left for good.
 //
 // A starting node gives its peers time to answer before it starts the wrapped node, so a rollback
 // is normally found before the disk has voted.
@@ -86,8 +87,8 @@
 //     than ten seconds, within one incarnation, can go unnoticed for good.
 //   - A peer remembers the last eight disks of a node. An earlier disk, or one that it has never seen,
 //     is unknown to it.
-//   - If the only evidence is on a disk that no configured peer uses, it can go unnoticed once the
-//     older copy has been started 1000 times.
+//   - If the only evidence is on a disk that is not in use, or on a node of which neither the older copy nor any
+//     of its peers knows, it can go unnoticed once the older copy has been started 1000 times.
 //   - If all disks are rolled back to the same instant, no evidence is left. If all members' disks
 //     that knew of the bootstrap are lost, the members bootstrap a new, empty cluster. Nodes with
 //     different initial disks never exchange messages of the wrapped protocol.

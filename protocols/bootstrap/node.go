@@ -117,8 +117,8 @@ type Node struct {
 	// caller of New sets it. A node also learns it from its peers, just before its note Bootstrapped. The
 	// caller must then record it durably before the node's next write, and is responsible for the wait.
 	AwaitsData bool
-	// KeptIncarnations is how many starts the label lists even if no configured peer needs them. They serve
-	// to check the observations of a node that is not in the configuration.
+	// KeptIncarnations is how many starts the label lists even if no peer needs them. They serve
+	// to check the observations on a disk that is put back, or of a node that no peer knows of.
 	KeptIncarnations int
 	// HasFixedNodes is true if the wrapped protocol has no learners, so that the cluster can have no nodes
 	// but its initial members. The caller of New sets it.
@@ -400,11 +400,16 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
 }
 
-// hasCheckedAllPeers reports whether the node has compared its disk with the observations of every
-// configured peer. Until then it needs all its incarnations, because a peer may have been away for any time.
+// hasCheckedAllPeers reports whether the node has compared its disk with the observations of every node that
+// the cluster has had. Until then it needs all its incarnations, because a peer may have been away for any time.
 func (n *Node) hasCheckedAllPeers() bool {
-	isUnchecked := func(p Peer) bool { return !p.Hello.Complete || n.isOtherCluster(p.Hello) }
-	return !slices.ContainsFunc(n.configuredPeers(), isUnchecked)
+	for _, id := range n.Label.Nodes {
+		isChecked := func(p Peer) bool { return p.ID == id && p.Hello.Complete && !n.isOtherCluster(p.Hello) }
+		if id != n.Self && !slices.ContainsFunc(n.Peers, isChecked) {
+			return false
+		}
+	}
+	return n.Label.Complete
 }
 
 // saveLabelAndWait starts to write the node's Label, the record that identifies its disk and its

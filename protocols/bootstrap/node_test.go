@@ -224,6 +224,18 @@ func TestHeldMessagesAreBounded(t *testing.T) {
 	}
 }
 
+func TestLinkOpensAfterHeldMessagesWereDropped(t *testing.T) {
+	c := newRunningCluster(t, 2)
+	c.disconnect(1, 2)
+	c.settle()
+	c.emit(1, slices.Repeat(protocols.Effects{protocols.Send{To: 2, Message: "dropped"}}, maxHeldMessages+2)...)
+	c.emit(1, protocols.Send{To: 2, Message: "next"})
+	c.settle()
+	if got := c.inner(2).events; !slices.Equal(got, []string{"disconnected 1", "next from 1"}) {
+		t.Errorf("node 2 got %v", got)
+	}
+}
+
 func TestFormerNodesAreLearnedFromPeers(t *testing.T) {
 	c := newRunningCluster(t, 3)
 	c.crash(2, 3)
@@ -388,6 +400,20 @@ func TestCrashLoopHidesNoRollback(t *testing.T) {
 	c.watchers = nil
 	c.crash(2)
 	c.restartOften()
+	c.boot(2)
+	c.settle()
+	c.expect(1, Halted, true)
+}
+
+func TestWitnessNeedNotBeInTheFile(t *testing.T) {
+	c := rollBackPromise(t)
+	c.watchers = nil
+	c.files = map[protocols.NodeID]protocols.Config{1: {Nodes: []protocols.NodeID{1, 3}}}
+	c.crash(2)
+	c.restartOften()
+	c.crash(3) // Node 1 saves its label when it sees the new incarnation.
+	c.boot(3)
+	c.settle()
 	c.boot(2)
 	c.settle()
 	c.expect(1, Halted, true)

@@ -29,7 +29,7 @@ func parameters(inner protocols.Protocol) []protocols.Parameter {
 		Help:        "what is wrong in a node's file: it lists a node that does not exist, lacks one of three or more members, or both",
 	}, {
 		Name: "keptStarts", Default: "1000",
-		Help: "starts that a disk remembers even if no configured peer needs them",
+		Help: "starts that a disk remembers even if no peer needs them",
 	}}
 	if inner.SupportsLearners {
 		all = append(all, files)
@@ -45,12 +45,12 @@ func newSimulatedNode(inner protocols.Protocol, config protocols.Config) (protoc
 		return nil, r.Err
 	}
 	file := configFile(config)
+	if len(file.Nodes) < len(config.Nodes) {
+		kept = defaultKeptIncarnations // After a rollback, no member may know of the nodes with the evidence.
+	}
 	mistake := config.Parameters["mistake"]
 	if mistake == missingPeer || mistake == otherPeer {
 		file = withoutNextMember(file)
-	}
-	if len(file.Nodes) < len(config.Nodes) {
-		kept = defaultKeptIncarnations // The evidence of the unlisted nodes depends on it.
 	}
 	var absent protocols.NodeID
 	if mistake == extraPeer || mistake == otherPeer {
