@@ -37,12 +37,11 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	disk := wal.Options{
-		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog, SegmentBytes: s.segmentBytes,
-		OnSync:   s.observeFsync,
-		Monitor:  s.diskMonitor,
-		OnDamage: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
-	}
+	disk := s.diskOptions(typeCodec, parameters)
+	disk.SegmentBytes = s.segmentBytes
+	disk.OnSync = s.observeFsync
+	disk.Monitor = s.diskMonitor
+	disk.OnDamage = func(file, what string) { s.log.Warn("a file "+what, "file", file) }
 	driver := tcp.Config{
 		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Links: s.protocol.Links, Dial: dialPeer,
 		Clock: tcp.BootTime, Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
@@ -110,6 +109,17 @@ func (s *server) protocolIdentity(parameters map[string]string) string {
 // diskIdentity returns the text that marks a data folder as belonging to this node of this cluster.
 func (s *server) diskIdentity(parameters map[string]string) string {
 	return fmt.Sprintf("%s node %d, %s", s.config.Cluster, s.config.ID, s.protocolIdentity(parameters))
+}
+
+// diskOptions returns the options that decide whether the node may use its data folder.
+func (s *server) diskOptions(typeCodec *codec.Codec, parameters map[string]string) wal.Options {
+	return wal.Options{
+		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: s.config.DataLog,
+		IsProvisional: func(record protocols.Record) bool {
+			label, _ := record.(bootstrap.Label)
+			return len(label.InitialDisks) == 0 // After a proposal, the peers may have formed a cluster with this disk.
+		},
+	}
 }
 
 // describeIncarnation returns the settings from which the consensus node is constructed at its next

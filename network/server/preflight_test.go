@@ -92,6 +92,24 @@ func TestDataFoldersBelongToOneNode(t *testing.T) {
 	})
 }
 
+func TestWrongFirstStartNeedsOnlyACorrectedFile(t *testing.T) {
+	for _, settings := range []string{"", "dataLog: DIR/log"} {
+		withCluster(t, func(c *testCluster) {
+			c.add(1, "raft", "", 2).start()
+			c.must(c.add(2, "zookeeper", settings, 1).start().stop())
+			label := filepath.Join(c.dir, "2", "label")
+			provisional, err := os.ReadFile(label)
+			c.must(err)
+			s := c.add(2, "raft", settings, 1).start()
+			s.want("GET /healthz", "200 OK")
+			c.must(s.stop())
+
+			c.must(errors.Join(os.WriteFile(label, provisional, 0o600), os.Remove(label+"-copy")))
+			s.start().wantFailure("belongs to") // A log with data is kept, whatever the label says.
+		})
+	}
+}
+
 func TestPeersMustAgreeOnFixedParametersAndTLS(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		c.add(1, "raft", "", 2).addFixedParameter("1").start()

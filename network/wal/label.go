@@ -20,6 +20,9 @@ import (
 
 // ReadLabel returns protocols.Disk.Label. Like Check it changes no file, so it may run while the node does.
 func (s *Store) ReadLabel() (protocols.Record, error) {
+	if s.abandonedFiles() != nil {
+		return nil, nil
+	}
 	label, _, err := s.loadLabel()
 	return label, s.wrapError(err)
 }

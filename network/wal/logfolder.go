@@ -129,6 +129,9 @@ func (s *Store) Check() (hasLog bool, err error) {
 	if err := s.checkLogLocation(); err != nil {
 		return hasLog, s.wrapError(err)
 	}
+	if s.abandonedFiles() != nil {
+		return false, nil
+	}
 	_, err = s.findLabel()
 	return hasLog, s.wrapError(err)
 }

@@ -62,6 +62,9 @@ type replayState struct {
 
 // load recovers the node's data from the folder and prepares the store for writing.
 func (s *Store) load() (protocols.Disk, error) {
+	if err := s.removeAbandonedFiles(); err != nil {
+		return protocols.Disk{}, err
+	}
 	label, encodedLabel, err := s.loadLabel()
 	if err != nil {
 		return protocols.Disk{}, err

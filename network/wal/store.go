@@ -24,6 +24,9 @@ type Options struct {
 	// Identity names the owner of the disk: its cluster, node and protocol. The store refuses a
 	// folder that was written with another identity.
 	Identity string
+	// IsProvisional, if not nil, reports whether a label, which may be nil, commits its node to nothing. A folder
+	// of another identity that holds only such a label is not refused, but counts as new.
+	IsProvisional func(label protocols.Record) bool
 	// LogDir is the folder of the log's segments, for example on a disk of its own. If it is "",
 	// they are in the store's folder.
 	LogDir string

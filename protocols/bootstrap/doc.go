@@ -52,7 +52,8 @@
 // only when the node has a cluster. If the protocol has no learners, a node whose file lists anybody but the
 // initial members halts instead ([CheckFixedNodes]), so that correcting the file is enough. The invariant
 // "refused-start" states the guarantee. Another protocol, or other fixed parameters, are refused by the
-// storage and the transport, before this node runs.
+// storage and the transport, before this node runs. The storage accepts a correction of those until the node
+// has proposed or joined a cluster.
 //
 // # Rollback detection
 //
