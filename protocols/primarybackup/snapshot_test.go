@@ -46,3 +46,23 @@ func TestSnapshotIsShippedInParts(t *testing.T) {
 	c.wantNote(2, protocols.Synchronized, "SNAP")
 	c.wantConverged()
 }
+
+func TestLogIsShippedInParts(t *testing.T) {
+	c := newCluster(t, 2, set{"replication": "async", "snapshot_every": "0"})
+	c.crash(2, 0)
+	for i := range uint64(10) {
+		c.request(1, 1, i+1, put(strings.Repeat("x", maxChunkBytes/3)))
+		c.drain()
+	}
+	c.start(2)
+	for len(c.links[link{2, 1}]) > 0 {
+		c.deliver(link{2, 1})
+	}
+	for _, event := range c.links[link{1, 2}] {
+		if received, ok := event.(protocols.Received); ok && len(c.codec.Canonical(received.Message)) > maxChunkBytes {
+			t.Errorf("a %T is too large", received.Message)
+		}
+	}
+	c.drain()
+	c.wantConverged()
+}
