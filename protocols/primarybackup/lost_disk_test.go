@@ -126,7 +126,7 @@ func TestTermsAfterLostDisksAreFarApart(t *testing.T) {
 	c := newCluster(t, 3, set{})
 	owners := map[uint64][2]uint64{}
 	for id := protocols.NodeID(1); id <= 3; id++ {
-		for disk := uint64(1); disk <= 3; disk++ {
+		for _, disk := range []uint64{1, 2, 3, 1001} {
 			n := Node{Settings: c.nodes[id].Settings, Disk: disk, TermsLost: true}
 			for _, known := range []uint64{1, 5, termsPerBlock + 6, 7 * termsPerBlock} {
 				term, self := n.nextUnusedTerm(known), [2]uint64{uint64(id), disk}
