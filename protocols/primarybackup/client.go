@@ -2,6 +2,7 @@ package primarybackup
 
 import (
 	"slices"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
@@ -18,7 +19,7 @@ const earlierReadsMax = 8
 // onRequested handles a client's request r. A retry of an executed write is answered at once. So is
 // a read, if the node is configured to read from its own, possibly stale, state. Other requests are
 // passed to the primary.
-func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
+func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protocols.Effects) {
 	result, answered, obsolete := n.Sessions.CachedResult(r.Client, r.Request)
 	switch {
 	case answered:
@@ -46,7 +47,7 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 	case n.Settings.Replication == replicationNone && n.Role == RoleBackup:
 		// Without replication a backup never applies the write, so it could never reply.
 		out.Refuse(r.Client, r.Request, protocols.NotLeader)
-	default:
+	case n.admit(now, r, out):
 		delete(n.Reads, r.Client)
 		n.Writes[r.Client] = PendingWrite{Request: r.Request, Command: r.Command}
 		n.submit(r.Client, out)
@@ -57,6 +58,7 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 // when the node has a new connection to the primary, or has itself become the primary.
 func (n *Node) submitAll(out *protocols.Effects) {
 	n.EarlierReads = nil
+	n.Window.Clear()
 	for _, client := range ordered.Keys(n.Writes) {
 		n.submit(client, out)
 	}

@@ -49,7 +49,9 @@
 // takeover restores reads but not writes, which wait until the failed node is back. Consensus
 // protocols (packages paxos and zab) avoid that wait, because a quorum is enough for them.
 //
-// The protocol needs stream links. It has no flow control: a backup that returns is sent all that it lacks at once.
+// The protocol needs stream links. Each node limits the bytes of its clients' unfinished writes. Further writes wait,
+// and are refused (busy) if that lasts. Nothing limits how far an asynchronous backup lags, and a backup that returns
+// is sent all that it lacks at once.
 //
 // # Premises, and what guards each
 //

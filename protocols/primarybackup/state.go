@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -83,6 +84,12 @@ type Node struct {
 	// That client has no session, and does not wait for one answer before it reads again. These
 	// reads are not sent again on a new connection to the primary.
 	EarlierReads []PendingRead
+	// Window holds the writes that this node has admitted, and has not applied yet.
+	Window flow.Window
+	// Backlog holds the writes for which Window has no room, oldest first.
+	Backlog []QueuedWrite
+	// Overload says how long a write may wait in Backlog.
+	Overload flow.Overload
 }
 
 // Settings holds a node's configuration, which does not change while the node runs.
@@ -241,6 +248,7 @@ type PendingRead struct {
 // These are the names of the timers. There is one timerRetry and one timerSilence for each peer,
 // keyed by its ID.
 const (
+	timerBacklog   = "backlog"   // The node refuses the writes that have waited too long.
 	timerHeartbeat = "heartbeat" // The primary sends heartbeats.
 	timerRetry     = "retry"     // The node retries a broken link.
 	timerSilence   = "silence"   // The primary stops waiting for a silent backup.
@@ -248,31 +256,36 @@ const (
 )
 
 // Step handles one event, such as a message, a timer or a completed disk write, and appends the
-// node's reactions to out. It then takes a snapshot if one is due. The node never reads the clock.
-func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+// node's reactions to out. It then takes a snapshot if one is due. Only flow control reads the clock.
+func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Role == RoleHalted {
 		return
 	}
+	applied := n.Applied
 	switch event := event.(type) {
 	case protocols.Recovered:
 		n.onRecovered(event.Disk, out)
 	case protocols.Received:
 		n.onReceived(event.From, event.Message, out)
 	case protocols.TimerFired:
-		n.onTimer(event.Timer, out)
+		n.onTimer(now, event.Timer, out)
 	case protocols.Requested:
-		n.onRequested(event, out)
+		n.onRequested(now, event, out)
 	case protocols.Persisted:
 		n.onPersisted(event.Mark, out)
 	case protocols.Disconnected:
 		n.onDisconnected(event.Peer, out)
 	}
+	n.releaseApplied(now, applied)
+	n.serveBacklog(now, out)
 	n.compact(out)
 }
 
 // onTimer dispatches an expired timer to its handler.
-func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
+func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.Effects) {
 	switch timer.Name {
+	case timerBacklog:
+		n.onBacklogTimer(now, out)
 	case timerHeartbeat:
 		if n.leads() {
 			n.sendHeartbeats(out)
