@@ -184,6 +184,9 @@ func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, o
 	if digest.Level < 0 || digest.Level > treeDepth || digest.FirstLeaf < 0 || len(digest.Ranges) == 0 {
 		return
 	}
+	if digest.Damaged && n.Shipments[from].isUnderWay(now, digest) {
+		return
+	}
 	own := n.buildTree(now, from)
 	var differ []int
 	for _, r := range digest.Ranges {
@@ -214,13 +217,16 @@ func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, o
 	}
 }
 
-// maxShippedEntries is the maximum number of keys in one anti-entropy message, unless a single leaf
+// These constants limit the keys and the bytes in one anti-entropy message, unless a single leaf
 // of the Merkle tree has more. The remaining leaves are shipped in later rounds.
-const maxShippedEntries = 128
+const (
+	maxShippedEntries = 128
+	maxShippedBytes   = 1 << 20
+)
 
 // newLeafContents returns an anti-entropy message for peer with the keys and versions in the Merkle
 // tree leaves whose indexes are listed in leaves. It includes only keys that peer also replicates,
-// and stops adding leaves at maxShippedEntries keys.
+// and stops adding leaves when the message is full.
 func (n *Node) newLeafContents(now time.Duration, peer protocols.NodeID, leaves []int) LeafContents {
 	found := map[int][]Entry{}
 	for _, key := range ordered.Keys(n.Cells) {
@@ -229,8 +235,11 @@ func (n *Node) newLeafContents(now time.Duration, peer protocols.NodeID, leaves 
 		}
 	}
 	contents := LeafContents{WantsReply: true}
+	bytes := 0
 	for _, leaf := range leaves {
-		if len(contents.Entries) > 0 && len(contents.Entries)+len(found[leaf]) > maxShippedEntries {
+		bytes += entryBytes(found[leaf])
+		isFull := len(contents.Entries)+len(found[leaf]) > maxShippedEntries || bytes > maxShippedBytes
+		if len(contents.Entries) > 0 && isFull {
 			break
 		}
 		contents.Leaves = append(contents.Leaves, leaf)
@@ -259,6 +268,12 @@ func (contents LeafContents) handle(n *Node, now time.Duration, from protocols.N
 	}
 	back := n.newLeafContents(now, from, contents.Leaves)
 	back.WantsReply = false
+	for _, entry := range contents.Entries {
+		// An expired tombstone is not in the tree, but keeps the sender's value out. The leaf would differ for good.
+		if own := n.Cells[entry.Key].Versions; len(own) > 0 && isExpired(own, now, n.Settings.TombstoneAge) {
+			back.Entries = append(back.Entries, Entry{Key: entry.Key, Versions: own})
+		}
+	}
 	back.Entries = slices.DeleteFunc(back.Entries, func(e Entry) bool { return coversAll(theirs[e.Key], e.Versions) })
 	if len(back.Entries) > 0 {
 		out.Send(from, back)
@@ -325,6 +340,7 @@ func (n *Node) answerDamagedPeer(now time.Duration, peer protocols.NodeID, diges
 		remaining = append(remaining, leaf)
 	}
 	contents := n.newLeafContents(now, peer, remaining)
+	n.recordShipment(now, peer, digest, entryBytes(contents.Entries))
 	out.Send(peer, LeafRange{
 		Round: digest.Round, First: digest.FirstLeaf, End: digest.FirstLeaf + len(contents.Leaves),
 		Entries: contents.Entries, Damaged: n.Damaged, DroppedTime: n.expiredTime(now),

@@ -2,6 +2,7 @@ package quorumstore
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"quorumlab/protocols"
@@ -110,5 +111,29 @@ func TestRepairCopiesAllLeaves(t *testing.T) {
 	}
 	if n.Damaged || len(n.Cells) != keys || n.DroppedTime != 7 {
 		t.Errorf("damaged: %t, with %d keys and the dropped time %d", n.Damaged, len(n.Cells), n.DroppedTime)
+	}
+}
+
+func TestLargeValuesAreShippedAFewAtATime(t *testing.T) {
+	c := newCluster(t, nil)
+	version := Version{Stamp: Stamp{Time: 1, Node: 1}, Value: strings.Repeat("x", maxShippedBytes/4)}
+	for i := range 20 {
+		c.nodes[1].Cells[fmt.Sprint("key ", i)] = Cell{Versions: []Version{version}}
+	}
+	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+	c.drain()
+	if got := len(c.nodes[2].Cells); got == 0 || got > 4 {
+		t.Errorf("%d keys in one message", got)
+	}
+}
+
+func TestExpiredTombstoneReachesAReplicaWithTheValue(t *testing.T) {
+	c := newCluster(t, map[string]string{"tombstone_age": "0"})
+	c.nodes[1].Cells["x"] = Cell{Versions: []Version{{Stamp: Stamp{Time: 1, Node: 1}, Value: "deleted"}}}
+	c.nodes[2].Cells["x"] = Cell{Versions: []Version{{Stamp: Stamp{Time: 2, Node: 1}, Deleted: true}}}
+	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+	c.drain()
+	if result, _ := readResult(c.nodes[1].Cells["x"].Versions); result.Found {
+		t.Error("the replicas still differ")
 	}
 }

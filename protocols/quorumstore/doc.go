@@ -98,6 +98,9 @@
 // at another node is a second write of the same value: give clients whose history should
 // be linearizable no second node.
 //
+// Anti-entropy never splits one of the 512 leaves of its tree. On a real server it cannot ship a leaf that exceeds
+// a frame of 16 MiB, which limits a node to a few gigabytes, and to less if values have several megabytes.
+//
 // It is made for datagram links. The clock that lww trusts is the reading that comes with
 // each event. A real server sets it to the wall-clock time when the node starts.
 package quorumstore

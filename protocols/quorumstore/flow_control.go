@@ -138,3 +138,46 @@ func (n *Node) canHintsWait(o *Operation) bool {
 	isUrgent := n.Settings.Sloppy && !o.Replied || o.Ticks+1 >= n.Settings.Timeout
 	return !isUrgent && len(o.Transmissions) > 0 && !n.isOverdue(o, 0)
 }
+
+// Shipment records a LeafRange that may still be in its link. A damaged node repeats its request at every tick. If
+// each copy were answered, every range would wait behind more copies than the one before.
+type Shipment struct {
+	// Round and FirstLeaf are those of the request.
+	Round     uint64
+	FirstLeaf int
+	// SentAt is the time of the last answer.
+	SentAt time.Duration
+	// Pause is how long the same request is ignored after that.
+	Pause time.Duration
+}
+
+// answers reports whether s is the answer to the request.
+func (s Shipment) answers(request Digest) bool {
+	return s.Round == request.Round && s.FirstLeaf == request.FirstLeaf
+}
+
+// isUnderWay reports whether s answers the request, and may not have arrived yet.
+func (s Shipment) isUnderWay(now time.Duration, request Digest) bool {
+	return s.answers(request) && (now-s.SentAt).Abs() < s.Pause
+}
+
+// recordShipment records an answer of the given size to a damaged peer. The pause doubles with each
+// repetition, until it suffices for the thinnest link.
+func (n *Node) recordShipment(now time.Duration, peer protocols.NodeID, request Digest, bytes int) {
+	pause := 2 * n.Settings.duration(n.Settings.Timeout)
+	if last := n.Shipments[peer]; last.answers(request) {
+		pause = 2 * last.Pause
+	}
+	pause = min(pause, flow.MaxTransmission(bytes))
+	if pause > 0 {
+		n.Shipments[peer] = Shipment{Round: request.Round, FirstLeaf: request.FirstLeaf, SentAt: now, Pause: pause}
+	}
+}
+
+// entryBytes returns the approximate size of the given entries on the wire.
+func entryBytes(entries []Entry) (bytes int) {
+	for _, entry := range entries {
+		bytes += flow.EntryOverhead + len(entry.Key) + valueBytes(entry.Versions)
+	}
+	return bytes
+}

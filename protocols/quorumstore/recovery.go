@@ -18,6 +18,7 @@ import (
 func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	n.Disk, n.DiskNext, n.DiskFirst = disk.Serial, disk.NextIndex(), max(1, disk.First)
 	n.Cells, n.Clients = map[string]Cell{}, map[protocols.ClientID]protocols.Reply{}
+	n.Shipments = map[protocols.NodeID]Shipment{}
 	meta, _ := disk.Meta.(Meta)
 	n.Damaged = meta.Damaged || len(disk.Damaged) > 0 || disk.SnapshotDamaged || meta.Disk != disk.Serial
 	n.DroppedTime = meta.DroppedTime

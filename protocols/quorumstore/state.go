@@ -82,6 +82,8 @@ type Node struct {
 	// Clients holds the reply to each client's last request, for answering retries. While a request
 	// is in progress, its entry has neither a result nor a refusal.
 	Clients map[protocols.ClientID]protocols.Reply
+	// Shipments holds the last large LeafRange that each peer was sent.
+	Shipments map[protocols.NodeID]Shipment
 }
 
 // Settings holds a node's configuration, which does not change while the node runs.
