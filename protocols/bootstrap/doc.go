@@ -2,7 +2,6 @@
 // disk that node may vote with. Every real server runs it, and the catalog's protocol "bootstrap"
 // lets the simulator and the model checker run the same code around Raft. "bootstrap-zab",
 // "bootstrap-twopc" and so on simulate it around the other protocols, and `sweep bootstrap` includes them.
-// Around the ZooKeeper service it is simulated only as part of the real server.
 //
 // A consensus protocol assumes that a disk keeps every promise written to it. An empty disk may
 // belong to a new cluster, or it may replace a disk that held promises. A disk with data may be an

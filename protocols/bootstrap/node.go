@@ -123,6 +123,8 @@ type Node struct {
 	// HasFixedNodes is true if the wrapped protocol has no learners, so that the cluster can have no nodes
 	// but its initial members. The caller of New sets it.
 	HasFixedNodes bool
+	// MaxPeerID is the highest ID of a peer that the configuration does not list. Clients have higher ones.
+	MaxPeerID protocols.NodeID
 }
 
 // PendingPersist describes a request to write to disk that is not durable yet.
@@ -152,6 +154,7 @@ func New(config protocols.Config, inner protocols.Node) *Node {
 		}
 	}
 	n.ConfiguredPeers = len(n.Peers)
+	n.MaxPeerID = protocols.MaxNodeID
 	n.KeptIncarnations = defaultKeptIncarnations
 	return n
 }
@@ -170,7 +173,8 @@ func (n *Node) Unwrap() protocols.Node {
 func (n *Node) Withholds(event protocols.Event) bool {
 	e, isMessage := event.(protocols.Received)
 	_, isHello := e.Message.(Hello)
-	return n.Phase != Running || isHello || isMessage && e.From <= protocols.MaxNodeID && !n.peer(e.From).IsOpen
+	isOpen := slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.ID == e.From && p.IsOpen })
+	return n.Phase != Running || isHello || isMessage && !n.isClient(e.From) && !isOpen
 }
 
 // IsSavingLabel reports whether the node is waiting for a write of its Label to become durable. The
@@ -353,7 +357,7 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 			n.Pending = append(n.Pending, PendingPersist{InnerMark: e.Mark, Writes: countWrites(e.Writes)})
 			(*out)[i] = protocols.Persist{Mark: n.LastMark, Writes: e.Writes}
 		case protocols.Send:
-			if e.To > protocols.MaxNodeID { // The receiver is a client.
+			if n.isClient(e.To) {
 				continue
 			}
 			if p := n.peer(e.To); !p.IsOpen {

@@ -59,12 +59,17 @@ func (n *Node) peer(id protocols.NodeID) *Peer {
 	return &n.Peers[len(n.Peers)-1]
 }
 
+// isClient reports whether id names a client of the wrapped node, whose messages need no handshake.
+func (n *Node) isClient(id protocols.NodeID) bool {
+	return id > n.MaxPeerID && !slices.ContainsFunc(n.configuredPeers(), func(p Peer) bool { return p.ID == id })
+}
+
 // onReceived handles an incoming message; event must be a protocols.Received. The messages Hello
 // and Progress, which describe a peer's disk, are handled here. Any other message goes to the
 // wrapped consensus node, unless it comes from a peer whose handshake is not complete.
 func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received := event.(protocols.Received)
-	if received.From > protocols.MaxNodeID { // The sender is a client.
+	if n.isClient(received.From) {
 		n.stepInner(now, event, out)
 		return
 	}
@@ -177,7 +182,7 @@ func (n *Node) observeWrites(peer protocols.NodeID, writes uint64, out *protocol
 // how many writes each peer is known to have made. If the peer returns with a disk restored from a
 // backup, the saved count reveals that the peer has lost writes.
 func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *protocols.Effects) {
-	if e.Peer > protocols.MaxNodeID { // The peer is a client.
+	if n.isClient(e.Peer) {
 		n.stepInner(now, e, out)
 		return
 	}

@@ -17,6 +17,9 @@ const (
 	otherPeer   = "other-peer"
 )
 
+// absentPeerID is the ID of a node that does not exist. It is above those of all simulated applications.
+const absentPeerID = protocols.MaxNodeID - 1
+
 // parameters returns the parameters that a simulated node has besides those of inner.
 func parameters(inner protocols.Protocol) []protocols.Parameter {
 	files := protocols.Parameter{
@@ -44,6 +47,7 @@ func newSimulatedNode(inner protocols.Protocol, config protocols.Config) (protoc
 	if r.Err != nil {
 		return nil, r.Err
 	}
+	lastServer := slices.Max(config.Nodes) // Simulated applications have the next IDs.
 	file := configFile(config)
 	if len(file.Nodes) < len(config.Nodes) {
 		kept = defaultKeptIncarnations // After a rollback, no member may know of the nodes with the evidence.
@@ -54,7 +58,7 @@ func newSimulatedNode(inner protocols.Protocol, config protocols.Config) (protoc
 	}
 	var absent protocols.NodeID
 	if mistake == extraPeer || mistake == otherPeer {
-		absent = slices.Max(config.Nodes) + 1
+		absent = absentPeerID
 		file.Nodes = append(slices.Clone(file.Nodes), absent)
 		if inner.SupportsLearners {
 			config.Members = config.Voters()
@@ -68,6 +72,7 @@ func newSimulatedNode(inner protocols.Protocol, config protocols.Config) (protoc
 	n := New(file, node)
 	n.HasFixedNodes = !inner.SupportsLearners
 	n.KeptIncarnations = kept
+	n.MaxPeerID = lastServer
 	if absent != 0 {
 		return &absentPeerFilter{Inner: n, Peer: absent}, nil
 	}

@@ -35,7 +35,7 @@ type Catalog []protocols.Protocol
 
 // All returns the built-in protocols, the simpler ones first.
 func All() Catalog {
-	return Catalog{
+	servable := Catalog{
 		primarybackup.Protocol(),
 		quorumstore.Protocol(),
 		twopc.Protocol(),
@@ -47,11 +47,9 @@ func All() Catalog {
 		zookeeper.Protocol("zookeeper", zab.Protocol()),
 		zookeeper.Protocol("zookeeper-paxos", paxos.Protocol()),
 		zookeeper.Protocol("zookeeper-primarybackup", primarybackup.Protocol()),
-		bootstrap.Protocol(
-			raft.Protocol(), zab.Protocol(), paxos.Protocol(), twopc.Protocol(), threepc.Protocol(), paxoscommit.Protocol(),
-			primarybackup.Protocol(), quorumstore.Protocol(),
-		),
 	}
+	others := slices.DeleteFunc(slices.Clone(servable), func(p protocols.Protocol) bool { return p.Name == "raft" })
+	return append(servable, bootstrap.Protocol(raft.Protocol(), others...))
 }
 
 // validName matches the names that a protocol may have: lower-case letters, digits and hyphens, not
