@@ -2,7 +2,6 @@
 // disk that node may vote with. Every real server runs it, and the catalog's protocol "bootstrap"
 // lets the simulator and the model checker run the same code around Raft. "bootstrap-zab",
 // "bootstrap-twopc" and so on simulate it around the other protocols, and `sweep bootstrap` includes them.
-// Around the ZooKeeper service it is simulated only as part of the real server.
 //
 // A consensus protocol assumes that a disk keeps every promise written to it. An empty disk may
 // belong to a new cluster, or it may replace a disk that held promises. A disk with data may be an
@@ -52,7 +51,8 @@
 // only when the node has a cluster. If the protocol has no learners, a node whose file lists anybody but the
 // initial members halts instead ([CheckFixedNodes]), so that correcting the file is enough. The invariant
 // "refused-start" states the guarantee. Another protocol, or other fixed parameters, are refused by the
-// storage and the transport, before this node runs.
+// storage and the transport, before this node runs. The storage accepts a correction of those until the node
+// has proposed or joined a cluster.
 //
 // # Rollback detection
 //
@@ -65,8 +65,13 @@
 // serial. If the wrapped node is already running, it halts and has to be restarted. The invariant
 // "rollback-detected" states the guarantee.
 //
-// Restarts alone never cost a disk its serial. While a peer is away, the list of incarnations grows with
-// every start. It is trimmed to the last 1000 once the observations of all configured peers have been checked.
+// An intact disk can be out of date too: the node has run with another folder for a while, for example because
+// of a wrong path. Zab, Paxos and Raft know which disk has the vote. Under a protocol with fixed nodes, the first
+// message that a node sends with one disk makes its earlier disks count as rolled back.
+//
+// Restarts alone never cost a disk its serial. While a peer is away, the list of incarnations grows by
+// at most 20 bytes with every start. It is trimmed to the last 1000 once the observations of all nodes that the
+// cluster has had have been checked, and so never after a node has left for good.
 //
 // A starting node gives its peers time to answer before it starts the wrapped node, so a rollback
 // is normally found before the disk has voted.
@@ -80,10 +85,10 @@
 //   - A node saves an observed number of writes when the connection breaks, and otherwise within
 //     ten seconds. If a node and its leader lose power at once, a rollback of that node's disk by less
 //     than ten seconds, within one incarnation, can go unnoticed for good.
-//   - A peer remembers the last eight disks of a node. An older copy of an earlier disk is unknown
-//     to it.
-//   - If the only evidence is on a disk that no configured peer uses, it can go unnoticed once the
-//     older copy has been started 1000 times.
+//   - A peer remembers the last eight disks of a node. An earlier disk, or one that it has never seen,
+//     is unknown to it.
+//   - If the only evidence is on a disk that is not in use, or on a node of which neither the older copy nor any
+//     of its peers knows, it can go unnoticed once the older copy has been started 1000 times.
 //   - If all disks are rolled back to the same instant, no evidence is left. If all members' disks
 //     that knew of the bootstrap are lost, the members bootstrap a new, empty cluster. Nodes with
 //     different initial disks never exchange messages of the wrapped protocol.

@@ -192,7 +192,7 @@ func TestIsBehind(t *testing.T) {
 		"an unknown incarnation":               {serial, 4, 0, true},
 		"an unknown incarnation, another disk": {serial + 1, 4, 900, false},
 	} {
-		if got := label.isBehind(Observation{1, c.serial, c.incarnation, c.writes}, 250); got != c.want {
+		if got := label.isBehind(Observation{Serial: c.serial, Incarnation: c.incarnation, Writes: c.writes}, 250); got != c.want {
 			t.Errorf("%s: isBehind is %v", name, got)
 		}
 	}
@@ -221,6 +221,18 @@ func TestHeldMessagesAreBounded(t *testing.T) {
 	}
 	if got := c.inner(1).events; len(c.nodes[1].Peers[0].Held) > 0 || !slices.Equal(got, []string{"disconnected 2", "disconnected 2"}) {
 		t.Errorf("%d messages are held, and node 1 got %v", len(c.nodes[1].Peers[0].Held), got)
+	}
+}
+
+func TestLinkOpensAfterHeldMessagesWereDropped(t *testing.T) {
+	c := newRunningCluster(t, 2)
+	c.disconnect(1, 2)
+	c.settle()
+	c.emit(1, slices.Repeat(protocols.Effects{protocols.Send{To: 2, Message: "dropped"}}, maxHeldMessages+2)...)
+	c.emit(1, protocols.Send{To: 2, Message: "next"})
+	c.settle()
+	if got := c.inner(2).events; !slices.Equal(got, []string{"disconnected 1", "next from 1"}) {
+		t.Errorf("node 2 got %v", got)
 	}
 }
 
@@ -393,6 +405,20 @@ func TestCrashLoopHidesNoRollback(t *testing.T) {
 	c.expect(1, Halted, true)
 }
 
+func TestWitnessNeedNotBeInTheFile(t *testing.T) {
+	c := rollBackPromise(t)
+	c.watchers = nil
+	c.files = map[protocols.NodeID]protocols.Config{1: {Nodes: []protocols.NodeID{1, 3}}}
+	c.crash(2)
+	c.restartOften()
+	c.crash(3) // Node 1 saves its label when it sees the new incarnation.
+	c.boot(3)
+	c.settle()
+	c.boot(2)
+	c.settle()
+	c.expect(1, Halted, true)
+}
+
 func TestCorrectedFileLeavesNoExtraPeer(t *testing.T) {
 	wrong := map[protocols.NodeID]protocols.Config{1: {Nodes: []protocols.NodeID{1, 2, 3, 4}}}
 	for name, test := range map[string]struct {
@@ -430,5 +456,30 @@ func TestCorrectedFileLeavesNoExtraPeer(t *testing.T) {
 				t.Errorf("%s: node %d is %s with the nodes %v", name, id, n.Phase, n.Label.Nodes)
 			}
 		}
+	}
+}
+
+func TestDiskIsOutOfDateOnceAnotherHasSpokenForItsNode(t *testing.T) {
+	for _, test := range []struct{ hasFixedNodes, hasSpoken, staysInitial bool }{
+		{true, true, false}, {true, false, true}, {false, true, true},
+	} {
+		c := newTestCluster(t, 3)
+		c.hasFixedNodes = test.hasFixedNodes
+		c.boot(c.ids...)
+		c.settle()
+		c.crash(1)
+		original := c.copyDisk(1)
+		c.replaceDisk(1, protocols.Disk{})
+		c.boot(1)
+		c.settle()
+		if test.hasSpoken {
+			c.emit(1, protocols.Send{To: 2, Message: "promise"})
+			c.settle()
+		}
+		c.crash(c.ids...)
+		c.replaceDisk(1, original)
+		c.boot(c.ids...)
+		c.settle()
+		c.expect(1, Running, test.staysInitial)
 	}
 }

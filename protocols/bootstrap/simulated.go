@@ -17,6 +17,9 @@ const (
 	otherPeer   = "other-peer"
 )
 
+// absentPeerID is the ID of a node that does not exist. It is above those of all simulated applications.
+const absentPeerID = protocols.MaxNodeID - 1
+
 // parameters returns the parameters that a simulated node has besides those of inner.
 func parameters(inner protocols.Protocol) []protocols.Parameter {
 	files := protocols.Parameter{
@@ -29,7 +32,7 @@ func parameters(inner protocols.Protocol) []protocols.Parameter {
 		Help:        "what is wrong in a node's file: it lists a node that does not exist, lacks one of three or more members, or both",
 	}, {
 		Name: "keptStarts", Default: "1000",
-		Help: "starts that a disk remembers even if no configured peer needs them",
+		Help: "starts that a disk remembers even if no peer needs them",
 	}}
 	if inner.SupportsLearners {
 		all = append(all, files)
@@ -44,17 +47,18 @@ func newSimulatedNode(inner protocols.Protocol, config protocols.Config) (protoc
 	if r.Err != nil {
 		return nil, r.Err
 	}
+	lastServer := slices.Max(config.Nodes) // Simulated applications have the next IDs.
 	file := configFile(config)
+	if len(file.Nodes) < len(config.Nodes) {
+		kept = defaultKeptIncarnations // After a rollback, no member may know of the nodes with the evidence.
+	}
 	mistake := config.Parameters["mistake"]
 	if mistake == missingPeer || mistake == otherPeer {
 		file = withoutNextMember(file)
 	}
-	if len(file.Nodes) < len(config.Nodes) {
-		kept = defaultKeptIncarnations // The evidence of the unlisted nodes depends on it.
-	}
 	var absent protocols.NodeID
 	if mistake == extraPeer || mistake == otherPeer {
-		absent = slices.Max(config.Nodes) + 1
+		absent = absentPeerID
 		file.Nodes = append(slices.Clone(file.Nodes), absent)
 		if inner.SupportsLearners {
 			config.Members = config.Voters()
@@ -68,6 +72,7 @@ func newSimulatedNode(inner protocols.Protocol, config protocols.Config) (protoc
 	n := New(file, node)
 	n.HasFixedNodes = !inner.SupportsLearners
 	n.KeptIncarnations = kept
+	n.MaxPeerID = lastServer
 	if absent != 0 {
 		return &absentPeerFilter{Inner: n, Peer: absent}, nil
 	}
