@@ -12,9 +12,9 @@ import (
 // that small values are still batched.
 func TestBatchesOfLargeValues(t *testing.T) {
 	for _, c := range []struct {
-		size, commands, batch int
+		size, commands, batch, learned int
 	}{
-		{100 << 10, 100, 3}, {1 << 20, 100, 1}, {10, 300, 64},
+		{100 << 10, 100, 3, 3}, {1 << 20, 100, 1, 1}, {10, 300, 64, 300},
 	} {
 		cluster := newCluster(t, map[string]string{"alpha": "400"})
 		for i := range c.commands {
@@ -33,7 +33,7 @@ func TestBatchesOfLargeValues(t *testing.T) {
 			t.Errorf("%d values of %d bytes: up to %d a message, want %d; %d are chosen", c.commands, c.size, most, c.batch, cluster.nodes[1].Chosen)
 		}
 		learned := cluster.nodes[1].newLearn(cluster.nodes[1].Log.First, cluster.nodes[1].Chosen, maxBatchBytes)
-		if len(learned.Values) > max(c.batch, minLearnBatch) || c.size >= 100<<10 && len(learned.Values) > c.batch {
+		if len(learned.Values) != c.learned {
 			t.Errorf("%d values of %d bytes are in one Learn", len(learned.Values), c.size)
 		}
 	}

@@ -52,7 +52,8 @@ func (n *Node) recordSlotsSent(peer int, first uint64) {
 		return
 	}
 	if r.LagMax == 0 {
-		r.LagMax = 2*(n.Chosen+1-first) + minLearnBatch
+		const slack = 64 // A short lag may double by chance.
+		r.LagMax = 2*(n.Chosen+1-first) + slack
 	} else if first == r.FirstMissing {
 		return
 	}
