@@ -15,7 +15,7 @@ import (
 //     up no other.
 //   - Each node limits the writes that it has submitted (client.go).
 //   - Much data is repeated only when the first copy has left the link. A leader knows that when the
-//     peer answers a later heartbeat. Other nodes wait longer after each copy.
+//     peer answers a later heartbeat. Other nodes send a Probe.
 
 // Peer is what a leader has sent to one other node.
 type Peer struct {
@@ -148,7 +148,11 @@ type Subject struct {
 	Part uint32
 }
 
-// LargeReply is the last large reply to a peer, which repeats its request until the reply arrives.
+// isPromise reports whether the peer has asked for a promise.
+func (s Subject) isPromise() bool { return s.Ballot != 0 }
+
+// LargeReply is the last large reply to a peer, which repeats its request until the reply arrives. A
+// candidate asks for a promise and for chosen values at the same time, so it may have one of each.
 type LargeReply struct {
 	// To is the index of the peer in Node.Nodes.
 	To int
@@ -160,25 +164,26 @@ type LargeReply struct {
 	Round uint64
 	// Age counts the heartbeat intervals since the first copy.
 	Age uint64
-	// ResendAge is the Age from which a node that does not lead may send the next copy.
+	// ResendAge is the Age at which the last copy has left even the thinnest link, or 0 if a Probe has
+	// shown that it has left.
 	ResendAge uint64
 	// Idle counts the heartbeat intervals since the last request.
 	Idle uint64
 }
 
-// largeReplyTo returns the last large reply to n.Nodes[to], or nil.
-func (n *Node) largeReplyTo(to int) *LargeReply {
+// largeReplyTo returns the last large promise, or the last other large reply, to n.Nodes[to]. It may be nil.
+func (n *Node) largeReplyTo(to int, isPromise bool) *LargeReply {
 	for i := range n.LargeReplies {
-		if n.LargeReplies[i].To == to {
-			return &n.LargeReplies[i]
+		if r := &n.LargeReplies[i]; r.To == to && r.Subject.isPromise() == isPromise {
+			return r
 		}
 	}
 	return nil
 }
 
-// replyBytes returns the size at which a reply to n.Nodes[to] takes no more chosen values.
-func (n *Node) replyBytes(to int) int {
-	if r := n.largeReplyTo(to); r != nil {
+// replyBytes returns the size at which a reply to n.Nodes[to] takes no more votes or chosen values.
+func (n *Node) replyBytes(to int, isPromise bool) int {
+	if r := n.largeReplyTo(to, isPromise); r != nil {
 		return r.Window.BatchBytes()
 	}
 	return new(flow.Window).BatchBytes()
@@ -186,15 +191,16 @@ func (n *Node) replyBytes(to int) int {
 
 // admitReply reports whether a reply of the given size may be sent to n.Nodes[to], and records it if so. It
 // may not while an earlier copy can still be in the link.
-func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int) bool {
+func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int, out *protocols.Effects) bool {
 	transmission := flow.MaxTransmission(bytes)
 	if transmission == 0 {
 		return true
 	}
-	if n.largeReplyTo(to) == nil {
+	r, proposer := n.largeReplyTo(to, subject.isPromise()), &n.Proposer
+	if r == nil {
 		n.LargeReplies = append(n.LargeReplies, LargeReply{To: to})
+		r = &n.LargeReplies[len(n.LargeReplies)-1]
 	}
-	r, proposer := n.largeReplyTo(to), &n.Proposer
 	r.Idle = 0
 	switch {
 	case r.Subject != subject:
@@ -207,18 +213,30 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int)
 			return false
 		}
 	case r.Age < r.ResendAge:
+		n.sendWhenDurable(to, Probe{Subject: subject, ResendAge: r.ResendAge}, nil, out) // It must not overtake a promise.
 		return false
 	}
 	r.Round = proposer.Round
-	pause := n.Options.duration(r.Age) + max(n.Options.electionTimeout()/2, 2*r.Window.RoundTrip)
-	r.ResendAge = r.Age + n.Options.intervals(min(pause, transmission))
+	r.ResendAge = r.Age + n.Options.intervals(transmission)
 	return true
+}
+
+// handle echoes a Probe.
+func (m Probe) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+	out.Send(n.Nodes[from], ProbeReply(m))
+}
+
+// handle records that a large reply has left the link. If the peer asks for it again, it was lost.
+func (m ProbeReply) handle(n *Node, _ time.Duration, from int, _ *protocols.Effects) {
+	if r := n.largeReplyTo(from, m.Subject.isPromise()); r != nil && r.Subject == m.Subject && r.ResendAge == m.ResendAge {
+		r.ResendAge = 0
+	}
 }
 
 // isLinkBusy reports whether the leader's heartbeats to n.Nodes[to] wait behind data, so that its silence means
 // nothing yet.
 func (n *Node) isLinkBusy(now time.Duration, to int) bool {
-	r := n.largeReplyTo(to)
+	r := n.largeReplyTo(to, false)
 	isReplyInLink := r != nil && r.Window.IsBusy() && n.Proposer.AckedRound[to] <= r.Round && r.Age <= n.receiverTimeout()
 	return isReplyInLink || n.Proposer.Peers[to].Window.IsOnTime(now)
 }

@@ -74,6 +74,8 @@ func messages() []protocols.Message {
 		Learn{},
 		SnapshotRequest{},
 		SnapshotPart{},
+		Probe{},
+		ProbeReply{},
 		ReadIndex{},
 		ReadIndexReply{},
 	}

@@ -92,14 +92,9 @@ func (n *Node) silenceTimeout() uint64 { return n.Options.ElectionTimeout + n.Gr
 // onValueApplied updates the leader's bookkeeping after a value has been applied. It subtracts the
 // value's size from the count of bytes that are proposed but not yet applied.
 //
-// If the value is large, it also restarts the timeout within which a new leader must finish the
-// slots that earlier leaders left undecided. Large values are slow to replicate, and must not make
-// a working leader time out.
+// It also restarts the timeout within which a new leader must finish the slots that earlier leaders left
+// undecided. The next ballot would have to collect their values again.
 func (n *Node) onValueApplied(value protocols.Record) {
-	proposer := &n.Proposer
-	bytes := sizeOf(value)
-	proposer.OpenBytes -= bytes
-	if bytes >= minBytesPerHalfTick {
-		proposer.Age = 0
-	}
+	n.Proposer.OpenBytes -= sizeOf(value)
+	n.Proposer.Age = 0
 }

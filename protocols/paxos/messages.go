@@ -279,6 +279,17 @@ func (m SnapshotPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 // Forward carries a client's command from a follower to the leader.
 type Forward Command
 
+// Probe follows a large reply through the link, when the peer has asked for that reply again.
+type Probe struct {
+	// Subject identifies the reply.
+	Subject Subject
+	// ResendAge identifies its copy (LargeReply.ResendAge).
+	ResendAge uint64
+}
+
+// ProbeReply echoes a Probe.
+type ProbeReply Probe
+
 // ReadIndex asks the leader which slot the sender must apply before it answers its pending reads.
 type ReadIndex struct {
 	// Incarnation identifies the sender's current process lifetime, from one restart to the next.

@@ -6,8 +6,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// A promise carries the votes for all open slots, which may exceed a driver's frame: such a
-// promise would be dropped every time, and nobody could be elected any more. So a promise
+// A promise carries the votes for all open slots, which may exceed a driver's frame, or what
+// a link carries within the timeout. Then nobody could be elected any more. So a promise
 // with many bytes of votes comes in parts: the candidate asks for the rest from where a
 // part ended, and counts the promise once the last part has arrived and no earlier one is
 // missing. Parts may be lost, duplicated and delayed: each states its range of slots, and
@@ -46,28 +46,34 @@ func sizeOfVotes(votes []Vote) (bytes int) {
 // sendPromise answers m with the whole promise if it fits in one message, and otherwise with its first part.
 func (n *Node) sendPromise(now time.Duration, to int, m Prepare, out *protocols.Effects) {
 	promise := n.newPromise(m)
-	if bytes := sizeOfVotes(promise.Accepted); bytes >= maxBatchBytes {
+	if sizeOfVotes(promise.Accepted) >= n.replyBytes(to, true) {
 		n.sendPromisePart(now, to, ContinuePrepare(m), out)
-	} else if n.admitReply(now, to, Subject{Ballot: m.Ballot, Slot: m.From}, bytes) {
+	} else if n.admitPromise(now, to, promise.Accepted, out) {
 		n.sendWhenDurable(to, promise, nil, out)
 	}
 }
 
 // sendPromisePart answers m with the requested part of a promise.
 func (n *Node) sendPromisePart(now time.Duration, to int, m ContinuePrepare, out *protocols.Effects) {
-	part := n.newPromisePart(m)
-	if n.admitReply(now, to, Subject{Ballot: m.Ballot, Slot: m.From}, sizeOfVotes(part.Accepted)) {
+	part := n.newPromisePart(m, n.replyBytes(to, true))
+	if n.admitPromise(now, to, part.Accepted, out) {
 		n.sendWhenDurable(to, part, nil, out)
 	}
+}
+
+// admitPromise is admitReply for a promise with the given votes. The request does not identify the reply,
+// because its first slot rises while the candidate catches up.
+func (n *Node) admitPromise(now time.Duration, to int, votes []Vote, out *protocols.Effects) bool {
+	return len(votes) == 0 || n.admitReply(now, to, Subject{Ballot: n.Promised, Slot: votes[0].Slot}, sizeOfVotes(votes), out)
 }
 
 // newPromisePart returns the next part of a phase 1 promise that is too large for one message. The
 // part holds this acceptor's votes (accepted values), starting at the slot m.From. Votes in the
 // promised ballot are omitted, because the candidate itself proposed those values.
-func (n *Node) newPromisePart(m ContinuePrepare) PromisePart {
+func (n *Node) newPromisePart(m ContinuePrepare, maxBytes int) PromisePart {
 	protocols.Assert(m.Ballot == n.Promised, "an acceptor continues only its latest promise")
 	p := PromisePart{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes(), First: m.From}
-	p.Accepted, p.Next = n.votesFrom(m.From, maxBatchBytes, m.Ballot)
+	p.Accepted, p.Next = n.votesFrom(m.From, maxBytes, m.Ballot)
 	return p
 }
 

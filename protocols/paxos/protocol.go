@@ -50,6 +50,8 @@ func Protocol() protocols.Protocol {
 			"paxos.SnapshotRequest": SnapshotRequest{},
 			"paxos.SnapshotPart":    SnapshotPart{},
 			"paxos.Handover":        Handover{},
+			"paxos.Probe":           Probe{},
+			"paxos.ProbeReply":      ProbeReply{},
 		}),
 		New:                 newNode,
 		SupportsLearners:    true,

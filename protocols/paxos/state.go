@@ -76,7 +76,7 @@ type Node struct {
 	Outgoing OutgoingSnapshot
 	// Receivers lists the nodes that have been sent a snapshot, and are still catching up.
 	Receivers []Receiver
-	// LargeReplies holds the last large reply to each node that still sends requests.
+	// LargeReplies holds the last large replies to each node that still sends requests.
 	LargeReplies []LargeReply
 	// Incoming is the snapshot that this node is fetching.
 	Incoming IncomingSnapshot
