@@ -155,7 +155,7 @@ func (n *Node) maxAcceptAhead() uint64 { return 4*n.Options.Alpha + 1024 }
 // ballot. The reply, an Accepted message, is sent once the accepted values are on disk.
 func (m Accept) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.rejectIfStale(from, m.Ballot, out) {
-		n.Grace.observe(wireSize(m.Values))
+		n.Grace.Observe(wireSize(m.Values))
 		return
 	}
 	n.follow(from, m.Ballot, out)

@@ -2,7 +2,6 @@ package paxos
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -49,40 +48,17 @@ func (n *Node) stageTimeout() uint64 {
 	return n.Proposer.Timeout + n.Grace.Intervals + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
 }
 
-// Grace lengthens a node's timeouts while ballots fail over large values. A link carries no heartbeat while
-// it transmits a value, and every ballot transmits the undecided values again. If that takes longer than the
-// timeouts, no ballot succeeds until both the leader and its followers wait longer.
-type Grace struct {
-	// Intervals is the number of heartbeat intervals that is added to the timeouts.
-	Intervals uint64
-	// Bytes is the largest size that has been observed since the node last promised a ballot, or 0.
-	Bytes int
-}
-
-// minGraceBytes is the size below which values are not taken for the cause of a failed ballot.
-const minGraceBytes = 8 << 10
-
-// observe records that the next ballot may have to transmit values of the given size.
-func (g *Grace) observe(bytes int) {
-	if bytes >= minGraceBytes {
-		g.Bytes = max(g.Bytes, bytes)
-	}
-}
-
-// extendGrace doubles the grace period for a new ballot, up to what the values need on the thinnest link.
+// extendGrace lengthens the timeouts for a new ballot, if it has to transmit large values.
 func (n *Node) extendGrace() {
-	g, timeout := &n.Grace, n.Options.ElectionTimeout
-	g.observe(n.openBytes())
-	needed := n.Options.intervals(flow.MaxTransmission(g.Bytes))
-	extended := min(2*g.Intervals+timeout, needed, timeout<<maxBackoffDoublings)
-	*g = Grace{Intervals: max(g.Intervals, extended)}
+	n.Grace.Observe(n.openBytes())
+	n.Grace.Extend(n.Options.ElectionTimeout, n.Options.duration(1))
 }
 
 // graceOnTick shortens the grace period while the node is the established leader, or hears a leader.
 func (n *Node) graceOnTick() {
 	hearsLeader := n.Leader != 0 && n.Leader != n.Self && n.Silence == 0
 	if hearsLeader || n.isLeader() {
-		n.Grace = Grace{Intervals: max(n.Grace.Intervals, 1) - 1}
+		n.Grace.Shorten()
 	}
 }
 

@@ -149,7 +149,7 @@ func (n *Node) votesFrom(firstSlot uint64, maxBytes int, skipBallot Ballot) (vot
 // handle processes an acceptor's promise at the candidate n. It keeps the highest-ballot vote
 // reported for each slot, and counts the promise toward a quorum. The sender is n.Nodes[from].
 func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	n.Grace.observe(sizeOfVotes(m.Accepted))
+	n.Grace.Observe(sizeOfVotes(m.Accepted))
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {
 		return

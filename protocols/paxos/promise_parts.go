@@ -90,7 +90,7 @@ func (m ContinuePrepare) handle(n *Node, now time.Duration, from int, out *proto
 // merges the votes in that part with those already received, and requests the next part. The
 // promise counts toward a quorum once its last part has arrived and no earlier part is missing.
 func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	n.Grace.observe(sizeOfVotes(m.Accepted))
+	n.Grace.Observe(sizeOfVotes(m.Accepted))
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || proposer.Responders&bit(from) != 0 && proposer.Disks[from] == m.Disk ||
 		n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {

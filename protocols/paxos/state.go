@@ -130,7 +130,7 @@ type Node struct {
 	RequestedRead uint64
 
 	// Grace lengthens the timeouts while ballots fail over large values.
-	Grace Grace
+	Grace flow.Grace
 }
 
 // CurrentLeader returns the leader, which may be this node, or 0 if this node knows of none.

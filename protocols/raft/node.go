@@ -135,6 +135,9 @@ func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termMessage
 	if m.term() == n.Meta.Term {
 		return true
 	}
+	if late, ok := m.(AppendEntries); ok {
+		n.observeSizes(late.Entries)
+	}
 	switch m.(type) {
 	case PreVote, RequestVote, AppendEntries:
 		out.Send(from, StaleTerm{Term: n.Meta.Term})

@@ -245,7 +245,7 @@ var changedByRestart = []string{
 	// These are volatile.
 	"Role", "Leader", "LeaderLeaseEnd", "BlocksCandidate", "Peers", "Leadership", "Clients", "Storage", "Compaction", "IncomingSnapshot",
 	// These describe the health of one process.
-	"QuorumLossReported", "DiskHealth", "Candidacy", "Starvation",
+	"QuorumLossReported", "DiskHealth", "Candidacy", "Starvation", "Grace",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
 	"Meta.Term", "Meta.VotedFor", "Meta.Incarnation", "Meta.LogTerm", "Meta.LastSnapshot", "Log", "CommitIndex", "Sessions", "Configurations",
 }

@@ -90,6 +90,7 @@ func (n *Node) sendAppend(p *Progress, prevIndex uint64, entries []Entry, out *p
 // commit index. The reply is sent once the entries are on disk.
 func (n *Node) onAppendEntries(now time.Duration, m AppendEntries, out *protocols.Effects) {
 	n.Starvation.OnHeartbeat(m.Padding)
+	n.shortenGrace()
 	reply := AppendReply{Term: m.Term, Disk: n.Self.Disk, Match: m.Prev, Round: m.Round, Lease: m.Lease, StarvedBytes: n.starvedBytes(), Padding: m.Padding}
 	// Entries that the log has are skipped: a late message must not cut off later ones.
 	entries := m.Entries

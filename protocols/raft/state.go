@@ -72,6 +72,8 @@ type Node struct {
 	Candidacy grayfailure.Candidacy
 	// Starvation detects forwarded writes that never reach the leader.
 	Starvation grayfailure.Starvation
+	// Grace lengthens the timeouts while terms fail over large entries.
+	Grace flow.Grace
 }
 
 // Server identifies a voter: a node together with its disk. A node with a replaced disk has
