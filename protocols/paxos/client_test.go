@@ -16,3 +16,16 @@ func TestLateRequestDoesNotDisplaceTheNextOne(t *testing.T) {
 		t.Errorf("the client waits for request 2, but the node has %+v", writes)
 	}
 }
+
+func TestReadBehindAnotherWaitsForNoTick(t *testing.T) {
+	for _, id := range []protocols.NodeID{1, 2} {
+		c := newCluster(t, nil)
+		for _, client := range []protocols.ClientID{1, 2} {
+			c.step(id, protocols.Requested{Client: client, Request: 1, Command: kv.Command{Op: kv.Get, Key: "k"}})
+		}
+		c.drain()
+		if reads := c.nodes[id].Reads; len(reads) > 0 {
+			t.Errorf("node %d has not answered %+v", id, reads)
+		}
+	}
+}

@@ -39,6 +39,7 @@ const (
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	promised, chosen, hadDiverged := n.Promised, n.Chosen, n.DivergedFrom != 0
 	wasFull := n.WriteWindow.IsFull()
+	awaitedReadIndex := n.RequestedRead != 0
 	switch e := event.(type) {
 	case protocols.Received:
 		position, known := n.positionOf(e.From)
@@ -64,6 +65,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 	if wasFull && !n.WriteWindow.IsFull() && n.DivergedFrom == 0 {
 		n.submitWaiting(now, out)
+	}
+	if awaitedReadIndex && n.RequestedRead == 0 {
+		n.requestReadIndex(now, out) // This is for the reads that have arrived meanwhile.
 	}
 	n.flush(out)
 	n.checkHealth(now, out)
