@@ -57,6 +57,8 @@ func Protocol() protocols.Protocol {
 		SupportsLearners:    true,
 		SupportsReconfigure: true,
 		Timeouts:            protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
+		// Phase 1 waits for two fsyncs in a row, and a real one can take half a second.
+		ServerDefaults: protocols.ParseSettings("electionTimeout=10"),
 		Lab: protocols.Lab{
 			CanProgress: canProgress,
 			Invariants: append(steprule.Invariants(), protocols.StandardInvariants(
