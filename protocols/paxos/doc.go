@@ -73,7 +73,7 @@
 // reads may be stale, but nothing else breaks.
 //
 // Progress needs links that carry one command within the election timeout, and one part of a
-// snapshot within four.
+// snapshot within four. A larger command interrupts service until the timeouts have grown to suit it.
 //
 // Q1 and Q2 may differ (flexible quorums), as long as q1 + q2 is more than the
 // number of members.

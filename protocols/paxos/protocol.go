@@ -119,6 +119,7 @@ func checkModels() []protocols.CheckModel {
 		{Name: "growth-and-crashes", Bounds: "rules=on members=1 clients=1 changes=1 alpha=1 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
 		{Name: "small-phase-1-quorum", Bounds: oneCrash + "q1=1 q2=3 reads=log asks=turns", Situations: newLeader},
 		{Name: "small-phase-2-quorum", Bounds: oneCrash + "q1=3 q2=1 batch=1 pipeline=1", Situations: newLeader},
+		{Name: "four-acceptors", Bounds: "rules=on nodes=4 q1=3 q2=2 start=leader clients=2 hints=all cuts=1" + noFaults, Situations: []string{"proposed " + textReproposed}},
 		{Name: "single-decree", Bounds: oneCrash + "slots=1 backoff=off reads=local", Situations: newLeader},
 		{
 			Name:       "no-pre-vote",

@@ -61,7 +61,7 @@
 // # What it assumes
 //
 // Progress needs links that carry one command within the election timeout, and one chunk of a
-// snapshot within four.
+// snapshot within four. A larger command interrupts service until the timeouts have grown to suit it.
 //
 // Links may lose, duplicate, delay and reorder messages, but not forge them. Safety depends on
 // clocks only with reads=lease; read.go states the bound. Any minority of the voters may lose

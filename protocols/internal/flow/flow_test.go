@@ -51,3 +51,63 @@ func TestLateAcknowledgementLowersTheLimitAndDelaysResending(t *testing.T) {
 		t.Fatalf("after Clear: %+v", w)
 	}
 }
+
+func TestWindowStaysWithinItsLimits(t *testing.T) {
+	w := Window{Limit: 1}
+	w.Add(0, 1, minLimit-1)
+	if w.IsFull() || w.IsStuck(time.Hour, timeout) || w.BatchBytes() != minLimit/2 {
+		t.Errorf("below the smallest limit: %+v", w)
+	}
+	w.Add(time.Second, 2, 1)
+	if !w.IsFull() || w.IsStuck(time.Second+4*timeout, timeout) || !w.IsStuck(time.Second+5*timeout, timeout) {
+		t.Errorf("at the smallest limit: %+v", w)
+	}
+	w.AckThrough(time.Second, 2, timeout)
+	if w.Limit != maxGrowth*minLimit {
+		t.Errorf("after an immediate reply: %+v", w)
+	}
+	w.Add(0, 3, minLimit)
+	w.Ack(time.Hour, 3, timeout)
+	if w.RoundTrip != 2*timeout || w.IsFull() {
+		t.Errorf("after an outage: %+v", w)
+	}
+	w.Limit = 1 << 30
+	if w.BatchBytes() != maxBatchBytes {
+		t.Errorf("on a fast link a batch has %d bytes", w.BatchBytes())
+	}
+}
+
+func TestWritesWaitInABurstButNotInALastingOverload(t *testing.T) {
+	var o Overload
+	for _, test := range []struct {
+		isFull      bool
+		ticks, want uint64
+	}{{true, 1, 30}, {true, 29, 30}, {true, 1, 2}, {false, 1, 10}, {true, 1, 30}} {
+		for range test.ticks {
+			o.OnTick(test.isFull)
+		}
+		if got := o.MaxWait(10, 5); got != test.want {
+			t.Errorf("%+v: a write waits for %d ticks", test, got)
+		}
+	}
+}
+
+func TestGraceGrowsOnlyAsFarAsTheValuesNeed(t *testing.T) {
+	for bytes, want := range map[int]uint64{minLimit - 1: 0, minLimit: 16, 1 << 20: 5 * maxGraceTimeouts} {
+		var g Grace
+		for range 10 {
+			g.Observe(bytes)
+			g.Extend(5, timeout/5)
+		}
+		g.Extend(5, timeout/5)
+		if g.Intervals != want {
+			t.Errorf("%d bytes get %d intervals, want %d", bytes, g.Intervals, want)
+		}
+		for range want + 1 {
+			g.Shorten()
+		}
+		if g != (Grace{}) {
+			t.Errorf("under a working leader %+v is left", g)
+		}
+	}
+}

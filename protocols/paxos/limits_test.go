@@ -1,0 +1,114 @@
+package paxos
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+)
+
+// These tests reach the constant limits that generated runs seldom or never reach.
+
+// sentOf returns the messages of type M in flight.
+func sentOf[M protocols.Message](c *cluster) (sent []M) {
+	for _, e := range c.queue {
+		received, _ := e.event.(protocols.Received)
+		if m, ok := received.Message.(M); ok {
+			sent = append(sent, m)
+		}
+	}
+	return sent
+}
+
+func (c *cluster) receive(to, from protocols.NodeID, m protocols.Message) {
+	c.step(to, protocols.Received{From: from, Message: m})
+}
+
+func put(bytes int) kv.Command {
+	return kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", bytes)}
+}
+
+func TestWriteThatMeetsAFullQueueIsForwardedAgain(t *testing.T) {
+	c := newCluster(t, nil)
+	for i := range uint64(maxQueueLength + 100) {
+		c.receive(1, 3, Forward{Request: i, Command: put(1)})
+	}
+	c.step(2, protocols.Requested{Client: 1, Request: 1, Command: put(1)})
+	if length := len(c.nodes[1].Proposer.Queue); length != maxQueueLength {
+		t.Fatalf("the queue has %d commands", length)
+	}
+	for _, want := range []int{1, 0} {
+		c.drain()
+		if got := len(c.nodes[2].Writes); got != want {
+			t.Fatalf("%d writes wait, want %d", got, want)
+		}
+		c.tick(2)
+	}
+}
+
+func TestAcceptorIgnoresProposalsFarAhead(t *testing.T) {
+	c := newCluster(t, nil)
+	n := c.nodes[2]
+	for _, slot := range []uint64{n.maxAcceptAhead() + 1, n.maxAcceptAhead()} {
+		c.receive(2, 1, Accept{Ballot: n.Promised, First: slot, Values: []protocols.Record{Noop{}}})
+		want := slot == n.maxAcceptAhead()
+		if (n.Log.entryAt(slot) != nil) != want || (len(n.Storage.Deferred)+len(sentOf[Accepted](c)) > 0) != want {
+			t.Errorf("slot %d has the vote %v, and the replies are %v", slot, n.Log.entryAt(slot), n.Storage.Deferred)
+		}
+	}
+}
+
+func TestReplyToAForgottenRoundGrantsNoLease(t *testing.T) {
+	c := newCluster(t, map[string]string{"reads": "lease"})
+	n := c.nodes[1]
+	n.Options.HolderLease = time.Second
+	c.tick(1)
+	forgotten := n.Proposer.Round
+	c.now += time.Minute
+	for range maxTrackedRounds {
+		c.tick(1)
+	}
+	for _, round := range []uint64{forgotten, forgotten + 1} {
+		c.receive(1, 2, HeartbeatReply{Ballot: n.Promised, Round: round})
+		if got := n.holdsLease(c.now); got != (round > forgotten) {
+			t.Errorf("after the reply to round %d of %d, holdsLease is %t", round, n.Proposer.Round, got)
+		}
+	}
+}
+
+func TestLargeReplyIsRepeatedOnlyAfterItHasLeftTheLink(t *testing.T) {
+	c := newCluster(t, nil)
+	n := c.nodes[2]
+	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: put(5000)})
+	c.drain()
+	value := Command{Command: put(5000)}
+	c.receive(2, 1, Accept{Ballot: n.Promised, First: 2, Values: []protocols.Record{value, value}})
+	c.drain()
+	ballot := n.Promised.After(3)
+	c.receive(2, 3, Prepare{Ballot: ballot, From: 4}) // This puts the promise on disk.
+	c.drain()
+	askAndExpect := func(copies int) {
+		t.Helper()
+		for i := range uint64(20) {
+			c.tick(2)
+			c.receive(2, 3, LearnRequest{From: 1})
+			c.receive(2, 3, Prepare{Ballot: ballot, From: 1 + i%2})
+		}
+		parts, batches := sentOf[PromisePart](c), sentOf[Learn](c)
+		if len(parts) != copies || len(batches) != copies || len(parts[0].Accepted) != 1 {
+			t.Fatalf("%d parts and %d batches are sent, want %d each, with one value", len(parts), len(batches), copies)
+		}
+	}
+	askAndExpect(1)
+	for _, probe := range sentOf[Probe](c) {
+		c.receive(3, 2, probe)
+	}
+	for range 2 { // The second time, the echoes are about an earlier copy.
+		for _, echo := range sentOf[ProbeReply](c) {
+			c.receive(2, 3, echo)
+		}
+		askAndExpect(2)
+	}
+}
