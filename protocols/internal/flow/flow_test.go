@@ -111,3 +111,16 @@ func TestGraceGrowsOnlyAsFarAsTheValuesNeed(t *testing.T) {
 		}
 	}
 }
+
+func TestAckOnlyKeepsTheOvertakenMessages(t *testing.T) {
+	var w Window
+	for id := range uint64(3) {
+		w.Add(0, id, minLimit)
+	}
+	w.AckOnly(1, 9, timeout)
+	w.AckOnly(1, 1, timeout)
+	w.AckOnly(1, 0, timeout)
+	if w.Bytes != minLimit || w.InFlight[0].ID != 2 || w.Limit != maxGrowth*minLimit {
+		t.Errorf("only message 2 should be left, and only message 0 measured: %+v", w)
+	}
+}
