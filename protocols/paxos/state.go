@@ -76,7 +76,7 @@ type Node struct {
 	Outgoing OutgoingSnapshot
 	// Receivers lists the nodes that have been sent a snapshot, and are still catching up.
 	Receivers []Receiver
-	// LargeReplies holds the last large reply to each node that still sends requests.
+	// LargeReplies holds the last large replies to each node that still sends requests.
 	LargeReplies []LargeReply
 	// Incoming is the snapshot that this node is fetching.
 	Incoming IncomingSnapshot
@@ -130,7 +130,7 @@ type Node struct {
 	RequestedRead uint64
 
 	// Grace lengthens the timeouts while ballots fail over large values.
-	Grace Grace
+	Grace flow.Grace
 }
 
 // CurrentLeader returns the leader, which may be this node, or 0 if this node knows of none.

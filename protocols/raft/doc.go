@@ -22,6 +22,7 @@
 //   - read.go: linearizable reads by read index or by lease (section 6.4).
 //   - recovery.go: restarts, lost disks and damaged records.
 //   - gray_failure.go: stalled disks, and leaders that are heard but cannot replicate.
+//   - large_entries.go: entries that need more than an election timeout to cross a link.
 //
 // # How it fits into the lab
 //
@@ -60,7 +61,7 @@
 // # What it assumes
 //
 // Progress needs links that carry one command within the election timeout, and one chunk of a
-// snapshot within four.
+// snapshot within four. A larger command interrupts service until the timeouts have grown to suit it.
 //
 // Links may lose, duplicate, delay and reorder messages, but not forge them. Safety depends on
 // clocks only with reads=lease; read.go states the bound. Any minority of the voters may lose
