@@ -180,14 +180,15 @@ func (m *livenessMonitor) observeLeader(step *sim.Step, leader protocols.NodeID)
 		return
 	}
 	if slices.Contains(m.currentCore().nodes, step.Node) {
-		if !m.guarantees.ElectsWithoutFault && (m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)) {
+		hasStarted := n.leader != noLeaderNeeded && leader != noLeaderNeeded // A bootstrap node hides its replicator until then.
+		if hasStarted && !m.guarantees.ElectsWithoutFault && (m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)) {
 			name := m.run.Setup.Name
 			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", roundTime(step.Time)))
 		}
 		m.setSteady(false, step.Time)
 	}
 	n.leader, n.leaderSince = leader, step.Time
-	if leader == 0 || slices.ContainsFunc(m.nodes, func(other watchedNode) bool { return other.leader != leader }) {
+	if leader == 0 || leader == noLeaderNeeded && m.hasLeader || slices.ContainsFunc(m.nodes, func(other watchedNode) bool { return other.leader != leader }) {
 		m.agreedAt = sim.Forever
 	} else {
 		m.agreedAt = step.Time

@@ -75,7 +75,7 @@ func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 			count++
 		}
 	}
-	return 2*count > len(c.Members)
+	return 2*count > zab.Configuration{Members: c.Members, Disks: c.Disks}.VoterCount()
 }
 
 // diskOf returns the ID of the disk of the server s.Nodes[nodeIndex], as far as this leader knows.

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/steprule"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/fuzzer"
 	"quorumlab/protocols/zookeeper/tree"
@@ -161,6 +162,13 @@ func (c *Checker) observeServer(s *server, node protocols.Node) {
 	}
 	before := s.zxid
 	s.advanceClock(c.step.Clock)
+	if filter, ok := protocols.As[steprule.Filter](node); ok {
+		leader := s.node.Leader
+		s.isLeaderLinkClosed = leader != 0 && leader != s.id && filter.Withholds(protocols.Received{From: leader})
+	}
+	if s.isLeaderLinkClosed {
+		s.lastForward = s.clock
+	}
 	c.onEvent(s)
 	for _, effect := range c.step.Effects {
 		switch e := effect.(type) {
