@@ -108,9 +108,9 @@ func drawFullLinks(r *rand.Rand) string {
 	size := pick(r, 1000, 5000)
 	return fmt.Sprintf(`cluster: {nodes: %d}
 links: {delay: %s, bandwidth: %dB/s}
-clients: [{count: %d, timeout: 10s}]
+clients: [{count: %d, timeout: %s}]
 workload: {random: {from: 13s, rate: 4/s, keys: 500, size: %d, mix: {write: 1}}}
-`, pick(r, 3, 5), pick(r, "1ms", "20ms"), pick(r, 20, 40)*size, pick(r, 15, 30, 60), size)
+`, pick(r, 3, 5), pick(r, "1ms", "20ms"), pick(r, 20, 40)*size, pick(r, 15, 30, 60), pick(r, "2s", "10s"), size)
 }
 
 // drawSlowDisks offers more requests than the disks can sync one by one.
@@ -136,6 +136,23 @@ timeline:
 `, pick(r, "200KB/s", "400KB/s"))
 }
 
+// drawSlowFollower lets two nodes serve more than the links to the third carry. Then one of the two crashes, so that
+// the others depend on whatever has piled up in those links.
+func drawSlowFollower(r *rand.Rand) string {
+	return fmt.Sprintf(`cluster: {nodes: 3, tick: 100ms}
+links: {delay: 200us}
+clients: [{name: busy, at: n1}, {name: later, at: n3}]
+workload:
+  random:
+    - {from: 4s, until: 8s, %s, clients: [busy]}
+    - {from: 15s, rate: 2/s, keys: [x], mix: {write: 1}, clients: [later]}
+timeline:
+  - {at: 2s, lead: n1}
+  - {at: 3s, links: {bandwidth: 5KB/s}, between: [n1 -> n3, n2 -> n3]}
+  - {at: 8s, crash: %s}
+`, pick(r, "rate: 1000/s, keys: 500, mix: {read: 1}", "rate: 50/s, keys: 4, size: 100, mix: {write: 1}"), pick(r, "n2", "n2", "n1"))
+}
+
 // drawContention lets transactions compete for few keys or for many.
 func drawContention(r *rand.Rand) string {
 	return fmt.Sprintf(`cluster: {nodes: %d, disk: {latency: %s}}
@@ -157,6 +174,7 @@ func TestSiblingsServeAlike(t *testing.T) {
 		"logs, slow disks":                {replicatedLogs, drawSlowDisks, nil},
 		"logs, entries over a thin link":  {replicatedLogs, drawThinLink, nil},
 		"logs, snapshot over a thin link": {replicatedLogs, drawThinLink, smallLogs},
+		"logs, slow follower":             {replicatedLogs, drawSlowFollower, nil},
 		"commit, full links":              {commitProtocols, drawFullLinks, nil},
 		"commit, slow disks":              {commitProtocols, drawSlowDisks, nil},
 		"commit, contention":              {commitProtocols, drawContention, nil},
@@ -189,20 +207,22 @@ func TestSiblingsServeAlike(t *testing.T) {
 func TestTenfoldLoadKeepsTheThroughput(t *testing.T) {
 	const scenario = `cluster: {nodes: 3}
 links: {delay: 1ms, bandwidth: 40KB/s}
-clients: [{count: %d, at: n1, timeout: 20s}]
+clients: [{count: %d, at: n1, timeout: %s}]
 workload: {random: {from: 3s, rate: 2/s, keys: 1000, size: 2000, mix: {write: 1}}}
-until: 15s
+until: 20s
 `
 	for _, protocol := range []string{"zab", "raft", "paxos", "primarybackup", "quorumstore"} {
 		t.Run(protocol, func(t *testing.T) {
-			perSecond := func(clients int) float64 {
-				return float64(serviceIn(play(t, protocol, fmt.Sprintf(scenario, clients), 1), 5*time.Second, 15*time.Second).completed) / 10
+			perSecond := func(clients int, timeout string) float64 {
+				return float64(serviceIn(play(t, protocol, fmt.Sprintf(scenario, clients, timeout), 1), 10*time.Second, 20*time.Second).completed) / 10
 			}
-			best := max(perSecond(6), perSecond(12), perSecond(30))
-			overloaded := perSecond(max(60, int(10*best/2)))
-			t.Logf("%.1f writes a second at best, and %.1f if ten times as many are offered", best, overloaded)
-			if best == 0 || overloaded < 0.7*best {
-				t.Error("that is less than 70%")
+			best := max(perSecond(12, "20s"), perSecond(30, "20s"))
+			for _, timeout := range []string{"20s", "2s"} {
+				overloaded := perSecond(max(60, int(10*best/2)), timeout)
+				t.Logf("%.1f writes a second at best, and %.1f if ten times as many are offered by clients that wait for %s", best, overloaded, timeout)
+				if best == 0 || overloaded < 0.7*best {
+					t.Error("that is less than 70%")
+				}
 			}
 		})
 	}
