@@ -47,7 +47,8 @@ func (r *Recording) healthyCore(since time.Duration) core {
 	if mayDrop := setup.Protocol.Lab.MayDropNonVoters; mayDrop != nil && mayDrop(setup.Parameters) {
 		healthy = selectNodes(healthy, func(id protocols.NodeID) bool { return slices.Contains(r.Membership.Latest, id) })
 	}
-	return core{quorum: quorum, nodes: selectNodes(r.withAllData(healthy, since), r.reachesEveryLeader)}
+	isInCore := func(id protocols.NodeID) bool { return r.hasOrCanGetData(id, healthy, since) && r.reachesEveryLeader(id) }
+	return core{quorum: quorum, nodes: selectNodes(healthy, isInCore)}
 }
 
 // selectNodes returns the nodes that satisfy a condition.
@@ -103,6 +104,15 @@ func (r *Recording) withAllData(group []protocols.NodeID, at time.Duration) []pr
 		return group
 	}
 	return intact
+}
+
+// hasOrCanGetData reports whether a node had all its data at the given time, or can get it from the healthy nodes that it reaches.
+func (r *Recording) hasOrCanGetData(id protocols.NodeID, healthy []protocols.NodeID, at time.Duration) bool {
+	if !r.Health.NeedsRepair(id, at) {
+		return true
+	}
+	neighbors := selectNodes(healthy, func(peer protocols.NodeID) bool { return r.areConnected(id, peer) })
+	return slices.Contains(r.withAllData(neighbors, at), id)
 }
 
 // reachesEveryLeader reports whether a server is connected to each node that could lead. A node whose links lose large

@@ -287,6 +287,9 @@ func TestLivenessIsNeitherBlindNorUnfair(t *testing.T) {
 			workload: {random: {until: 50s, rate: 2/s, keys: 6}}`, "", verdict.Holds},
 		"clients give up too soon": {`protocol: raft, links: {delay: 60ms}, until: 30s, liveness: {within: 10s},
 			clients: [{timeout: 100ms}], workload: {random: {rate: 2/s, mix: {read: 1}}}`, "", verdict.Unknown},
+		"a repair needs a node that is cut off": {`protocol: quorumstore, cluster: {nodes: 5}, parameters: {n: 5}, until: 30s, liveness: {within: 10s},
+			timeline: [{at: 3s, disk: n4, lost: true}, {at: 3s, partition: [[n5], [rest]]}, {at: 4s, restart: n4}],
+			clients: [{at: n1}], workload: {random: {rate: 2/s, mix: {write: 1}}}`, "", verdict.Holds},
 		"clients are far away": {`protocol: raft, links: {client-delay: {uniform: [1ms, 300ms]}}, until: 30s, liveness: {within: 10s},
 			clients: [{timeout: 500ms}], workload: {random: {until: 25s, rate: 2/s}}`, "", verdict.Holds},
 	} {
