@@ -41,25 +41,27 @@ func (n *Node) submitBacklog(now time.Duration, out *protocols.Effects) {
 		switch {
 		case !n.Window.IsFull() || !w.isThrottled():
 			n.admitWrite(now, w, out)
-		case now-w.QueuedAt > n.backlogTimeout():
-			n.Overloaded = true
+		case n.hasWaitedTooLong(now, w):
 			out.Refuse(w.Client, w.Request, protocols.Busy)
 		default:
+			if end := now + n.Options.syncTimeout(); n.BurstEnd == 0 || end < n.BurstEnd { // The clock may jump back.
+				n.BurstEnd = end
+			}
 			return
 		}
 		n.Backlog = queue.DropFirst(n.Backlog)
 	}
-	n.Overloaded = n.Overloaded && n.Window.IsFull()
+	if !n.Window.IsFull() {
+		n.BurstEnd = 0
+	}
 }
 
-// backlogTimeout returns how long a write may wait for the window. A burst may take syncLimit to drain. A
-// backlog that lasts longer only delays every write, until clients give up on those that are served
-// (Maurer, "Fail at Scale", ACM Queue 2015).
-func (n *Node) backlogTimeout() time.Duration {
-	if n.Overloaded {
-		return n.Options.syncTimeout() / 8
-	}
-	return n.Options.syncTimeout()
+// hasWaitedTooLong reports whether w must be refused. A burst may take syncLimit to drain. A backlog that
+// lasts longer, even one that does not grow, only delays every write, until clients give up on those that
+// are served (Maurer, "Fail at Scale", ACM Queue 2015).
+func (n *Node) hasWaitedTooLong(now time.Duration, w Write) bool {
+	isOverloaded := n.BurstEnd != 0 && now > n.BurstEnd
+	return isOverloaded && now-w.QueuedAt > n.Options.syncTimeout()/8
 }
 
 // admitWrite submits w, and keeps it in the window until it is delivered.
