@@ -316,7 +316,8 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 		return protocols.Conflict
 	}
 	command.Context = cmp.Or(command.Context, n.ActiveConfig.Configuration.Context)
-	command.Addresses, command.Disks = n.memberAddresses(command), n.votingDisks(command.Members)
+	command.Addresses = n.memberAddresses(command)
+	command.Disks = n.votingDisks(command)
 	for i, disk := range command.Disks {
 		if DiskID(disk) == damagedDisk || DiskID(disk) == unknownDisk && !hasAddress(command, i) {
 			return protocols.NoQuorum // A member without a usable disk could never vote.
@@ -388,13 +389,18 @@ func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 // may vote. Votes are tied to a disk because a node with a replacement disk has forgotten its
 // promises. Normally the number is that of the member's current disk. An existing member that has
 // not synchronized with this leader keeps its number from the old configuration.
-func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
-	disks := make([]uint64, len(members))
-	for i, id := range members {
+func (n *Node) votingDisks(command protocols.Reconfigure) []uint64 {
+	disks := make([]uint64, len(command.Members))
+	for i, id := range command.Members {
 		p := n.addNode(id)
-		disks[i] = uint64(n.Disks[p])
-		if away := p != n.Position && n.Leading.Learners[p].Stage != Serving; away && n.ActiveConfig.Voters[p] != noDisk {
+		isAway := p != n.Position && n.Leading.Learners[p].Stage != Serving
+		switch {
+		case isAway && n.ActiveConfig.Voters[p] != noDisk:
 			disks[i] = uint64(n.ActiveConfig.Voters[p])
+		case isAway && hasAddress(command, i): // It may start with another disk than it last reported.
+			disks[i] = uint64(unknownDisk)
+		default:
+			disks[i] = uint64(n.Disks[p])
 		}
 	}
 	return disks
