@@ -2,6 +2,7 @@ package zab
 
 import (
 	"testing"
+	"time"
 
 	"quorumlab/protocols"
 )
@@ -14,6 +15,8 @@ type nodeDriver struct {
 	// out holds the effects of the last step.
 	out     protocols.Effects
 	persist protocols.Persist
+	// now is the node's clock, which only the test advances.
+	now time.Duration
 }
 
 // newNodeDriver starts node self of a cluster of three from disk. The write of its incarnation
@@ -34,7 +37,7 @@ func newNodeDriver(t *testing.T, self protocols.NodeID, disk protocols.Disk, set
 func (p *nodeDriver) step(event protocols.Event) {
 	p.t.Helper()
 	p.out = nil
-	p.node.Step(0, event, &p.out)
+	p.node.Step(p.now, event, &p.out)
 	for _, effect := range p.out {
 		switch e := effect.(type) {
 		case protocols.Persist:

@@ -201,3 +201,159 @@ func TestRepairAcrossTheSnapshotSurvivesARestart(t *testing.T) {
 		t.Errorf("the node cannot use its disk %+v", p.disk)
 	}
 }
+
+func TestStandingBacklogIsAnOverload(t *testing.T) {
+	p := newFollower(t)
+	client := protocols.ClientID(0)
+	for counter := uint32(1); len(replies(p)) == 0; counter++ {
+		if p.now > time.Second {
+			t.Fatal("every write still waits for 300 ms")
+		}
+		for len(p.node.Backlog) < 3 {
+			client++
+			p.step(protocols.Requested{Client: client, Request: 1, Command: increment{}})
+		}
+		oldest := Transaction{Zxid: makeZxid(1, counter), Client: protocols.ClientID(counter), Request: 1, Command: increment{}}
+		p.receive(3, Inform{Epoch: 1, Transaction: oldest})
+		p.node.Window.Limit = 0 // The window must not grow.
+		p.finishWrite()
+		p.now += testTick
+		p.fireTick()
+	}
+	if got := replies(p); got[0].Refusal != protocols.Busy {
+		t.Errorf("the replies are %v", got)
+	}
+}
+
+func TestFormerDiskOfAnAbsentMemberIsNotAdmitted(t *testing.T) {
+	p := newLeader(t)
+	p.receive(2, FollowerInfo{Attempt: 8})
+	p.receive(2, AckEpoch{Attempt: 8, Epoch: 1})
+	p.receive(2, AckNewLeader{Attempt: 8, Epoch: 1})
+	p.receive(4, ObserverInfo{Attempt: 9})
+	p.receive(4, Close{Attempt: 9})
+	change := members(1, 2, 3, 4)
+	change.Addresses = []string{"a", "b", "c", "d"}
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: change})
+	if quorum := p.node.PendingConfig.Quorum; quorum != 2 {
+		t.Errorf("the new quorum is %d", quorum)
+	}
+}
+
+func TestSlowObserverDoesNotKeepALeaderWithoutAQuorum(t *testing.T) {
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.finishWrite()
+	p.electLeader(3)
+	p.receive(1, FollowerInfo{Attempt: 7})
+	p.receive(4, ObserverInfo{Attempt: 8})
+	p.finishWrite()
+	p.receive(1, AckEpoch{Attempt: 7, Epoch: 1, CountsForQuorum: true})
+	p.receive(4, AckEpoch{Attempt: 8, Epoch: 1})
+	for range 10 * p.node.Options.InitLimit {
+		p.receive(4, SnapNext{Attempt: 8, Epoch: 1})
+		p.fireTick()
+	}
+	if p.node.Role != Looking {
+		t.Error("the node still leads")
+	}
+}
+
+func TestLeaderThatCannotCommitWaitsOnlyForAVoterThatSynchronizes(t *testing.T) {
+	for learner, waits := range map[protocols.NodeID]bool{2: true, 4: false} {
+		p := newLeader(t)
+		p.step(protocols.Requested{Client: 1, Request: 1, Command: increment{}})
+		p.finishWrite()
+		p.receive(learner, FollowerInfo{Attempt: 8})
+		p.receive(learner, AckEpoch{Attempt: 8, Epoch: 1})
+		for ; p.now < 2*p.node.Options.commitTimeout(); p.now += testTick {
+			p.receive(learner, SnapNext{Attempt: 8, Epoch: 1})
+		}
+		if p.node.isServing() != waits || p.node.BackingOff == waits {
+			t.Errorf("while node %d synchronizes, the node is %v", learner, p.node.Role)
+		}
+	}
+}
+
+func TestLeaderStepsDownWhenItDropsItsLastFollower(t *testing.T) {
+	p := newLeader(t)
+	p.receive(1, FollowerInfo{Attempt: 8}) // The follower stays in contact, but never finishes joining.
+	for range 10 * p.node.Options.InitLimit {
+		p.receive(1, Touch{Epoch: 1})
+		p.fireTick()
+	}
+	if p.node.Role != Looking {
+		t.Error("the node still leads")
+	}
+}
+
+func TestEpochIsChosenWhenASlowFsyncReturns(t *testing.T) {
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.electLeader(3)
+	p.node.DiskHealth.Fsync.Waited = p.node.Options.syncTimeout() + 1
+	p.receive(1, FollowerInfo{Attempt: 7})
+	before := p.node.AcceptedEpoch
+	p.finishWrite()
+	if before != 0 || p.node.AcceptedEpoch != 1 {
+		t.Errorf("the epoch is %d during the fsync, and %d after it", before, p.node.AcceptedEpoch)
+	}
+}
+
+func TestAckCountsOnlyForASynchronizedLog(t *testing.T) {
+	p := newLeader(t)
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: increment{}})
+	p.finishWrite()
+	p.receive(2, FollowerInfo{Attempt: 8})
+	p.receive(2, Ack{Epoch: 1, Zxid: makeZxid(1, 1)})
+	p.expectSent(Close{Attempt: 8})
+	p.receive(1, Ack{Epoch: 1, Zxid: makeZxid(1, 2)})
+	p.expectSent(Close{Attempt: 7})
+}
+
+func TestLeaderYieldsToANewerConfiguration(t *testing.T) {
+	p := newLeader(t)
+	p.receive(2, FollowerInfo{Attempt: 8, Version: makeZxid(1, 1)})
+	p.expectSent(Close{Attempt: 7})
+}
+
+func TestVoteTellsANodeThatItIsTheOnlyMember(t *testing.T) {
+	change := txn(1, 1)
+	change.Command = members(3)
+	p := newNodeDriver(t, 3, diskOf(1, 1, change), nil)
+	p.receive(1, Notification{
+		State: ObservingLeader, Vote: Vote{Leader: 3}, Configuration: configurationOf(change.Zxid, members(3)),
+	})
+	if p.node.Role != LeadingFollowers {
+		t.Errorf("the node is %v", p.node.Role)
+	}
+}
+
+func TestRemovedNodeIsToldTheMembers(t *testing.T) {
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.receive(1, Notification{State: Looking, Configuration: configurationOf(makeZxid(1, 1), members(1, 3))})
+	p.receive(2, Notification{State: Looking, Vote: Vote{Leader: 2, Round: 1}})
+	if votes := sent[Notification](p); len(votes) != 1 || votes[0].Configuration.Version == 0 {
+		t.Errorf("the answer is %v", votes)
+	}
+}
+
+func TestAbsentFollowerIsNoSuccessor(t *testing.T) {
+	p := newLeader(t)
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: protocols.TransferLeadership{To: 2}})
+	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NoQuorum})
+}
+
+func TestFollowerHasNoSuccessorToName(t *testing.T) {
+	p := newFollower(t)
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: protocols.TransferLeadership{}})
+	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NotLeader})
+}
+
+func TestRefusedReadIsForgotten(t *testing.T) {
+	p := newFollower(t)
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: readCount{}})
+	p.step(protocols.Disconnected{Peer: 3})
+	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NoQuorum})
+	if len(p.node.Reads) != 0 {
+		t.Error("the read would be answered again")
+	}
+}
