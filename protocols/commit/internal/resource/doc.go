@@ -26,7 +26,9 @@
 // protocols.Conflict. This is wait-die (Rosenkrantz, Stearns and Lewis, "System Level Concurrency
 // Control for Distributed Database Systems", 1978), which cannot deadlock. Age is measured by the
 // conflicts that the coordinator has lost (Request.Priority), and then by its clock. A request also waits for a
-// holder with a single participant, and for its own predecessor (see Store.mayWaitFor).
+// holder with a single participant, and for its own predecessor (see Store.mayWaitFor). That can deadlock
+// only if the predecessor is undecided because its client has given up on it or its coordinator has
+// restarted. The timeout for votes then ends the deadlock.
 //
 // Waiters are served in order of arrival, so neither readers nor small transactions starve the others.
 // Only a waiter for a transaction that has timed out in doubt may be overtaken. A queue that is both

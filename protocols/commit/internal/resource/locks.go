@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -88,8 +89,9 @@ func (s *Store) findConflicts(r *Request) (mayWait, blocked bool, blocker ID) {
 	if len(earlier) == 0 || blocked && r.hasOneParticipant() {
 		return mayWait, blocked, blocker
 	}
-	needed := KeySet{}
-	needed.Add(r.Commands)
+	own := KeySet{}
+	own.Add(r.Commands)
+	needed := maps.Clone(own)
 	for i := len(earlier) - 1; i >= 0; i-- {
 		w := &earlier[i].Request
 		if !needed.Conflicts(w.Commands) || s.isAnyStalled(s.holdersAgainst(w)) {
@@ -100,7 +102,7 @@ func (s *Store) findConflicts(r *Request) (mayWait, blocked bool, blocker ID) {
 			needed.Add(w.Commands)
 			mayWait = mayWait && s.mayWaitForHolders(r, s.holdersAgainst(w))
 		} else {
-			mayWait = mayWait && s.mayWaitFor(r, w)
+			mayWait = mayWait && s.mayWaitFor(r, w, own.Conflicts(w.Commands))
 		}
 	}
 	return mayWait, blocked, blocker
@@ -114,22 +116,24 @@ func (b *Branch) executes(r *Request) bool {
 
 // mayWaitForHolders reports whether r may wait for all the holders. One with a single participant waits for nobody.
 func (s *Store) mayWaitForHolders(r *Request, holders []ID) bool {
+	conflicting := s.holdersAgainst(r)
 	return !slices.ContainsFunc(holders, func(id ID) bool {
 		b := s.Branches[id]
 		holder := Request{Transaction: id, StartTime: b.StartTime, Client: b.Client, Priority: b.Priority}
-		return len(b.Participants) > 1 && !b.executes(r) && !s.mayWaitFor(r, &holder)
+		return len(b.Participants) > 1 && !b.executes(r) && !s.mayWaitFor(r, &holder, slices.Contains(conflicting, id))
 	})
 }
 
 // mayWaitFor reports whether r may wait for a transaction with several participants. It may if it holds no locks
 // elsewhere or is older (wait-die). It may also wait for its predecessor, which is normally decided already:
-// neither a client nor a coordinator begins a transaction while it waits for one that conflicts with it.
+// a client has one request at a time, and a coordinator never has two undecided transactions that conflict.
+// conflicts is false if they do not, and r is only queued behind a request that waits for other.
 // Waiting for a stalled transaction would only block the keys that r has locked elsewhere.
-func (s *Store) mayWaitFor(r, other *Request) bool {
+func (s *Store) mayWaitFor(r, other *Request, conflicts bool) bool {
 	if r.hasOneParticipant() {
 		return true
 	}
-	isPredecessor := other.Client == r.Client || other.Transaction.Coordinator() == r.Transaction.Coordinator()
+	isPredecessor := other.Client == r.Client || conflicts && other.Transaction.Coordinator() == r.Transaction.Coordinator()
 	return (r.isOlder(other) || isPredecessor) && !slices.Contains(s.Stalled, other.Transaction)
 }
 
