@@ -69,13 +69,18 @@ func (n *Node) onExecute(from protocols.NodeID, m txnmanager.Execute, out *proto
 	n.advanceWatermark(id.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
 	if _, finished := n.Store.IsFinished(id); finished || n.Rejected[id] {
 		n.cancelWait(id)
-		return // The coordinator will decide without this response.
+		if !finished { // The first NO may have been lost.
+			n.SendExecuted(txnmanager.Response{Transaction: id, Vote: resource.No, Answer: n.AbortedAnswer(&m.Request)}, out)
+		}
+		return
 	}
 	outcome := n.execute(from, m, &m.Request, out)
 	if outcome.Wait {
 		return
 	}
-	if branch := n.Store.Branches[id]; outcome.Vote != resource.No && !branch.Prepared {
+	if outcome.Vote == resource.No {
+		n.Rejected[id] = true // No abort would release the locks that a repeated Execute took.
+	} else if !n.Store.Branches[id].Prepared {
 		n.setTimer(timerUnprepared, id, 2*n.Settings.VoteTimeout, out)
 	}
 	n.SendExecuted(txnmanager.NewResponse(id, outcome), out)
