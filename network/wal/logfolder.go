@@ -77,11 +77,16 @@ func (s *Store) checkLogLocation() error {
 	switch err := errors.Join(errOwn, errPlace); {
 	case err != nil:
 		return err
+	case inOwn && inPlace && s.options.LogDir != "": // Moving one log would overwrite the other.
+		return fmt.Errorf("%w: both %s and %s hold a log\n  hint: correct dataLogDir (dataLog in YAML), or move the unused files log-* to a third folder",
+			ErrLogMisplaced, s.dir, s.logDir())
 	case inOwn && s.options.LogDir != "":
 		return fmt.Errorf("%w: it is in %s, not in %s\n  hint: undo the change of dataLogDir (dataLog in YAML), or move the log while the node is stopped: %s",
 			ErrLogMisplaced, s.dir, s.logDir(), move(s.dir))
-	case !separate || inPlace:
-		return nil
+	case inPlace:
+		return s.checkFoldersBelongTogether(last)
+	case !separate:
+		return s.checkLogFolderIsFree()
 	case last == absolutePath(s.logDir()):
 		return fmt.Errorf("the log's folder %s %w\n  hint: mount the disk of dataLogDir (dataLog in YAML). If that is lost for good: %s", last, ErrLogMissing, Advice)
 	}
@@ -108,8 +113,11 @@ func (s *Store) recordLogLocation() error {
 		return err
 	case s.options.LogDir == "" && separate:
 		return errors.Join(s.fs.Remove(s.path(logLocationName)), s.fs.SyncFolder(s.dir))
-	case s.options.LogDir == "", separate && last == absolutePath(s.logDir()):
+	case s.options.LogDir == "":
 		return nil
+	}
+	if err := s.recordDataLocation(); err != nil || separate && last == absolutePath(s.logDir()) {
+		return err
 	}
 	if err := s.replaceFile(logLocationName, []byte(absolutePath(s.logDir())+"\n")); err != nil {
 		return err

@@ -67,3 +67,38 @@ func TestMissingFolderIsNotAnEmptyDisk(t *testing.T) {
 		store.Close()
 	}
 }
+
+// Both folders are moved by copying, so that outdated ones stay behind.
+func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
+	root := t.TempDir() + "/"
+	options := func(logDir string) wal.Options {
+		return wal.Options{Codec: recordCodec(t), Identity: "1", LogDir: root + logDir}
+	}
+	extend := func(dir, logDir string, records int) {
+		store, listener, disk := recoverStore(t, root+dir, options(logDir))
+		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
+		if err := errors.Join(listener.await(1), store.Close()); err != nil || len(disk.Log) != records || disk.DescribeDamage() != "" {
+			t.Fatalf("%s with %s has %+v, want %d records: %v", dir, logDir, disk, records, err)
+		}
+	}
+	extend("other-data", "other-log", 0)
+	extend("old-data", "old-log", 0)
+	for _, name := range []string{"data", "log"} {
+		if err := os.CopyFS(root+name, os.DirFS(root+"old-"+name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	extend("data", "log", 1)
+	if err := os.WriteFile(root+"old-data/location-of-log", []byte(root+"log"), 0o600); err != nil { // As if the log had moved first.
+		t.Fatal(err)
+	}
+	for _, pair := range [][2]string{{"data", "old-log"}, {"old-data", "log"}, {"data", "other-log"}, {"other-data", "log"}, {"new", "data"}} {
+		store := wal.New(root+pair[0], options(pair[1]))
+		if _, err := store.Recover(func(uint64, error) {}); !errors.Is(err, wal.ErrLogMisplaced) {
+			t.Errorf("with the folders %q, Recover says %v", pair, err)
+		}
+		store.Close()
+	}
+	extend("data", "log", 2)
+	extend("other-data", "other-log", 1)
+}

@@ -1,0 +1,84 @@
+package wal
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+)
+
+// A wrong path can combine one of a store's two folders with an outdated copy of the other, or with a folder
+// of another cluster that has the same name. Recovery would take that for damage and record it in both, so
+// that correcting the path would not help. Each folder therefore names the other. A new path is refused
+// if the former one still holds files of a store, and they differ.
+
+// dataLocationName is the name of the file in a separate folder of the log that names the store's folder.
+const dataLocationName = "location-of-data"
+
+// inFolder returns an unopened store, for access to the files of the given folder.
+func (s *Store) inFolder(folder string) *Store { return New(folder, Options{FS: s.fs}) }
+
+// readDataLocation returns the folder with which the log was last used, or "" if that is unknown.
+func (s *Store) readDataLocation() (string, error) {
+	text, err := s.inFolder(s.logDir()).readFile(dataLocationName)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	return strings.TrimSpace(string(text)), err
+}
+
+// recordDataLocation makes the separate folder of the log name the store's folder.
+func (s *Store) recordDataLocation() error {
+	if last, err := s.readDataLocation(); err != nil || last == absolutePath(s.dir) {
+		return err
+	}
+	if err := s.inFolder(s.logDir()).replaceFile(dataLocationName, []byte(absolutePath(s.dir)+"\n")); err != nil {
+		return err
+	}
+	return s.fs.SyncFolder(s.logDir())
+}
+
+// checkFoldersBelongTogether returns an error if either folder was last used with other files that still exist.
+func (s *Store) checkFoldersBelongTogether(lastLogDir string) error {
+	const format = "%w: %s was last used with %s, whose files differ from those in %s\n" +
+		"  hint: correct dataDir and dataLogDir (data and dataLog in YAML). Only if they are right, delete %s"
+	if s.holdsOtherFiles(lastLogDir, s.logDir(), isSegmentName) {
+		return fmt.Errorf(format, ErrLogMisplaced, s.dir, lastLogDir, s.logDir(), s.path(logLocationName))
+	}
+	lastDir, err := s.readDataLocation()
+	showsAge := func(name string) bool { return name == labelName || name == syncMarkerName }
+	if s.holdsOtherFiles(lastDir, s.dir, showsAge) {
+		return fmt.Errorf(format, ErrLogMisplaced, s.logDir(), lastDir, s.dir, s.inFolder(s.logDir()).path(dataLocationName))
+	}
+	return err
+}
+
+// holdsOtherFiles reports whether the former folder has a selected file of which the current one has no exact
+// copy. What cannot be read there does not count, because a failing disk is a reason to move.
+func (s *Store) holdsOtherFiles(former, current string, isSelected func(name string) bool) bool {
+	if former == "" || former == absolutePath(current) {
+		return false
+	}
+	names, _ := s.fs.List(former)
+	return slices.ContainsFunc(names, func(name string) bool {
+		if !isSelected(name) || strings.Contains(name, ".") { // Spare and obsolete files need not be copied.
+			return false
+		}
+		original, err := s.inFolder(former).readFile(name)
+		copied, _ := s.inFolder(current).readFile(name)
+		return err == nil && !bytes.Equal(original, copied)
+	})
+}
+
+// checkLogFolderIsFree returns an error if a new log would begin in another store's folder, which could then not be opened.
+func (s *Store) checkLogFolderIsFree() error {
+	_, err := s.inFolder(s.logDir()).readFile(labelName)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return fmt.Errorf("%w: %s is the data folder of a node\n  hint: correct dataLogDir (dataLog in YAML)", ErrLogMisplaced, s.logDir())
+}
