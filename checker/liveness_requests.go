@@ -295,10 +295,17 @@ func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
 	}
 	if m.mustServe(a.node) {
 		m.isRequested = true
-		if a.refusal != "" || now-a.start >= m.shortestFairWait() {
+		if !m.hasMissedLeader(a) && (a.refusal != "" || now-a.start >= m.shortestFairWait()) {
 			m.recovery.owe(obligation{duty: duty, node: anyNode}, m.startOfOutage(a.start), now).failures++
 		}
 	}
+}
+
+// hasMissedLeader reports whether only the leader could have served an attempt, and the client has asked another node.
+// That says nothing about the core, because the client may never ask the leader.
+func (m *livenessMonitor) hasMissedLeader(a *attempt) bool {
+	leaders := selectNodes(m.currentCore().nodes, func(id protocols.NodeID) bool { return m.nodes[id-1].leader == id })
+	return m.guarantees.ServesOnlyAtLeader && a.refusal == protocols.NotLeader && len(leaders) > 0 && !slices.Contains(leaders, a.node)
 }
 
 // shortestFairWait returns the time before which a client that gives up says nothing about the core. A slow server
