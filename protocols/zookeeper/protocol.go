@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"quorumlab/protocols"
@@ -144,7 +145,8 @@ func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 //
 // A session timeout needs 12 units. A client may give up on a write after a third of that time, or
 // 4 units. A write through a follower takes two round trips, and may first have to wait as long for
-// the previous batch.
+// the previous batch. A busy server has one batch in flight, so with fewer than four operations in a
+// batch, a write waits for several, and the timeout must be longer in proportion.
 func latencies(replicator protocols.Protocol) func(map[string]string) map[string]int {
 	if replicator.Timeouts.Latencies == nil {
 		return nil
@@ -152,7 +154,12 @@ func latencies(replicator protocols.Protocol) func(map[string]string) map[string
 	return func(parameters map[string]string) map[string]int {
 		all := replicator.Timeouts.Latencies(parameters)
 		if all != nil {
-			all["minSessionTimeout"], all["maxSessionTimeout"] = 12, 12
+			units := 12
+			if length, _ := strconv.Atoi(parameters["operationsPerEntry"]); length > 0 {
+				units = max(units, 4*units/length)
+			}
+			all["minSessionTimeout"] = units
+			all["maxSessionTimeout"] = units
 		}
 		return all
 	}
