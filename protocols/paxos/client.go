@@ -110,14 +110,14 @@ func (n *Node) isPending(e protocols.Requested) bool {
 func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == e.Client && e.Client != 0 })
 	if at < 0 {
-		n.Writes = append(n.Writes, PendingWrite{})
+		n.Writes = append(n.Writes, PendingWrite{Client: e.Client, Request: e.Request, Command: e.Command})
 		at = len(n.Writes) - 1
 	}
 	w := &n.Writes[at]
 	if w.Request > e.Request {
 		return nil
 	}
-	if w.Client == e.Client && w.Request == e.Request {
+	if w.Request == e.Request {
 		w.Age = 0
 		return w
 	}

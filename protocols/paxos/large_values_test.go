@@ -28,7 +28,7 @@ func (c *cluster) openWindows() {
 func TestCommandWithoutSessionIsExecutedOnce(t *testing.T) {
 	for id := protocols.NodeID(1); id <= 2; id++ {
 		c := newCluster(t, nil)
-		c.step(id, protocols.Requested{Request: 7, Command: kv.Command{Op: kv.Add, Key: "k", Value: "1"}})
+		c.step(id, protocols.Requested{Command: kv.Command{Op: kv.Add, Key: "k", Value: "1"}})
 		for range 3 {
 			c.tick(id)
 		}

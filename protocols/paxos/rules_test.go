@@ -25,7 +25,7 @@ func (c *cluster) write(count int) {
 	for range count {
 		command := put(200)
 		command.Key = fmt.Sprint(c.nodes[1].Chosen)
-		c.step(1, protocols.Requested{Command: command})
+		c.step(1, protocols.Requested{Request: 1, Command: command})
 		c.drain()
 	}
 }
