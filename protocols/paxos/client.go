@@ -109,20 +109,19 @@ func (n *Node) isPending(e protocols.Requested) bool {
 // itself such a request, and has arrived late.
 func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == e.Client && e.Client != 0 })
-	if at < 0 {
-		n.Writes = append(n.Writes, PendingWrite{Client: e.Client, Request: e.Request, Command: e.Command})
-		at = len(n.Writes) - 1
+	if at >= 0 {
+		w := &n.Writes[at]
+		if w.Request > e.Request {
+			return nil
+		}
+		if w.Request == e.Request {
+			w.Age = 0
+			return w
+		}
+		n.Writes = slices.Delete(n.Writes, at, at+1)
 	}
-	w := &n.Writes[at]
-	if w.Request > e.Request {
-		return nil
-	}
-	if w.Request == e.Request {
-		w.Age = 0
-		return w
-	}
-	*w = PendingWrite{Client: e.Client, Request: e.Request, Command: e.Command}
-	return w
+	n.Writes = append(n.Writes, PendingWrite{Client: e.Client, Request: e.Request, Command: e.Command})
+	return &n.Writes[len(n.Writes)-1]
 }
 
 // submit queues a client's write for proposal if this node leads, and otherwise forwards it to the
@@ -164,7 +163,7 @@ func (n *Node) admitWrite(now time.Duration, w *PendingWrite) bool {
 	case window.IsFull():
 		return false
 	default:
-		window.Add(now, flow.WriteID(w.Client, w.Request), bytes)
+		window.Add(now, flow.WriteID(w.Client, w.Request), flow.WriteCost(w.Client, bytes, len(n.Nodes)))
 	}
 	w.Submitted = true
 	w.Admitted = true
@@ -181,8 +180,16 @@ func (n *Node) resetWriteWindow() {
 	}
 }
 
-// submitWaiting submits the writes that wait for room in the window, oldest first.
+// submitWaiting submits the writes that wait for room in the window: the oldest first, unless it has waited long.
 func (n *Node) submitWaiting(now time.Duration, out *protocols.Effects) {
+	oldest := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return !w.Admitted })
+	if oldest >= 0 && !n.Writes[oldest].Submitted && n.Overload.IsLongWait(n.Writes[oldest].Age, n.Options.ElectionTimeout) {
+		for i := len(n.Writes) - 1; i > oldest && !n.WriteWindow.IsFull(); i-- {
+			if w := &n.Writes[i]; !w.Admitted && w.Client != 0 { // A service's writes keep their order.
+				n.submit(now, w, out)
+			}
+		}
+	}
 	for i := 0; i < len(n.Writes) && !n.WriteWindow.IsFull(); i++ {
 		if !n.Writes[i].Admitted {
 			n.submit(now, &n.Writes[i], out)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/queue"
 )
 
@@ -111,7 +112,7 @@ func (m ReadIndex) handle(n *Node, now time.Duration, from int, out *protocols.E
 	idle := len(proposer.Reads) == 0
 	proposer.Reads = append(proposer.Reads, UnconfirmedRead{From: from, Incarnation: m.Incarnation, Number: m.Number, Index: n.Chosen, Round: proposer.Round + 1})
 	if idle {
-		n.sendHeartbeats(now, out)
+		n.sendHeartbeats(now, n.promptPeers(), out)
 	}
 }
 
@@ -128,8 +129,18 @@ func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
 		n.sendReadIndex(read, out)
 	}
 	if len(proposer.Reads) > 0 && proposer.Reads[0].Round > proposer.Round {
-		n.sendHeartbeats(now, out)
+		n.sendHeartbeats(now, n.promptPeers(), out)
 	}
+}
+
+// promptPeers returns the bit set of the nodes that keep up with the rounds of heartbeats.
+func (n *Node) promptPeers() (peers uint64) {
+	for p, acked := range n.Proposer.AckedRound {
+		if n.Proposer.Round < acked+flow.MaxRoundsBehind {
+			peers |= bit(p)
+		}
+	}
+	return peers
 }
 
 // isConfirmed reports whether the leader may answer read r, because no other node can have become
@@ -225,14 +236,14 @@ func (n *Node) readsOnTick(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// sendHeartbeats makes the leader send a new round of heartbeats to all nodes. The leader counts
+// sendHeartbeats makes the leader send a new round of heartbeats to the receivers. The leader counts
 // itself as having acknowledged the round.
-func (n *Node) sendHeartbeats(now time.Duration, out *protocols.Effects) {
+func (n *Node) sendHeartbeats(now time.Duration, receivers uint64, out *protocols.Effects) {
 	proposer := &n.Proposer
 	proposer.Round++
 	proposer.AckedRound[n.Position], proposer.AckedDisk[n.Position] = proposer.Round, n.Incarnation.Disk
 	n.grantOwnLease(now)
-	n.announce(allNodes, func(chosen uint64) protocols.Message {
+	n.announce(receivers, func(chosen uint64) protocols.Message {
 		return Heartbeat{Ballot: proposer.Ballot, Round: proposer.Round, Chosen: chosen, Lineage: n.lineageAt(chosen), Padding: proposer.Padding}
 	}, out)
 	n.renewLease(out)
@@ -308,7 +319,7 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 	n.proposeReadmissions(now, out)
 	n.resendAccepts(now, out)
 	n.requestPromises(out)
-	n.sendHeartbeats(now, out)
+	n.sendHeartbeats(now, allNodes, out)
 }
 
 // A lease lets the leader answer reads without a round of heartbeats. A node grants a lease by

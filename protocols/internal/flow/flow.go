@@ -14,6 +14,9 @@ import (
 const (
 	// EntryOverhead is the approximate size of a log entry on the wire, without its command.
 	EntryOverhead = 48
+	// MaxRoundsBehind is the number of unanswered rounds of heartbeats beyond which a peer gets only the periodic
+	// ones. Rounds for reads follow each other at the speed of a quorum, and would fill the link to a slower peer.
+	MaxRoundsBehind = 16
 	// minLimit is the limit, in bytes, for a path that is slow or not measured yet.
 	minLimit = 8 << 10
 	// maxGrowth is the factor by which the limit may exceed what the path has been seen to carry.

@@ -16,6 +16,15 @@ func WriteID(client protocols.ClientID, request uint64) uint64 {
 	return uint64(client)*oddMultiplier + request
 }
 
+// WriteCost returns the room that a write of the given size takes in a Window. All nodes share the leader's
+// links, so each may use only its share of the smallest window. Client 0 is a service that limits its own writes.
+func WriteCost(client protocols.ClientID, bytes, nodes int) int {
+	if client == 0 {
+		return bytes
+	}
+	return bytes * nodes
+}
+
 // IsOverdue reports whether a write of the given size, which was last sent `waited` ago, may be sent
 // again. It need not be in the window any more, because a later write may have overtaken it.
 func (w *Window) IsOverdue(waited time.Duration, bytes int, timeout time.Duration) bool {
@@ -66,5 +75,14 @@ func (o *Overload) MaxWait(usualTicks, timeoutTicks uint64) uint64 {
 	case o.Ticks <= burstTicks:
 		return burstTicks
 	}
-	return (timeoutTicks + 2) / 3
+	return overloadWait(timeoutTicks)
 }
+
+// IsLongWait reports whether a write has waited for room for so many ticks that its client may give up before
+// the write is applied. The newest writes should then go first (Maurer's adaptive LIFO).
+func (o *Overload) IsLongWait(ticks, timeoutTicks uint64) bool {
+	return min(ticks, o.Ticks) >= overloadWait(timeoutTicks)
+}
+
+// overloadWait returns the number of ticks for which a write may wait in a lasting overload.
+func overloadWait(timeoutTicks uint64) uint64 { return (timeoutTicks + 2) / 3 }
