@@ -31,6 +31,8 @@ type Clients struct {
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.
 	ReadCount uint64
+	// DeferredReads is the number of the latest reads that wait to share a request for a read index.
+	DeferredReads uint64
 	// RetryTimerSet is true while the timer that resends or times out the waiting requests is
 	// running.
 	RetryTimerSet bool
@@ -122,16 +124,27 @@ func (n *Node) submit(now time.Duration, w *Write, out *protocols.Effects) {
 		}
 	}
 	if !w.Admitted {
-		window.Add(now, flow.WriteID(w.Command.Origin()), bytes)
+		window.Add(now, flow.WriteID(w.Command.Origin()), flow.WriteCost(w.Command.Client, bytes, len(n.Nodes)))
 	}
 	w.Sent = true
 	w.Admitted = true
 	w.SinceSent = 0
 }
 
-// submitWaiting submits the writes that wait for room in the window, oldest first.
+// submitWaiting submits the writes that wait for room in the window: the oldest first, unless it has waited long.
 func (n *Node) submitWaiting(now time.Duration, out *protocols.Effects) {
 	c := &n.Clients
+	if c.Window.IsFull() {
+		return
+	}
+	oldest := slices.IndexFunc(c.Writes, func(w Write) bool { return !w.Admitted })
+	if oldest >= 0 && !c.Writes[oldest].Sent && c.Overload.IsLongWait(c.Writes[oldest].Age, n.Options.ElectionTicks) {
+		for i := len(c.Writes) - 1; i > oldest && !c.Window.IsFull(); i-- {
+			if w := &c.Writes[i]; !w.Admitted && w.Command.Client != 0 { // A service's writes keep their order.
+				n.submit(now, w, out)
+			}
+		}
+	}
 	for i := 0; i < len(c.Writes) && !c.Window.IsFull(); i++ {
 		if !c.Writes[i].Admitted {
 			n.submit(now, &c.Writes[i], out)

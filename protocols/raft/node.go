@@ -115,8 +115,9 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 		n.onReadIndex(now, from, m.ID, out)
 	case ReadIndexReply:
 		n.onReadIndexReply(m)
+		n.requestForDeferredReads(now, m.ID, out)
 	case RepairRequest:
-		n.onRepairRequest(from, m.At, out)
+		n.onRepairRequest(now, from, m.At, out)
 	case RepairReply:
 		n.onRepairReply(m.Entry, out)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/queue"
 )
 
@@ -19,6 +20,10 @@ import (
 // clock runs at between 1-drift and 1+drift times the true rate, and is never set. The
 // leader therefore relies on T·(1-drift)/(1+drift) by its own clock. If the assumption
 // fails, reads may be stale; writes stay safe.
+
+// maxReadRequests is the number of waiting reads for which a follower sends a request each. Further reads
+// share one, or the links would fill with requests whose reads have timed out.
+const maxReadRequests = 8
 
 // Read is a client's query that waits for its read index, and then for the log to be applied that
 // far.
@@ -66,9 +71,22 @@ func (n *Node) onRead(now time.Duration, e protocols.Requested, localResult prot
 		out.Reply(e.Client, e.Request, localResult)
 		return
 	}
-	n.Clients.ReadCount++
-	n.Clients.Reads = append(n.Clients.Reads, Read{Request: e, Number: n.Clients.ReadCount})
+	c := &n.Clients
+	c.ReadCount++
+	c.Reads = append(c.Reads, Read{Request: e, Number: c.ReadCount})
+	if earlier := len(c.Reads) - 1 - maxReadRequests; n.Role != Leader && earlier >= 0 && c.Reads[earlier].Index == 0 {
+		c.DeferredReads++
+		return
+	}
 	n.requestReadIndex(now, out)
+}
+
+// requestForDeferredReads asks for the read index of the deferred reads, if the leader has answered the
+// last request before them.
+func (n *Node) requestForDeferredReads(now time.Duration, answered ReadID, out *protocols.Effects) {
+	if c := &n.Clients; c.DeferredReads > 0 && answered == n.readID(c.ReadCount-c.DeferredReads) {
+		n.requestReadIndex(now, out)
+	}
 }
 
 // readID returns an ID for a client's read that stays unique across restarts. The argument is the
@@ -78,6 +96,7 @@ func (n *Node) readID(number uint64) ReadID { return ReadID{n.Self.Disk, n.Meta.
 // requestReadIndex asks the leader, which may be this node, for one read index for all reads that
 // lack one.
 func (n *Node) requestReadIndex(now time.Duration, out *protocols.Effects) {
+	n.Clients.DeferredReads = 0
 	switch reads := n.Clients.Reads; {
 	case len(reads) == 0 || reads[len(reads)-1].Index != 0 || n.Leader == 0:
 	case n.Role == Leader:
@@ -119,7 +138,9 @@ func (n *Node) confirmReads(out *protocols.Effects) {
 		case read.Round > own.Round:
 			own.Round++
 			for id := range n.otherNodes {
-				n.sendAppend(n.progressOf(id), n.progressOf(id).Match, nil, out)
+				if p := n.progressOf(id); own.Round <= p.Round+flow.MaxRoundsBehind {
+					n.sendAppend(p, p.Match, nil, out)
+				}
 			}
 		default:
 			return

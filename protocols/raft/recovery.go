@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
+	"quorumlab/protocols/kv"
 )
 
 // Raft assumes that disks keep what they were given. Real disks do not, and a server that has
@@ -136,14 +138,39 @@ func (n *Node) repairLog(out *protocols.Effects) {
 	}
 }
 
+// SentRepair is a large entry that this node has sent to a peer with a damaged log.
+type SentRepair struct {
+	// At is the entry's position.
+	At Position
+	// SentAt is the time at which it was sent.
+	SentAt time.Duration
+}
+
+// repairTimeouts is the largest number of election timeouts for which a RepairReply is not repeated.
+const repairTimeouts = 32
+
 // onRepairRequest replies with the log entry at position, if this node has it, so that the sender
-// can repair its damaged log.
-func (n *Node) onRepairRequest(from protocols.NodeID, position Position, out *protocols.Effects) {
-	if e, ok := n.Storage.Salvaged[position]; ok {
-		out.Send(from, RepairReply{Entry: e})
-	} else if position.Index > n.Log.Base.Index && n.Log.matches(position) {
-		out.Send(from, RepairReply{Entry: n.Log.entriesAfter(position.Index - 1)[0]})
+// can repair its damaged log. It sends no copy while the last may be in the link, or votes would
+// wait behind ever more copies.
+func (n *Node) onRepairRequest(now time.Duration, from protocols.NodeID, position Position, out *protocols.Effects) {
+	s := &n.Storage
+	e, isSalvaged := s.Salvaged[position]
+	if !isSalvaged {
+		if position.Index <= n.Log.Base.Index || !n.Log.matches(position) {
+			return
+		}
+		e = n.Log.entriesAfter(position.Index - 1)[0]
 	}
+	if pause := min(flow.MaxTransmission(kv.SizeOf(e.Value)), repairTimeouts*n.Options.electionTimeout()); pause > 0 {
+		if last := s.SentRepairs[from]; last.At == position && (now-last.SentAt).Abs() < pause {
+			return
+		}
+		if s.SentRepairs == nil {
+			s.SentRepairs = map[protocols.NodeID]SentRepair{}
+		}
+		s.SentRepairs[from] = SentRepair{At: position, SentAt: now}
+	}
+	out.Send(from, RepairReply{Entry: e})
 }
 
 // onRepairReply handles e, a peer's intact copy of an entry that is damaged in this node's log. It

@@ -28,6 +28,8 @@ type Storage struct {
 	// Salvaged holds entries with which a damaged log can be rebuilt: the intact ones beyond the
 	// first damaged record, and those fetched from peers (recovery.go).
 	Salvaged map[Position]Entry
+	// SentRepairs holds the last large entry that each peer was sent for its repair.
+	SentRepairs map[protocols.NodeID]SentRepair
 }
 
 // DeferredMessage is a message that must not be sent before a write has been fsynced.
