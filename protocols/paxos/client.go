@@ -180,16 +180,8 @@ func (n *Node) resetWriteWindow() {
 	}
 }
 
-// submitWaiting submits the writes that wait for room in the window: the oldest first, unless it has waited long.
+// submitWaiting submits the writes that wait for room in the window, oldest first.
 func (n *Node) submitWaiting(now time.Duration, out *protocols.Effects) {
-	oldest := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return !w.Admitted })
-	if oldest >= 0 && !n.Writes[oldest].Submitted && n.Overload.IsLongWait(n.Writes[oldest].Age, n.Options.ElectionTimeout) {
-		for i := len(n.Writes) - 1; i > oldest && !n.WriteWindow.IsFull(); i-- {
-			if w := &n.Writes[i]; !w.Admitted && w.Client != 0 { // A service's writes keep their order.
-				n.submit(now, w, out)
-			}
-		}
-	}
 	for i := 0; i < len(n.Writes) && !n.WriteWindow.IsFull(); i++ {
 		if !n.Writes[i].Admitted {
 			n.submit(now, &n.Writes[i], out)
@@ -319,17 +311,30 @@ func (n *Node) finishWriteInFullLog(w *PendingWrite, out *protocols.Effects) {
 	}
 }
 
+// refusalOf returns the reason for refusing a write that has waited too long to be submitted, or "".
+func (n *Node) refusalOf(now time.Duration, w *PendingWrite) string {
+	switch {
+	case w.Submitted:
+	case w.Client != 0 && n.Overload.MustRefuse(now, n.Options.duration(w.Age), n.Options.electionTimeout()): // A service limits its own writes.
+		return protocols.Busy
+	case w.Age >= n.requestTimeout() && !n.Overload.HasBacklog():
+		return protocols.NoQuorum
+	}
+	return ""
+}
+
 // clientsOnTick forwards pending requests again and drops those that have timed out. The leader
 // also proposes the expiry of idle sessions.
 func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
-	n.Overload.OnTick(n.Leader != 0 && len(n.Writes) > 0 && n.WriteWindow.IsFull())
+	n.Overload.Update(now, n.Leader != 0 && len(n.Writes) > 0 && n.WriteWindow.IsFull(), n.Options.electionTimeout())
 	for i := 0; i < len(n.Writes); i++ {
 		w := &n.Writes[i]
+		refusal := n.refusalOf(now, w)
 		w.Age++
 		w.SinceSent++
 		switch {
-		case !w.Submitted && w.Age > n.Overload.MaxWait(n.requestTimeout(), n.Options.ElectionTimeout):
-			out.Refuse(w.Client, w.Request, n.Overload.Refusal())
+		case refusal != "":
+			out.Refuse(w.Client, w.Request, refusal)
 		case w.Age > 8*n.requestTimeout():
 			// The client has given up long ago.
 		default:

@@ -16,8 +16,8 @@ import (
 type QueuedWrite struct {
 	// Requested is the request.
 	Requested protocols.Requested
-	// Age is the number of ticks for which it has waited.
-	Age uint64
+	// QueuedAt is the clock reading when it arrived.
+	QueuedAt time.Duration
 }
 
 // admit reports whether a write may be passed to the primary now, and otherwise adds it to the backlog.
@@ -30,8 +30,8 @@ func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Ef
 		n.Window.Add(now, flow.WriteID(r.Client, r.Request), entryBytes(r.Command))
 		return true
 	}
-	if n.Overload.Ticks == 0 {
-		n.Overload.OnTick(true)
+	if !n.Overload.HasBacklog() {
+		n.Overload.Update(now, true, n.Settings.TakeoverAfter)
 		out.SetTimer(protocols.Timer{Name: timerBacklog}, n.Settings.Tick, n.Settings.Tick)
 	}
 	if at := slices.IndexFunc(n.Backlog, func(w QueuedWrite) bool { return w.Requested.Client == r.Client }); at >= 0 {
@@ -40,7 +40,7 @@ func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Ef
 		}
 		n.Backlog = slices.Delete(n.Backlog, at, at+1) // The client has moved on.
 	}
-	n.Backlog = append(n.Backlog, QueuedWrite{Requested: r})
+	n.Backlog = append(n.Backlog, QueuedWrite{Requested: r, QueuedAt: now})
 	return false
 }
 
@@ -67,18 +67,13 @@ func (n *Node) onBacklogTimer(now time.Duration, out *protocols.Effects) {
 	if n.Window.IsStuck(now, s.TakeoverAfter) { // The primary drops a write whose client has moved on.
 		n.Window.Clear()
 	}
-	n.Overload.OnTick(n.Window.IsFull() || len(n.Backlog) > 0)
-	for i := range n.Backlog {
-		n.Backlog[i].Age++
-	}
-	timeoutTicks := uint64(s.TakeoverAfter / s.Tick)
-	maxWait := min(n.Overload.MaxWait(0, timeoutTicks), timeoutTicks) // A lasting overload may consist of bursts.
-	for len(n.Backlog) > 0 && n.Backlog[0].Age > maxWait {
+	n.Overload.Update(now, n.Window.IsFull() || len(n.Backlog) > 0, s.TakeoverAfter)
+	for len(n.Backlog) > 0 && n.Overload.MustRefuse(now, now-n.Backlog[0].QueuedAt, s.TakeoverAfter) {
 		r := n.Backlog[0].Requested
 		n.Backlog = queue.DropFirst(n.Backlog)
 		out.Refuse(r.Client, r.Request, protocols.Busy)
 	}
-	if n.Overload.Ticks > 0 {
+	if n.Overload.HasBacklog() {
 		out.SetTimer(protocols.Timer{Name: timerBacklog}, s.Tick, s.Tick)
 	}
 }

@@ -56,12 +56,9 @@ func (n *Node) expectedBytes(c kv.Command) int {
 
 // admit starts an operation for a new request, or else adds the request to the backlog.
 func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Effects) {
-	if len(n.Backlog) == 0 {
-		if !n.Window.IsFull() {
-			n.startOperation(now, r, out)
-			return
-		}
-		n.BacklogSince = now
+	if len(n.Backlog) == 0 && !n.Window.IsFull() {
+		n.startOperation(now, r, out)
+		return
 	}
 	n.Backlog = append(n.Backlog, QueuedRequest{Requested: r, QueuedAt: now})
 }
@@ -70,6 +67,7 @@ func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Ef
 // refuses those that have waited too long. It needs no timer, because the operations in the window have theirs.
 func (n *Node) serveBacklog(now time.Duration, out *protocols.Effects) {
 	n.releaseFinished(now)
+	timeout := n.Settings.duration(n.Settings.Timeout)
 	for len(n.Backlog) > 0 {
 		r := n.Backlog[0].Requested
 		switch {
@@ -77,13 +75,17 @@ func (n *Node) serveBacklog(now time.Duration, out *protocols.Effects) {
 		case !n.Window.IsFull():
 			n.startOperation(now, r, out)
 			n.releaseFinished(now) // A read may need no other node.
-		case (now - n.Backlog[0].QueuedAt).Abs() > n.backlogTimeout(now):
+		case n.Overload.MustRefuse(now, now-n.Backlog[0].QueuedAt, timeout):
 			n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request, Refusal: protocols.Busy}
 			out.Refuse(r.Client, r.Request, protocols.Busy)
 		default:
+			n.Overload.Update(now, true, timeout)
 			return
 		}
 		n.Backlog = queue.DropFirst(n.Backlog)
+	}
+	if !n.Window.IsFull() {
+		n.Overload = flow.Overload{}
 	}
 }
 
@@ -93,16 +95,6 @@ func (n *Node) releaseFinished(now time.Duration) {
 		n.Window.AckOnly(now, number, n.Settings.latencyMax())
 	}
 	n.Finished = n.Finished[:0]
-}
-
-// backlogTimeout returns how long a request may wait in the backlog. That is less in a lasting overload
-// than in a burst (see flow.Overload).
-func (n *Node) backlogTimeout(now time.Duration) time.Duration {
-	timeout := n.Settings.duration(n.Settings.Timeout)
-	if (now - n.BacklogSince).Abs() > 2*timeout {
-		return timeout / 4
-	}
-	return timeout
 }
 
 // isOverdue reports whether a message that o sent at the given age must have left its link by now.

@@ -74,8 +74,8 @@ type Node struct {
 	Finished []uint64
 	// Backlog holds the requests for which Window has no room, oldest first.
 	Backlog []QueuedRequest
-	// BacklogSince is the time at which Backlog last ceased to be empty.
-	BacklogSince time.Duration
+	// Overload says how long a request may wait in Backlog.
+	Overload flow.Overload
 	// EarlyRequests are the client requests that arrived just after a start, before the node could
 	// serve them.
 	EarlyRequests []protocols.Requested

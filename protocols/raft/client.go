@@ -131,20 +131,9 @@ func (n *Node) submit(now time.Duration, w *Write, out *protocols.Effects) {
 	w.SinceSent = 0
 }
 
-// submitWaiting submits the writes that wait for room in the window: the oldest first, unless it has waited long.
+// submitWaiting submits the writes that wait for room in the window, oldest first.
 func (n *Node) submitWaiting(now time.Duration, out *protocols.Effects) {
 	c := &n.Clients
-	if c.Window.IsFull() {
-		return
-	}
-	oldest := slices.IndexFunc(c.Writes, func(w Write) bool { return !w.Admitted })
-	if oldest >= 0 && !c.Writes[oldest].Sent && c.Overload.IsLongWait(c.Writes[oldest].Age, n.Options.ElectionTicks) {
-		for i := len(c.Writes) - 1; i > oldest && !c.Window.IsFull(); i-- {
-			if w := &c.Writes[i]; !w.Admitted && w.Command.Client != 0 { // A service's writes keep their order.
-				n.submit(now, w, out)
-			}
-		}
-	}
 	for i := 0; i < len(c.Writes) && !c.Window.IsFull(); i++ {
 		if !c.Writes[i].Admitted {
 			n.submit(now, &c.Writes[i], out)
@@ -228,15 +217,18 @@ func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
 	if c.Window.IsStuck(now, n.Options.electionTimeout()) {
 		n.resubmit(now, out)
 	}
-	c.Overload.OnTick(n.Leader != 0 && c.Window.IsFull())
+	c.Overload.Update(now, n.Leader != 0 && c.Window.IsFull(), n.Options.electionTimeout())
 	waiting := c.Writes[:0]
 	for _, w := range c.Writes {
+		waited := time.Duration(w.Age) * n.Options.Tick
 		w.Age++
 		w.SinceSent++
 		switch {
 		case n.answerFromSession(&w, out): // The write was applied as part of a snapshot.
-		case !w.Sent && w.Age > c.Overload.MaxWait(timeoutTicks, n.Options.ElectionTicks):
-			out.Refuse(w.Command.Client, w.Command.Request, c.Overload.Refusal())
+		case !w.Sent && c.Overload.MustRefuse(now, waited, n.Options.electionTimeout()):
+			out.Refuse(w.Command.Client, w.Command.Request, protocols.Busy)
+		case !w.Sent && w.Age > timeoutTicks && !c.Overload.HasBacklog():
+			out.Refuse(w.Command.Client, w.Command.Request, protocols.NoQuorum)
 		case w.Age <= 4*timeoutTicks:
 			if powerOfTwo := w.Age&(w.Age-1) == 0; !w.Admitted || powerOfTwo && w.Age > 1 {
 				n.submit(now, &w, out)

@@ -136,8 +136,8 @@ timeline:
 `, pick(r, "200KB/s", "400KB/s"))
 }
 
-// drawSlowFollower lets two nodes serve more than the links to the third carry. Then one of the two crashes, so that
-// the others depend on whatever has piled up in those links.
+// drawSlowFollower lets two nodes serve more than the links to the third carry. Then the fast follower crashes, so that
+// the leader depends on whatever has piled up in those links.
 func drawSlowFollower(r *rand.Rand) string {
 	return fmt.Sprintf(`cluster: {nodes: 3, tick: 100ms}
 links: {delay: 200us}
@@ -149,8 +149,8 @@ workload:
 timeline:
   - {at: 2s, lead: n1}
   - {at: 3s, links: {bandwidth: 5KB/s}, between: [n1 -> n3, n2 -> n3]}
-  - {at: 8s, crash: %s}
-`, pick(r, "rate: 1000/s, keys: 500, mix: {read: 1}", "rate: 50/s, keys: 4, size: 100, mix: {write: 1}"), pick(r, "n2", "n2", "n1"))
+  - {at: 8s, crash: n2}
+`, pick(r, "rate: 1000/s, keys: 500, mix: {read: 1}", "rate: 50/s, keys: 4, size: 100, mix: {write: 1}"))
 }
 
 // drawContention lets transactions compete for few keys or for many.

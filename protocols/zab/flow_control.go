@@ -41,27 +41,17 @@ func (n *Node) submitBacklog(now time.Duration, out *protocols.Effects) {
 		switch {
 		case !n.Window.IsFull() || !w.isThrottled():
 			n.admitWrite(now, w, out)
-		case n.hasWaitedTooLong(now, w):
+		case n.Overload.MustRefuse(now, now-w.QueuedAt, n.Options.syncTimeout()):
 			out.Refuse(w.Client, w.Request, protocols.Busy)
 		default:
-			if end := now + n.Options.syncTimeout(); n.BurstEnd == 0 || end < n.BurstEnd { // The clock may jump back.
-				n.BurstEnd = end
-			}
+			n.Overload.Update(now, true, n.Options.syncTimeout())
 			return
 		}
 		n.Backlog = queue.DropFirst(n.Backlog)
 	}
 	if !n.Window.IsFull() {
-		n.BurstEnd = 0
+		n.Overload = flow.Overload{}
 	}
-}
-
-// hasWaitedTooLong reports whether w must be refused. A burst may take syncLimit to drain. A backlog that
-// lasts longer, even one that does not grow, only delays every write, until clients give up on those that
-// are served (Maurer, "Fail at Scale", ACM Queue 2015).
-func (n *Node) hasWaitedTooLong(now time.Duration, w Write) bool {
-	isOverloaded := n.BurstEnd != 0 && now > n.BurstEnd
-	return isOverloaded && now-w.QueuedAt > n.Options.syncTimeout()/8
 }
 
 // admitWrite submits w, and keeps it in the window until it is delivered.
@@ -72,8 +62,7 @@ func (n *Node) admitWrite(now time.Duration, w Write, out *protocols.Effects) {
 	}
 	bytes := 0
 	if w.isThrottled() {
-		// All nodes share the leader's links, so each may use only its share of the smallest window.
-		bytes = (flow.EntryOverhead + kv.SizeOf(w.Command)) * len(n.Nodes)
+		bytes = flow.WriteCost(w.Client, flow.EntryOverhead+kv.SizeOf(w.Command), len(n.Nodes))
 	}
 	n.Writes = append(n.Writes, w)
 	n.Window.Add(now, 0, bytes)

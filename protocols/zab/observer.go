@@ -185,7 +185,7 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Position", "Options",
 	// These are volatile.
-	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Window", "Backlog", "BurstEnd", "Reads", "ReadCount", "TouchedClients",
+	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Window", "Backlog", "Overload", "Reads", "ReadCount", "TouchedClients",
 	// These describe the health of one process.
 	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff", "Starvation",
 	// These come from the disk, but may lag or advance. checkRecovery says how.

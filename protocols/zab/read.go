@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/queue"
 )
 
@@ -101,16 +102,12 @@ func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects
 		From: position, Number: readNumber, Zxid: leading.Committed, Round: leading.Round + 1,
 	})
 	if leading.ConfirmedRound == leading.Round {
-		n.ping(maxRoundsBehind, out)
+		n.ping(flow.MaxRoundsBehind, out)
 	}
 }
 
-// Rounds for reads follow each other as fast as the fastest quorum answers, which would fill the link to
-// a slower learner. So they leave out a learner that lags by more than maxRoundsBehind. Heartbeats do not.
-const (
-	maxRoundsBehind = 16
-	anyRoundsBehind = math.MaxUint64
-)
+// anyRoundsBehind is for heartbeats, which go to every learner. Rounds for reads have flow.MaxRoundsBehind.
+const anyRoundsBehind = math.MaxUint64
 
 // ping makes the leader send a new round of pings to the learners that lag by at most roundsBehind. The
 // leader counts itself toward the quorum that must answer the round.
@@ -167,7 +164,7 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 		n.releaseRead(read, out)
 	}
 	if len(leading.Reads) > 0 && leading.ConfirmedRound == leading.Round {
-		n.ping(maxRoundsBehind, out)
+		n.ping(flow.MaxRoundsBehind, out)
 	}
 }
 

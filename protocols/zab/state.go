@@ -100,9 +100,8 @@ type Node struct {
 	Window flow.Window
 	// Backlog lists the later writes, which wait for room in Window or for the end of a handover.
 	Backlog []Write
-	// BurstEnd is the clock reading after which Backlog counts as an overload. It is 0 if no write has had
-	// to wait since Window last had room to spare.
-	BurstEnd time.Duration
+	// Overload says how long a write may wait in Backlog.
+	Overload flow.Overload
 	// Reads lists, in order of arrival, the reads that wait for their read index.
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.

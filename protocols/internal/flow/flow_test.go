@@ -77,21 +77,6 @@ func TestWindowStaysWithinItsLimits(t *testing.T) {
 	}
 }
 
-func TestWritesWaitInABurstButNotInALastingOverload(t *testing.T) {
-	var o Overload
-	for _, test := range []struct {
-		isFull      bool
-		ticks, want uint64
-	}{{true, 1, 30}, {true, 29, 30}, {true, 1, 2}, {false, 1, 10}, {true, 1, 30}} {
-		for range test.ticks {
-			o.OnTick(test.isFull)
-		}
-		if got := o.MaxWait(10, 5); got != test.want {
-			t.Errorf("%+v: a write waits for %d ticks", test, got)
-		}
-	}
-}
-
 func TestGraceGrowsOnlyAsFarAsTheValuesNeed(t *testing.T) {
 	for bytes, want := range map[int]uint64{minLimit - 1: 0, minLimit: 16, 1 << 20: 5 * maxGraceTimeouts} {
 		var g Grace
@@ -122,5 +107,27 @@ func TestAckOnlyKeepsTheOvertakenMessages(t *testing.T) {
 	w.AckOnly(1, 0, timeout)
 	if w.Bytes != minLimit || w.InFlight[0].ID != 2 || w.Limit != maxGrowth*minLimit {
 		t.Errorf("only message 2 should be left, and only message 0 measured: %+v", w)
+	}
+}
+
+func TestWritesWaitInABurstButNotInALastingOverload(t *testing.T) {
+	var o Overload
+	for _, test := range []struct {
+		now, waited           time.Duration
+		hasBacklog, isRefused bool
+	}{
+		{0, 0, true, false},
+		{timeout, timeout, true, false},
+		{timeout + 1, timeout / 8, true, false},
+		{timeout + 1, timeout / 4, true, true},
+		{2 * timeout, timeout, false, false},
+		{time.Hour, timeout, true, false},
+		{0, timeout, true, false}, // The clock has jumped back.
+		{timeout + 1, timeout, true, true},
+	} {
+		o.Update(test.now, test.hasBacklog, timeout)
+		if o.MustRefuse(test.now, test.waited, timeout) != test.isRefused {
+			t.Errorf("the answer is wrong for %+v", test)
+		}
 	}
 }

@@ -40,49 +40,27 @@ func (w *Window) IsStuck(now, timeout time.Duration) bool {
 	return w.IsFull() && (now-w.InFlight[len(w.InFlight)-1].SentAt).Abs() > timeouts*timeout
 }
 
-// Overload tells a burst of writes, which wait, from a lasting overload, in which writes are soon refused.
-// A node that served a long queue would serve only clients that are about to give up (Maurer, "Fail at
-// scale", ACM Queue 2015).
+// Overload tells a burst of requests, which wait for room in a window, from a lasting overload, in which they are soon
+// refused. A backlog that lasts, even one that does not grow, only delays every request, until clients give up on those
+// that are served (controlled delay; Maurer, "Fail at scale", ACM Queue 2015).
 type Overload struct {
-	// Ticks counts the consecutive ticks at which the window was full.
-	Ticks uint64
+	// BurstEnd is the clock reading after which the backlog counts as an overload, or 0 if there is none.
+	BurstEnd time.Duration
 }
 
-// OnTick records whether the window is full.
-func (o *Overload) OnTick(isFull bool) {
-	if isFull {
-		o.Ticks++
-	} else {
-		o.Ticks = 0
+// Update records whether the window is full and requests wait. A burst may last for one timeout.
+func (o *Overload) Update(now time.Duration, hasBacklog bool, timeout time.Duration) {
+	if end := now + timeout; !hasBacklog {
+		o.BurstEnd = 0
+	} else if o.BurstEnd == 0 || end < o.BurstEnd { // The clock may jump back.
+		o.BurstEnd = end
 	}
 }
 
-// Refusal returns the reason for refusing a write that has waited for longer than MaxWait.
-func (o *Overload) Refusal() string {
-	if o.Ticks > 0 {
-		return protocols.Busy
-	}
-	return protocols.NoQuorum
-}
+// HasBacklog returns what Update was last told.
+func (o *Overload) HasBacklog() bool { return o.BurstEnd != 0 }
 
-// MaxWait returns the number of ticks after which a write that has not been submitted is refused. That is
-// usualTicks unless the window is full.
-func (o *Overload) MaxWait(usualTicks, timeoutTicks uint64) uint64 {
-	burstTicks := 6 * timeoutTicks
-	switch {
-	case o.Ticks == 0:
-		return usualTicks
-	case o.Ticks <= burstTicks:
-		return burstTicks
-	}
-	return overloadWait(timeoutTicks)
+// MustRefuse reports whether a request that has waited for the given time must be refused as protocols.Busy.
+func (o *Overload) MustRefuse(now, waited, timeout time.Duration) bool {
+	return o.HasBacklog() && now > o.BurstEnd && waited.Abs() > timeout/8
 }
-
-// IsLongWait reports whether a write has waited for room for so many ticks that its client may give up before
-// the write is applied. The newest writes should then go first (Maurer's adaptive LIFO).
-func (o *Overload) IsLongWait(ticks, timeoutTicks uint64) bool {
-	return min(ticks, o.Ticks) >= overloadWait(timeoutTicks)
-}
-
-// overloadWait returns the number of ticks for which a write may wait in a lasting overload.
-func overloadWait(timeoutTicks uint64) uint64 { return (timeoutTicks + 2) / 3 }
