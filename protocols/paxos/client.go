@@ -317,7 +317,7 @@ func (n *Node) refusalOf(now time.Duration, w *PendingWrite) string {
 	case w.Submitted:
 	case w.Client != 0 && n.Overload.MustRefuse(now, n.Options.duration(w.Age), n.Options.electionTimeout()): // A service limits its own writes.
 		return protocols.Busy
-	case w.Age >= n.requestTimeout() && !n.Overload.HasBacklog():
+	case w.Age > n.requestTimeout() && !n.Overload.HasBacklog():
 		return protocols.NoQuorum
 	}
 	return ""
@@ -329,9 +329,9 @@ func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 	n.Overload.Update(now, n.Leader != 0 && len(n.Writes) > 0 && n.WriteWindow.IsFull(), n.Options.electionTimeout())
 	for i := 0; i < len(n.Writes); i++ {
 		w := &n.Writes[i]
-		refusal := n.refusalOf(now, w)
 		w.Age++
 		w.SinceSent++
+		refusal := n.refusalOf(now, w)
 		switch {
 		case refusal != "":
 			out.Refuse(w.Client, w.Request, refusal)

@@ -164,9 +164,10 @@ type LargeReply struct {
 	Round uint64
 	// Age counts the heartbeat intervals since the first copy.
 	Age uint64
-	// ResendAge is the Age at which the last copy has left even the thinnest link, or 0 if a Probe has
-	// shown that it has left.
-	ResendAge uint64
+	// Copy numbers the large replies to the peer.
+	Copy uint64
+	// MayBeInLink is true until a Probe has shown that the last of them has left the link.
+	MayBeInLink bool
 	// Idle counts the heartbeat intervals since the last request.
 	Idle uint64
 }
@@ -192,8 +193,7 @@ func (n *Node) replyBytes(to int, isPromise bool) int {
 // admitReply reports whether a reply of the given size may be sent to n.Nodes[to], and records it if so. It
 // may not while an earlier copy can still be in the link.
 func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int, out *protocols.Effects) bool {
-	transmission := flow.MaxTransmission(bytes)
-	if transmission == 0 {
+	if flow.MaxTransmission(bytes) == 0 {
 		return true
 	}
 	r, proposer := n.largeReplyTo(to, subject.isPromise()), &n.Proposer
@@ -212,12 +212,16 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 		if proposer.AckedRound[to] <= r.Round {
 			return false
 		}
-	case r.Age < r.ResendAge:
-		n.sendWhenDurable(to, Probe{Subject: subject, ResendAge: r.ResendAge}, nil, out) // It must not overtake a promise.
+	case r.MayBeInLink && subject.isPromise(): // The probe must not overtake the promise.
+		n.sendWhenDurable(to, Probe{Subject: subject, Copy: r.Copy}, nil, out)
+		return false
+	case r.MayBeInLink:
+		out.Send(n.Nodes[to], Probe{Subject: subject, Copy: r.Copy})
 		return false
 	}
 	r.Round = proposer.Round
-	r.ResendAge = r.Age + n.Options.intervals(transmission)
+	r.Copy++
+	r.MayBeInLink = true
 	return true
 }
 
@@ -228,8 +232,8 @@ func (m Probe) handle(n *Node, _ time.Duration, from int, out *protocols.Effects
 
 // handle records that a large reply has left the link. If the peer asks for it again, it was lost.
 func (m ProbeReply) handle(n *Node, _ time.Duration, from int, _ *protocols.Effects) {
-	if r := n.largeReplyTo(from, m.Subject.isPromise()); r != nil && r.Subject == m.Subject && r.ResendAge == m.ResendAge {
-		r.ResendAge = 0
+	if r := n.largeReplyTo(from, m.Subject.isPromise()); r != nil && r.Subject == m.Subject && r.Copy == m.Copy {
+		r.MayBeInLink = false
 	}
 }
 

@@ -283,8 +283,8 @@ type Forward Command
 type Probe struct {
 	// Subject identifies the reply.
 	Subject Subject
-	// ResendAge identifies its copy (LargeReply.ResendAge).
-	ResendAge uint64
+	// Copy is LargeReply.Copy.
+	Copy uint64
 }
 
 // ProbeReply echoes a Probe.

@@ -27,7 +27,7 @@ func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Ef
 		return true
 	}
 	if !n.Window.IsFull() {
-		n.Window.Add(now, flow.WriteID(r.Client, r.Request), entryBytes(r.Command))
+		n.Window.Add(now, flow.WriteID(r.Client, r.Request), flow.WriteCost(r.Client, entryBytes(r.Command), len(n.Settings.Nodes)))
 		return true
 	}
 	if !n.Overload.HasBacklog() {

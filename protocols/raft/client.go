@@ -220,9 +220,9 @@ func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
 	c.Overload.Update(now, n.Leader != 0 && c.Window.IsFull(), n.Options.electionTimeout())
 	waiting := c.Writes[:0]
 	for _, w := range c.Writes {
-		waited := time.Duration(w.Age) * n.Options.Tick
 		w.Age++
 		w.SinceSent++
+		waited := time.Duration(w.Age) * n.Options.Tick
 		switch {
 		case n.answerFromSession(&w, out): // The write was applied as part of a snapshot.
 		case !w.Sent && c.Overload.MustRefuse(now, waited, n.Options.electionTimeout()):
