@@ -47,7 +47,9 @@ func (r *Recording) healthyCore(since time.Duration) core {
 	if mayDrop := setup.Protocol.Lab.MayDropNonVoters; mayDrop != nil && mayDrop(setup.Parameters) {
 		healthy = selectNodes(healthy, func(id protocols.NodeID) bool { return slices.Contains(r.Membership.Latest, id) })
 	}
-	isInCore := func(id protocols.NodeID) bool { return r.hasOrCanGetData(id, healthy, since) && r.reachesEveryLeader(id) }
+	isInCore := func(id protocols.NodeID) bool {
+		return r.hasOrCanGetData(id, healthy, since) && r.reachesEveryLeader(id)
+	}
 	return core{quorum: quorum, nodes: selectNodes(healthy, isInCore)}
 }
 

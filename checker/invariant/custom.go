@@ -139,7 +139,7 @@ func (s *Set) Pending(index int) (exercised bool, missing i18n.Message) {
 
 // livenessVerdict returns the verdict on a liveness invariant as if the run ended now. The
 // invariant is violated if the faults are long over and an event that it requires has been
-// outstanding for minSettleTicks ticks of the protocol's timer. If a fault is active or too recent,
+// outstanding for the protocol's decisionTimeout. If a fault is active or too recent,
 // or if the event is never due, the invariant counts as not tested.
 func (s *Set) livenessVerdict(m livenessMonitor) verdict.Verdict {
 	f := m.base().result
@@ -151,7 +151,7 @@ func (s *Set) livenessVerdict(m livenessMonitor) verdict.Verdict {
 	switch {
 	case !settled || !missing.IsZero() && since == protocols.NeverDue:
 		f.Exercised = 0
-	case !missing.IsZero() && now >= since+minSettleTicks*s.view.Setup().Tick:
+	case !missing.IsZero() && now >= since+decisionTimeout(s.view.Setup()):
 		f.Status, f.Step = verdict.Violated, s.step.Number
 		f.Detail = i18n.New("invariant.still-pending", "Time", now, "Pending", missing)
 		f.Exercised++

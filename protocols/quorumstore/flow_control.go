@@ -134,8 +134,9 @@ func (n *Node) canHintsWait(o *Operation) bool {
 // Shipment records a LeafRange that may still be in its link. A damaged node repeats its request at every tick. If
 // each copy were answered, every range would wait behind more copies than the one before.
 type Shipment struct {
-	// Round and FirstLeaf are those of the request.
-	Round     uint64
+	// Round is that of the request.
+	Round uint64
+	// FirstLeaf is the first leaf that it asks for.
 	FirstLeaf int
 	// SentAt is the time of the last answer.
 	SentAt time.Duration
