@@ -145,6 +145,25 @@ workload: {random: {from: 20s, rate: 5/s, keys: %d, mix: {transaction: 1}}}
 `, pick(r, 3, 5), pick(r, "1ms", "10ms"), pick(r, "1ms", "10ms"), pick(r, 6, 24), pick(r, 4, 20, 200))
 }
 
+// drawLossUnderLoad loses some messages of a coordinator, whose clients then keep the disks busy. The interrupted
+// transactions must end although the load does not.
+func drawLossUnderLoad(r *rand.Rand) string {
+	var balances, cuts []string
+	for i := range 500 {
+		balances = append(balances, fmt.Sprintf("k%d: 5", i+1)) // Many transfers are declined, and so abort.
+	}
+	for i := range 8 {
+		cuts = append(cuts, fmt.Sprintf("{at: %dms, partition: {cut: [n1 -> %s]}, for: 100ms}", 10000+200*i, pick(r, "n2", "n3")))
+	}
+	return fmt.Sprintf(`cluster: {nodes: 3, disk: {latency: %s}}
+links: {delay: {uniform: [1ms, 3ms]}}
+clients: [{count: 24, at: n1, timeout: 5s}]
+initial: {%s}
+workload: {random: {from: 9s, rate: 10/s, keys: 500, mix: {transfer: 1}}}
+timeline: [%s]
+`, pick(r, "20ms", "30ms"), strings.Join(balances, ", "), strings.Join(cuts, ", "))
+}
+
 func TestSiblingsServeAlike(t *testing.T) {
 	smallLogs := map[string]string{"zab": "snapCount: 20, commitLogCount: 0", "raft": "snapshot: 20, retain: 0", "paxos": "snapshot: 20, retain: 0"}
 	for name, test := range map[string]struct {
@@ -160,6 +179,7 @@ func TestSiblingsServeAlike(t *testing.T) {
 		"commit, full links":              {commitProtocols, drawFullLinks, nil},
 		"commit, slow disks":              {commitProtocols, drawSlowDisks, nil},
 		"commit, contention":              {commitProtocols, drawContention, nil},
+		"commit, loss under load":         {commitProtocols, drawLossUnderLoad, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(effort.Of(1, 2, 20)) {
