@@ -27,7 +27,7 @@ const (
 	samplesPerPeriod = 16
 	// risesMin is the number of periods in which a value must rise, without a fall in between.
 	risesMin = 4
-	// growthMin is the least amount by which it must grow, apart from the first and the largest rise. One burst is no leak.
+	// growthMin is the least amount by which it must grow after the first of them.
 	growthMin = 8
 	// periodsAfterTransfer is the time for the receiver of a snapshot to catch up, and for the sender's log to shrink.
 	periodsAfterTransfer = 2
@@ -49,8 +49,6 @@ type trend struct {
 	// rises counts the periods in which it has risen. first is the value after the first of them, at the time firstAt.
 	rises, first int
 	firstAt      time.Duration
-	// largestRise is the largest after the first.
-	largestRise int
 }
 
 // update records the change of the value from one period to the next, which ends now.
@@ -60,17 +58,13 @@ func (t *trend) update(before, after int, now time.Duration) {
 		t.rises = 0
 	case after > before:
 		if t.rises++; t.rises == 1 {
-			*t = trend{rises: 1, first: after, firstAt: now}
-		} else {
-			t.largestRise = max(t.largestRise, after-before)
+			t.first, t.firstAt = after, now
 		}
 	}
 }
 
 // isGrowing reports whether the value has grown steadily to the given one.
-func (t *trend) isGrowing(value int) bool {
-	return t.rises >= risesMin && value >= t.first+t.largestRise+growthMin
-}
+func (t *trend) isGrowing(value int) bool { return t.rises >= risesMin && value >= t.first+growthMin }
 
 // gauge follows one value of one node.
 type gauge struct {

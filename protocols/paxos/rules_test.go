@@ -208,3 +208,15 @@ func TestUncommittedEntriesAreTheOpenVotes(t *testing.T) {
 		t.Errorf("they are %v, up to ballot %d", log, ballot)
 	}
 }
+
+func TestChosenValuesShowThatTheLeaderIsAlive(t *testing.T) {
+	c := newCluster(t, nil)
+	n := c.nodes[2]
+	for slot := range 2 * n.Options.ElectionTimeout {
+		c.receive(2, 1, Learn{First: slot + 2, Ballots: []Ballot{n.Promised}, Values: []protocols.Record{Noop{}}})
+		c.tick(2)
+	}
+	if n.Leader != 1 {
+		t.Error("the node has given up its leader")
+	}
+}

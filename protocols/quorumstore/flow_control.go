@@ -22,7 +22,7 @@ type QueuedRequest struct {
 	QueuedAt time.Duration
 }
 
-// Transmission records that an operation has sent a message while the links were busy.
+// Transmission records that an operation has sent a large message, or any while the links were busy.
 type Transmission struct {
 	// To is the receiver.
 	To protocols.NodeID
@@ -113,12 +113,15 @@ func (n *Node) admitMessage(o *Operation, t Transmission) bool {
 	at := slices.IndexFunc(o.Transmissions, func(earlier Transmission) bool {
 		return earlier.To == t.To && earlier.HintFor == t.HintFor && earlier.IsStore == t.IsStore
 	})
+	isLarge := t.IsStore && flow.MaxTransmission(n.expectedBytes(o.Command)) > 0
 	switch {
+	case at >= 0 && isLarge && o.Replied: // It has left the window, so nothing would limit its copies. Anti-entropy repairs a loss.
+		return false
 	case at >= 0 && !n.isOverdue(o, o.Transmissions[at].Tick):
 		return false
 	case at >= 0:
 		o.Transmissions[at] = t
-	case n.Window.IsBusy():
+	case isLarge, n.Window.IsBusy():
 		o.Transmissions = append(o.Transmissions, t)
 	}
 	return true

@@ -228,6 +228,9 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 		n.sendVote(position, out)
 	case n.isEligible() && n.isVoter(position) || namesLeader && (!n.isEligible() || n.isMember(position)):
 		n.onLookingVote(position, m, out)
+	case namesLeader && m.Vote == n.Election.Vote && m.LastSeenVersion > n.lastSeenVersion():
+		// The sender may vote in a pending configuration that this node lacks. It then needs this vote for its quorum.
+		n.sendVote(position, out)
 	}
 }
 

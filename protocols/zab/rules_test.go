@@ -357,3 +357,13 @@ func TestRefusedReadIsForgotten(t *testing.T) {
 		t.Error("the read would be answered again")
 	}
 }
+
+func TestMemberOfAnUnknownPendingConfigurationIsToldAnEqualVote(t *testing.T) {
+	p := newNodeDriver(t, 2, protocols.Disk{}, nil)
+	vote := Notification{State: Looking, Vote: Vote{Leader: 1, Zxid: makeZxid(1, 1), Round: 1, PeerEpoch: 1}, LastSeenVersion: makeZxid(1, 1)}
+	p.receive(1, vote)
+	p.receive(4, vote)
+	if votes := sent[Notification](p); len(votes) != 1 || votes[0].Vote != vote.Vote {
+		t.Errorf("the answer is %v", votes)
+	}
+}

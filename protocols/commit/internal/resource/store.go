@@ -35,8 +35,9 @@ type Store struct {
 	// retries.
 	MaxForgottenClient protocols.ClientID
 	// Finished holds the decision on each transaction that has finished here, until its coordinator
-	// reports that it may be forgotten. The decision is Undecided if the node only read.
-	Finished map[ID]Decision
+	// reports that it may be forgotten. The decision is Undecided if the node only read. Many transactions may
+	// abort before their coordinator notices that another participant is away, and they stay until that returns.
+	Finished map[ID]Decision `cost:"128"`
 	// Watermarks holds, for each coordinator, the transactions that it has reported as finished. This
 	// node treats them as finished too, except for those that are still in progress here.
 	Watermarks map[protocols.NodeID]Watermark
