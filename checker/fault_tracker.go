@@ -33,6 +33,8 @@ type FaultTracker struct {
 	// an abnormal MTU, either before or after the change.
 	mtusChangedAt time.Duration
 	diskLosses    []DiskLoss
+	// earlierLosses holds those that a later loss of the same disk has superseded.
+	earlierLosses []DiskLoss
 	// cuts holds the links that each partition cut, by the partition's name.
 	cuts map[string][]network.Pair
 	// heldLinks counts the links on which each hold is still in effect, by the hold's name.
@@ -114,6 +116,11 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 			loss.update(w, step)
 		}
 	}
+	for i := range t.earlierLosses { // The traces of a real cluster are read after all its faults.
+		if loss := &t.earlierLosses[i]; loss.Node == step.Node && now < loss.supersededAt {
+			loss.update(w, step)
+		}
+	}
 	if len(t.slowFsyncs) > 0 {
 		t.observeSlowFsyncs(step)
 	}
@@ -139,7 +146,7 @@ func (t *FaultTracker) observeSlowFsyncs(step *sim.Step) {
 // damage, it still has its data in memory, and so counts as repaired until it restarts.
 func (l *DiskLoss) update(w *sim.World, step *sim.Step) {
 	node := w.Nodes[l.Node-1].Node
-	if node == nil || step.Time < l.at { // The traces of a real cluster are read after all its faults.
+	if node == nil || step.Time < l.at {
 		return
 	}
 	l.isRead = l.isRead || step.Choice.Kind == sim.Restart && step.Node == l.Node
@@ -171,7 +178,7 @@ func (t *FaultTracker) explainsHalt(node protocols.NodeID, at time.Duration, pro
 		return edit.Parameters[p.Name] != "" && (p.Fixed || p.WrongValues != nil)
 	}
 	isEdited := edit.Tick != 0 || edit.Peers != nil || slices.ContainsFunc(protocol.Parameters, mayBeWrong)
-	lacksData := slices.ContainsFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == node && !l.isOvercome(at) })
+	lacksData := slices.ContainsFunc(t.diskLossesAt(at), func(l DiskLoss) bool { return l.Node == node && !l.isOvercome(at) })
 	return isEdited || lacksData || t.hasUnnoticedRollback
 }
 
@@ -220,8 +227,7 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 		t.hasUnnoticedRollback = t.hasUnnoticedRollback || f.Unnoticed
 		traits := f.Kind.Traits()
 		if traits.LosesData {
-			t.diskLosses = slices.DeleteFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == f.Node })
-			t.diskLosses = append(t.diskLosses, DiskLoss{Node: f.Node, RepairedAt: sim.Forever, at: now})
+			t.addDiskLoss(f.Node, now)
 		}
 		if traits.IsInterval {
 			t.setActive(f.Starts(), traits.Class, affected, now)
@@ -229,6 +235,21 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 			t.addInstant(traits.Class, affected, now)
 		}
 	}
+}
+
+// addDiskLoss records that a node's disk has lost data now.
+func (t *FaultTracker) addDiskLoss(node protocols.NodeID, now time.Duration) {
+	if i := slices.IndexFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == node }); i >= 0 {
+		t.diskLosses[i].supersededAt = now
+		t.earlierLosses = append(t.earlierLosses, t.diskLosses[i])
+		t.diskLosses = slices.Delete(t.diskLosses, i, i+1)
+	}
+	t.diskLosses = append(t.diskLosses, DiskLoss{Node: node, RepairedAt: sim.Forever, at: now, supersededAt: sim.Forever})
+}
+
+// diskLossesAt returns the latest loss of each disk at the given time.
+func (t *FaultTracker) diskLossesAt(at time.Duration) []DiskLoss {
+	return slices.DeleteFunc(slices.Concat(t.earlierLosses, t.diskLosses), func(l DiskLoss) bool { return at < l.at || at >= l.supersededAt })
 }
 
 // addInstant records a fault that has no duration, such as a jump of a clock.

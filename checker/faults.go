@@ -76,8 +76,8 @@ type DiskLoss struct {
 	// RepairedAt is when the node had recovered all lost data, or sim.Forever if it has not.
 	RepairedAt time.Duration
 
-	// at is the time of the fault.
-	at time.Duration
+	// at is the time of the fault, and supersededAt that of the next loss of the same disk, or sim.Forever.
+	at, supersededAt time.Duration
 	// isRead is true if the node has started since, and isNoticed if it has then known that it lacks data.
 	isRead, isNoticed bool
 }

@@ -67,9 +67,10 @@ type livenessMonitor struct {
 	recovery, steady ledger
 	// traffic holds the debts of nodes that flood their peers, or do not fall silent.
 	traffic ledger
-	// unserved holds the failed requests with or without a cause, for as long as the core consists of unservedCore. No
+	// unserved holds the failed requests with or without a cause, of nodes that have not left the core. No
 	// cause is evidence of service, so liveness is unknown if one of these debts outlasts the limit.
-	unserved     ledger
+	unserved ledger
+	// unservedCore holds the nodes of the core when that was last checked.
 	unservedCore []protocols.NodeID
 	// sampledAt is the time of the last sample of the nodes.
 	sampledAt time.Duration
@@ -165,7 +166,7 @@ func (m *livenessMonitor) currentCore() *core {
 		}
 		if !slices.Equal(m.unservedCore, m.core.nodes) {
 			m.unservedCore = m.core.nodes
-			m.unserved.debts = nil
+			m.unserved.cancel(func(d debt) bool { return !slices.Contains(m.core.nodes, d.node) })
 		}
 	}
 	return &m.core
@@ -291,6 +292,7 @@ func (m *livenessMonitor) Verdicts() []Verdict {
 		final.keys[key] = new(*use)
 	}
 	final.sent = slices.Clone(m.sent)
+	final.unserved.debts = slices.Clone(m.unserved.debts)
 	for _, l := range final.ledgers() {
 		l.debts = slices.Clone(l.debts)
 	}

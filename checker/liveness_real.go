@@ -50,7 +50,6 @@ func (m *livenessMonitor) rememberPeriod(step *sim.Step) {
 	world.Network.Severed = slices.Clone(world.Network.Severed)
 	state.World = &world
 	state.Health.FaultyMTUs = maps.Clone(state.Health.FaultyMTUs)
-	state.Health.DiskLosses = slices.Clone(state.Health.DiskLosses)
 	if !isNew {
 		m.past[last].state = state
 		return
@@ -76,13 +75,7 @@ func (m *livenessMonitor) stateOfPeriod() *Recording {
 		return m.run.State()
 	}
 	state := m.past[0].state
-	for i, loss := range state.Health.DiskLosses {
-		for _, traced := range m.run.Faults.diskLosses { // The traces have since told when the disk was repaired.
-			if traced.Node == loss.Node && traced.at == loss.at {
-				state.Health.DiskLosses[i] = traced
-			}
-		}
-	}
+	state.Health.DiskLosses = m.run.Faults.diskLossesAt(m.start) // The traces have since told when the disks were repaired.
 	return state
 }
 

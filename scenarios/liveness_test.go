@@ -249,6 +249,7 @@ func TestNothingHoldsWithoutEvidence(t *testing.T) {
 		"a delay that is rare":      {"no-reads", property.Liveness, "check.liveness.excused", "links.delay={exponential: 10ms}"},
 		"all links a little slower": {"no-reads", property.Liveness, "check.liveness.excused", "timeline=[{at: 1s, for: 87s, links: {delay: 20ms}}]"},
 		"a cut between followers":   {"no-reads", property.Liveness, "check.liveness.excused", "cluster.members=[n1, n2, n4]; timeline=[{at: 3s, lead: n1}, {at: 5s, partition: {cut: [n2 <-> n4]}}]"},
+		"faults of another node":    {"declined-reads", property.Liveness, "check.liveness.excused", "liveness.within=50s; timeline=[{at: 45s, pause: n3, for: 1s}]"},
 		"reads that are declined":   {"declined-reads", property.Liveness, "check.liveness.excused", "timeline=[]"},
 		"a few unserved reads":      {"no-reads", property.Liveness, "check.liveness.unfinished", twoReads},
 		"the same before a fault":   {"no-reads", property.Liveness, "check.liveness.interrupted", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},

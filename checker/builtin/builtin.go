@@ -59,7 +59,9 @@ type Reasons struct {
 // up.
 func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 	for _, m := range Monitors() {
-		if m.Property == name {
+		if m.Property == name && name == property.Liveness { // On a real cluster it reads the clients' requests, and not only traces.
+			return Reasons{ModelChecker: whyUnmonitored(m, nodes.MissingEvidence())}
+		} else if m.Property == name {
 			return Reasons{ModelChecker: whyUnmonitored(m, nodes.MissingEvidence()), RealCluster: whyUnmonitored(m, nodetrace.MissingEvidence())}
 		}
 	}

@@ -15,7 +15,7 @@ func TestWhereAPropertyIsChecked(t *testing.T) {
 	}{
 		{"prefix", true, true},
 		{"commit-quorum", false, false}, // This is a step rule.
-		{property.Liveness, false, false},
+		{property.Liveness, false, true},
 		{property.SessionExpiry, false, false},
 		{property.ZooKeeperModel, false, false},
 	} {

@@ -88,6 +88,8 @@ func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	extend("old-data", "old-log", 1)
+	extend("old-data", "old-log", 2) // The copies are now like a restored backup.
 	extend("data", "log", 1)
 	if err := os.WriteFile(root+"old-data/location-of-log", []byte(root+"log"), 0o600); err != nil { // As if the log had moved first.
 		t.Fatal(err)

@@ -44,15 +44,28 @@ func (s *Store) recordDataLocation() error {
 func (s *Store) checkFoldersBelongTogether(lastLogDir string) error {
 	const format = "%w: %s was last used with %s, whose files differ from those in %s\n" +
 		"  hint: correct dataDir and dataLogDir (data and dataLog in YAML). Only if they are right, delete %s"
+	lastDir, err := s.readDataLocation()
+	if s.areCopiesOfOnePair(lastDir, lastLogDir) {
+		return nil
+	}
 	if s.holdsOtherFiles(lastLogDir, s.logDir(), isSegmentName) {
 		return fmt.Errorf(format, ErrLogMisplaced, s.dir, lastLogDir, s.logDir(), s.path(logLocationName))
 	}
-	lastDir, err := s.readDataLocation()
 	showsAge := func(name string) bool { return name == labelName || name == syncMarkerName }
 	if s.holdsOtherFiles(lastDir, s.dir, showsAge) {
 		return fmt.Errorf(format, ErrLogMisplaced, s.logDir(), lastDir, s.dir, s.inFolder(s.logDir()).path(dataLocationName))
 	}
 	return err
+}
+
+// areCopiesOfOnePair reports whether both folders are in new places, and their former ones belong together. That is so
+// if a backup of both is restored beside the originals.
+func (s *Store) areCopiesOfOnePair(lastDir, lastLogDir string) bool {
+	if lastDir == "" || lastLogDir == "" || lastDir == absolutePath(s.dir) || lastLogDir == absolutePath(s.logDir()) {
+		return false
+	}
+	partner, _ := s.inFolder(lastLogDir).readDataLocation() // If it cannot be read, the files are compared.
+	return partner == lastDir
 }
 
 // holdsOtherFiles reports whether the former folder has a selected file of which the current one has no exact

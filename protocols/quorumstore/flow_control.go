@@ -115,8 +115,8 @@ func (n *Node) admitMessage(o *Operation, t Transmission) bool {
 	})
 	isLarge := t.IsStore && flow.MaxTransmission(n.expectedBytes(o.Command)) > 0
 	switch {
-	case at >= 0 && isLarge && o.Replied: // It has left the window, so nothing would limit its copies. Anti-entropy repairs a loss.
-		return false
+	case at >= 0 && isLarge && o.Replied && o.Number != n.Operations[0].Number:
+		return false // Answered writes have left the window, so only the oldest is repeated.
 	case at >= 0 && !n.isOverdue(o, o.Transmissions[at].Tick):
 		return false
 	case at >= 0:

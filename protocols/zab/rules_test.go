@@ -367,3 +367,26 @@ func TestMemberOfAnUnknownPendingConfigurationIsToldAnEqualVote(t *testing.T) {
 		t.Errorf("the answer is %v", votes)
 	}
 }
+
+func TestTruncationKeepsAChangeAtTheEndOfTheLog(t *testing.T) {
+	change := txn(1, 2)
+	change.Command = members(1, 3)
+	n := newNodeDriver(t, 1, diskOf(1, 1, txn(1, 1), change, txn(1, 3)), nil).node
+	for _, lastKept := range []Zxid{change.Zxid, change.Zxid - 1} {
+		n.dropPendingAfter(lastKept)
+		if isPending := n.PendingConfig.Quorum > 0; isPending != (lastKept == change.Zxid) {
+			t.Errorf("the log ends at %v, and the change is pending: %v", lastKept, isPending)
+		}
+	}
+}
+
+func TestLogTailMayBeginTheCurrentEpoch(t *testing.T) {
+	p := newNodeDriver(t, 1, diskOf(2, 2, txn(1, 1)), nil)
+	p.finishWrite()
+	first := txn(2, 1)
+	first.Nonce = 7
+	p.receive(2, RepairReply{Transactions: []protocols.Record{first}})
+	if last := p.node.History.Last(); last != first.Zxid {
+		t.Errorf("the log ends at %v", last)
+	}
+}

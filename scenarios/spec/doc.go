@@ -55,10 +55,10 @@
 // writes-follow-reads), the isolation levels, convergence, liveness, bounded-cost, availability, waits,
 // in-doubt and happens.
 //
-// liveness asks that each node of a healthy quorum serves its clients, and that no node gives up without a
-// cause. The key `liveness.within` sets the time for recovery from a fault, and turns that check on, too. Without it the
-// time is 120 election timeouts. bounded-cost asks that no node's state or traffic grows steadily. It needs clients
-// for about 80 election timeouts, and parameters with which the nodes compact their logs in that time.
+// liveness asks that a healthy quorum serves its clients, and that no node gives up without a cause; checker/verified.md
+// has the rule. The key `liveness.within` sets the time for recovery from a fault, and turns that check on, too. Without it the
+// time is 120 failure timeouts. bounded-cost asks that no node's state or traffic grows steadily. It needs clients
+// for about 80 failure timeouts, and parameters with which the nodes compact their logs in that time.
 //
 // # Faults
 //

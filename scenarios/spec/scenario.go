@@ -109,7 +109,7 @@ type Run struct {
 	// Deadline is the latency above which an operation counts as unavailable. It does not change
 	// how long clients wait. Default 1s.
 	Deadline time.Duration `yaml:"deadline" above0:"the deadline"`
-	// Recovery says how soon the cluster must recover after the last fault.
+	// Recovery says how soon the cluster must recover after a fault begins or ends.
 	Recovery `yaml:"liveness,omitempty"`
 	// Swarm describes the random faults that `quorumlab sweep` may add.
 	Swarm Swarm `yaml:"swarm"`
@@ -180,9 +180,9 @@ func (r *Run) HasNarration() bool {
 }
 
 // Recovery is a scenario's liveness requirement: how soon client operations must succeed again
-// after the last fault has ended.
+// after a fault has begun or ended, if a quorum is healthy.
 type Recovery struct {
-	// Liveness is the time after the end of the last fault within which operations must succeed
+	// Liveness is the time after the beginning or end of a fault within which operations must succeed
 	// again.
 	Liveness time.Duration `yaml:"within" jsonschema:"required" above0:"the bound of liveness"`
 }

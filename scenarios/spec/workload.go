@@ -265,7 +265,8 @@ func (s *ListStep) encode(e encoder) *tree {
 }
 
 // Generator describes a stream of random operations that each of its clients issues independently.
-// It is an open loop: start times do not depend on replies. Every value written is unique in the
+// Operations fall due whatever the replies. A client has one in flight at a time, so the others wait, and
+// availability counts that wait. Every value written is unique in the
 // run. A scenario file gives a rate, which Interval stores as the mean time between two operations
 // of one client.
 type Generator struct {

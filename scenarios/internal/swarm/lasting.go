@@ -50,9 +50,10 @@ func (s *swarm) drawLastingPartition(at time.Duration) time.Duration {
 			cut.Pairs = append(cut.Pairs, choices[s.below(len(choices))]...)
 		}
 	}
-	if cut.Pairs != nil {
-		s.add(at, spec.Partition{Cut: cut})
+	if cut.Pairs == nil {
+		cut.Pairs = []spec.TargetPair{{From: outside[0], To: spec.Target{Node: core[0]}}}
 	}
+	s.add(at, spec.Partition{Cut: cut})
 	if len(outside) > 1 && s.allows(sim.FaultCrash) && s.oneIn(2) && s.reserveDowntime(outside[1].Node, at, s.run.Until) {
 		s.add(at, spec.Crash{Node: outside[1], Keep: s.drawKeep()})
 	}

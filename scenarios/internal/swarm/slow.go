@@ -29,6 +29,8 @@ const (
 	// at least this many times as long as one commit takes. With slow disks nearly half of Raft's
 	// elections end in a split vote, and this leaves time for twenty elections.
 	slowPhaseLatencies = 60
+	// slowPhaseTimeouts is the least length of that half in the longest timeout, because a recovery may wait for several.
+	slowPhaseTimeouts = 5
 	// slowOperations is roughly the most operations that each client starts in a run with slow
 	// links and disks.
 	slowOperations = 40
@@ -57,7 +59,7 @@ func DrawSlow(original spec.Run, protocol protocols.Protocol, seed uint64) (run 
 	}
 	latency := s.slowDown()
 	longest := s.raiseTimeouts(parameters, timeouts, latency)
-	half := max(slowPhaseLatencies*(latency+run.Cluster.Tick), original.Until)
+	half := max(slowPhaseLatencies*(latency+run.Cluster.Tick), slowPhaseTimeouts*longest, original.Until)
 	s.stretchWorkload(2*half, longest)
 	run.Timeline, run.Liveness = nil, 0
 	if len(run.Script) > 0 {
