@@ -40,15 +40,17 @@ func (r *Recording) healthyCore(since time.Duration) core {
 	if setup.Protocol.Lab.NeedsLearners && len(r.largestGroup(healthy)) < setup.Servers() {
 		return core{}
 	}
-	hasVote := func(id protocols.NodeID) bool { return r.mayVote(id) && !slices.Contains(r.Membership.Unseen, id) }
-	quorum := r.findQuorum(selectNodes(healthy, hasVote), since)
+	quorum := r.findQuorum(selectNodes(healthy, r.mayVote), since)
 	if quorum == nil {
 		return core{}
 	}
 	if mayDrop := setup.Protocol.Lab.MayDropNonVoters; mayDrop != nil && mayDrop(setup.Parameters) {
 		healthy = selectNodes(healthy, func(id protocols.NodeID) bool { return slices.Contains(r.Membership.Latest, id) })
 	}
-	return core{quorum: quorum, nodes: selectNodes(r.withAllData(healthy, since), r.reachesEveryLeader)}
+	isInCore := func(id protocols.NodeID) bool {
+		return r.hasOrCanGetData(id, healthy, since) && r.reachesEveryLeader(id)
+	}
+	return core{quorum: quorum, nodes: selectNodes(healthy, isInCore)}
 }
 
 // selectNodes returns the nodes that satisfy a condition.
@@ -104,6 +106,15 @@ func (r *Recording) withAllData(group []protocols.NodeID, at time.Duration) []pr
 		return group
 	}
 	return intact
+}
+
+// hasOrCanGetData reports whether a node had all its data at the given time, or can get it from the healthy nodes that it reaches.
+func (r *Recording) hasOrCanGetData(id protocols.NodeID, healthy []protocols.NodeID, at time.Duration) bool {
+	if !r.Health.NeedsRepair(id, at) {
+		return true
+	}
+	neighbors := selectNodes(healthy, func(peer protocols.NodeID) bool { return r.areConnected(id, peer) })
+	return slices.Contains(r.withAllData(neighbors, at), id)
 }
 
 // reachesEveryLeader reports whether a server is connected to each node that could lead. A node whose links lose large

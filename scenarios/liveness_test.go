@@ -249,6 +249,7 @@ func TestNothingHoldsWithoutEvidence(t *testing.T) {
 		"a delay that is rare":      {"no-reads", property.Liveness, "check.liveness.excused", "links.delay={exponential: 10ms}"},
 		"all links a little slower": {"no-reads", property.Liveness, "check.liveness.excused", "timeline=[{at: 1s, for: 87s, links: {delay: 20ms}}]"},
 		"a cut between followers":   {"no-reads", property.Liveness, "check.liveness.excused", "cluster.members=[n1, n2, n4]; timeline=[{at: 3s, lead: n1}, {at: 5s, partition: {cut: [n2 <-> n4]}}]"},
+		"faults of another node":    {"declined-reads", property.Liveness, "check.liveness.excused", "liveness.within=50s; timeline=[{at: 45s, pause: n3, for: 1s}]"},
 		"reads that are declined":   {"declined-reads", property.Liveness, "check.liveness.excused", "timeline=[]"},
 		"a few unserved reads":      {"no-reads", property.Liveness, "check.liveness.unfinished", twoReads},
 		"the same before a fault":   {"no-reads", property.Liveness, "check.liveness.interrupted", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
@@ -287,6 +288,9 @@ func TestLivenessIsNeitherBlindNorUnfair(t *testing.T) {
 			workload: {random: {until: 50s, rate: 2/s, keys: 6}}`, "", verdict.Holds},
 		"clients give up too soon": {`protocol: raft, links: {delay: 60ms}, until: 30s, liveness: {within: 10s},
 			clients: [{timeout: 100ms}], workload: {random: {rate: 2/s, mix: {read: 1}}}`, "", verdict.Unknown},
+		"a repair needs a node that is cut off": {`protocol: quorumstore, cluster: {nodes: 5}, parameters: {n: 5}, until: 30s, liveness: {within: 10s},
+			timeline: [{at: 3s, disk: n4, lost: true}, {at: 3s, partition: [[n5], [rest]]}, {at: 4s, restart: n4}],
+			clients: [{at: n1}], workload: {random: {rate: 2/s, mix: {write: 1}}}`, "", verdict.Holds},
 		"clients are far away": {`protocol: raft, links: {client-delay: {uniform: [1ms, 300ms]}}, until: 30s, liveness: {within: 10s},
 			clients: [{timeout: 500ms}], workload: {random: {until: 25s, rate: 2/s}}`, "", verdict.Holds},
 	} {

@@ -117,12 +117,14 @@ type Node struct {
 	// caller of New sets it. A node also learns it from its peers, just before its note Bootstrapped. The
 	// caller must then record it durably before the node's next write, and is responsible for the wait.
 	AwaitsData bool
-	// KeptIncarnations is how many starts the label lists even if no configured peer needs them. They serve
-	// to check the observations of a node that is not in the configuration.
+	// KeptIncarnations is how many starts the label lists even if no peer needs them. They serve
+	// to check the observations on a disk that is put back, or of a node that no peer knows of.
 	KeptIncarnations int
 	// HasFixedNodes is true if the wrapped protocol has no learners, so that the cluster can have no nodes
 	// but its initial members. The caller of New sets it.
 	HasFixedNodes bool
+	// MaxPeerID is the highest ID of a peer that the configuration does not list. Clients have higher ones.
+	MaxPeerID protocols.NodeID
 }
 
 // PendingPersist describes a request to write to disk that is not durable yet.
@@ -152,6 +154,7 @@ func New(config protocols.Config, inner protocols.Node) *Node {
 		}
 	}
 	n.ConfiguredPeers = len(n.Peers)
+	n.MaxPeerID = protocols.MaxNodeID
 	n.KeptIncarnations = defaultKeptIncarnations
 	return n
 }
@@ -170,7 +173,8 @@ func (n *Node) Unwrap() protocols.Node {
 func (n *Node) Withholds(event protocols.Event) bool {
 	e, isMessage := event.(protocols.Received)
 	_, isHello := e.Message.(Hello)
-	return n.Phase != Running || isHello || isMessage && e.From <= protocols.MaxNodeID && !n.peer(e.From).IsOpen
+	isOpen := slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.ID == e.From && p.IsOpen })
+	return n.Phase != Running || isHello || isMessage && !n.isClient(e.From) && !isOpen
 }
 
 // IsSavingLabel reports whether the node is waiting for a write of its Label to become durable. The
@@ -353,7 +357,7 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 			n.Pending = append(n.Pending, PendingPersist{InnerMark: e.Mark, Writes: countWrites(e.Writes)})
 			(*out)[i] = protocols.Persist{Mark: n.LastMark, Writes: e.Writes}
 		case protocols.Send:
-			if e.To > protocols.MaxNodeID { // The receiver is a client.
+			if n.isClient(e.To) {
 				continue
 			}
 			if p := n.peer(e.To); !p.IsOpen {
@@ -400,11 +404,16 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
 }
 
-// hasCheckedAllPeers reports whether the node has compared its disk with the observations of every
-// configured peer. Until then it needs all its incarnations, because a peer may have been away for any time.
+// hasCheckedAllPeers reports whether the node has compared its disk with the observations of every node that
+// the cluster has had. Until then it needs all its incarnations, because a peer may have been away for any time.
 func (n *Node) hasCheckedAllPeers() bool {
-	isUnchecked := func(p Peer) bool { return !p.Hello.Complete || n.isOtherCluster(p.Hello) }
-	return !slices.ContainsFunc(n.configuredPeers(), isUnchecked)
+	for _, id := range n.Label.Nodes {
+		isChecked := func(p Peer) bool { return p.ID == id && p.Hello.Complete && !n.isOtherCluster(p.Hello) }
+		if id != n.Self && !slices.ContainsFunc(n.Peers, isChecked) {
+			return false
+		}
+	}
+	return n.Label.Complete
 }
 
 // saveLabelAndWait starts to write the node's Label, the record that identifies its disk and its

@@ -109,20 +109,19 @@ func (n *Node) isPending(e protocols.Requested) bool {
 // itself such a request, and has arrived late.
 func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == e.Client && e.Client != 0 })
-	if at < 0 {
-		n.Writes = append(n.Writes, PendingWrite{})
-		at = len(n.Writes) - 1
+	if at >= 0 {
+		w := &n.Writes[at]
+		if w.Request > e.Request {
+			return nil
+		}
+		if w.Request == e.Request {
+			w.Age = 0
+			return w
+		}
+		n.Writes = slices.Delete(n.Writes, at, at+1)
 	}
-	w := &n.Writes[at]
-	if w.Request > e.Request {
-		return nil
-	}
-	if w.Client == e.Client && w.Request == e.Request {
-		w.Age = 0
-		return w
-	}
-	*w = PendingWrite{Client: e.Client, Request: e.Request, Command: e.Command}
-	return w
+	n.Writes = append(n.Writes, PendingWrite{Client: e.Client, Request: e.Request, Command: e.Command})
+	return &n.Writes[len(n.Writes)-1]
 }
 
 // submit queues a client's write for proposal if this node leads, and otherwise forwards it to the
@@ -164,7 +163,7 @@ func (n *Node) admitWrite(now time.Duration, w *PendingWrite) bool {
 	case window.IsFull():
 		return false
 	default:
-		window.Add(now, flow.WriteID(w.Client, w.Request), bytes)
+		window.Add(now, flow.WriteID(w.Client, w.Request), flow.WriteCost(w.Client, bytes, len(n.Nodes)))
 	}
 	w.Submitted = true
 	w.Admitted = true
@@ -312,17 +311,30 @@ func (n *Node) finishWriteInFullLog(w *PendingWrite, out *protocols.Effects) {
 	}
 }
 
+// refusalOf returns the reason for refusing a write that has waited too long to be submitted, or "".
+func (n *Node) refusalOf(now time.Duration, w *PendingWrite) string {
+	switch {
+	case w.Submitted:
+	case w.Client != 0 && n.Overload.MustRefuse(now, n.Options.duration(w.Age), n.Options.electionTimeout()): // A service limits its own writes.
+		return protocols.Busy
+	case w.Age > n.requestTimeout() && !n.Overload.HasBacklog():
+		return protocols.NoQuorum
+	}
+	return ""
+}
+
 // clientsOnTick forwards pending requests again and drops those that have timed out. The leader
 // also proposes the expiry of idle sessions.
 func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
-	n.Overload.OnTick(n.Leader != 0 && len(n.Writes) > 0 && n.WriteWindow.IsFull())
+	n.Overload.Update(now, n.Leader != 0 && len(n.Writes) > 0 && n.WriteWindow.IsFull(), n.Options.electionTimeout())
 	for i := 0; i < len(n.Writes); i++ {
 		w := &n.Writes[i]
 		w.Age++
 		w.SinceSent++
+		refusal := n.refusalOf(now, w)
 		switch {
-		case !w.Submitted && w.Age > n.Overload.MaxWait(n.requestTimeout(), n.Options.ElectionTimeout):
-			out.Refuse(w.Client, w.Request, n.Overload.Refusal())
+		case refusal != "":
+			out.Refuse(w.Client, w.Request, refusal)
 		case w.Age > 8*n.requestTimeout():
 			// The client has given up long ago.
 		default:

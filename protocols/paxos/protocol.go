@@ -18,43 +18,17 @@ import (
 // server use.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:       "paxos",
-		Summary:    "Multi-Paxos: a leader's ballot, a log of slots, each chosen by a quorum; changeable members",
-		Links:      protocols.Datagram,
-		Parameters: parameters(),
-		Types: kv.Types().With(protocols.Types{
-			"paxos.Node":            (*Node)(nil),
-			"paxos.Command":         Command{},
-			"paxos.Noop":            Noop{},
-			"paxos.Readmission":     Readmission{},
-			"paxos.Vote":            Vote{},
-			"paxos.Meta":            Meta{},
-			"paxos.Snapshot":        Snapshot{},
-			"paxos.PreVote":         PreVote{},
-			"paxos.PreVoteReply":    PreVoteReply{},
-			"paxos.Prepare":         Prepare{},
-			"paxos.Promise":         Promise{},
-			"paxos.PromisePart":     PromisePart{},
-			"paxos.ContinuePrepare": ContinuePrepare{},
-			"paxos.Reject":          Reject{},
-			"paxos.Accept":          Accept{},
-			"paxos.Accepted":        Accepted{},
-			"paxos.Commit":          Commit{},
-			"paxos.Forward":         Forward{},
-			"paxos.Heartbeat":       Heartbeat{},
-			"paxos.HeartbeatReply":  HeartbeatReply{},
-			"paxos.ReadIndex":       ReadIndex{},
-			"paxos.ReadIndexReply":  ReadIndexReply{},
-			"paxos.LearnRequest":    LearnRequest{},
-			"paxos.Learn":           Learn{},
-			"paxos.SnapshotRequest": SnapshotRequest{},
-			"paxos.SnapshotPart":    SnapshotPart{},
-			"paxos.Handover":        Handover{},
-		}),
+		Name:                "paxos",
+		Summary:             "Multi-Paxos: a leader's ballot, a log of slots, each chosen by a quorum; changeable members",
+		Links:               protocols.Datagram,
+		Parameters:          parameters(),
+		Types:               types(),
 		New:                 newNode,
 		SupportsLearners:    true,
 		SupportsReconfigure: true,
 		Timeouts:            protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
+		// Phase 1 waits for two fsyncs in a row, and a real one can take half a second.
+		ServerDefaults: protocols.ParseSettings("electionTimeout=10"),
 		Lab: protocols.Lab{
 			CanProgress: canProgress,
 			Invariants: append(steprule.Invariants(), protocols.StandardInvariants(
@@ -115,6 +89,7 @@ func checkModels() []protocols.CheckModel {
 		{Name: "growth-and-crashes", Bounds: "rules=on members=1 clients=1 changes=1 alpha=1 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
 		{Name: "small-phase-1-quorum", Bounds: oneCrash + "q1=1 q2=3 reads=log asks=turns", Situations: newLeader},
 		{Name: "small-phase-2-quorum", Bounds: oneCrash + "q1=3 q2=1 batch=1 pipeline=1", Situations: newLeader},
+		{Name: "four-acceptors", Bounds: "rules=on nodes=4 q1=3 q2=2 start=leader clients=2 hints=all cuts=1" + noFaults, Situations: []string{"proposed " + textReproposed}},
 		{Name: "single-decree", Bounds: oneCrash + "slots=1 backoff=off reads=local", Situations: newLeader},
 		{
 			Name:       "no-pre-vote",
@@ -271,4 +246,39 @@ func readOptions(r *protocols.ParameterReader) Options {
 	o.HolderLease = o.GranterLease / (million + driftPPM) * (million - driftPPM)
 	o.GrantDurationMax = o.GranterLease / max(million-driftPPM, 1) * (million + driftPPM)
 	return o
+}
+
+// types returns the types of the messages and records, by their names on the wire.
+func types() protocols.Types {
+	return kv.Types().With(protocols.Types{
+		"paxos.Node":            (*Node)(nil),
+		"paxos.Command":         Command{},
+		"paxos.Noop":            Noop{},
+		"paxos.Readmission":     Readmission{},
+		"paxos.Vote":            Vote{},
+		"paxos.Meta":            Meta{},
+		"paxos.Snapshot":        Snapshot{},
+		"paxos.PreVote":         PreVote{},
+		"paxos.PreVoteReply":    PreVoteReply{},
+		"paxos.Prepare":         Prepare{},
+		"paxos.Promise":         Promise{},
+		"paxos.PromisePart":     PromisePart{},
+		"paxos.ContinuePrepare": ContinuePrepare{},
+		"paxos.Reject":          Reject{},
+		"paxos.Accept":          Accept{},
+		"paxos.Accepted":        Accepted{},
+		"paxos.Commit":          Commit{},
+		"paxos.Forward":         Forward{},
+		"paxos.Heartbeat":       Heartbeat{},
+		"paxos.HeartbeatReply":  HeartbeatReply{},
+		"paxos.ReadIndex":       ReadIndex{},
+		"paxos.ReadIndexReply":  ReadIndexReply{},
+		"paxos.LearnRequest":    LearnRequest{},
+		"paxos.Learn":           Learn{},
+		"paxos.SnapshotRequest": SnapshotRequest{},
+		"paxos.SnapshotPart":    SnapshotPart{},
+		"paxos.Handover":        Handover{},
+		"paxos.Probe":           Probe{},
+		"paxos.ProbeReply":      ProbeReply{},
+	})
 }

@@ -22,7 +22,7 @@ type QueuedRequest struct {
 	QueuedAt time.Duration
 }
 
-// Transmission records that an operation has sent a message while the links were busy.
+// Transmission records that an operation has sent a large message, or any while the links were busy.
 type Transmission struct {
 	// To is the receiver.
 	To protocols.NodeID
@@ -56,12 +56,9 @@ func (n *Node) expectedBytes(c kv.Command) int {
 
 // admit starts an operation for a new request, or else adds the request to the backlog.
 func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Effects) {
-	if len(n.Backlog) == 0 {
-		if !n.Window.IsFull() {
-			n.startOperation(now, r, out)
-			return
-		}
-		n.BacklogSince = now
+	if len(n.Backlog) == 0 && !n.Window.IsFull() {
+		n.startOperation(now, r, out)
+		return
 	}
 	n.Backlog = append(n.Backlog, QueuedRequest{Requested: r, QueuedAt: now})
 }
@@ -70,6 +67,7 @@ func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Ef
 // refuses those that have waited too long. It needs no timer, because the operations in the window have theirs.
 func (n *Node) serveBacklog(now time.Duration, out *protocols.Effects) {
 	n.releaseFinished(now)
+	timeout := n.Settings.duration(n.Settings.Timeout)
 	for len(n.Backlog) > 0 {
 		r := n.Backlog[0].Requested
 		switch {
@@ -77,13 +75,17 @@ func (n *Node) serveBacklog(now time.Duration, out *protocols.Effects) {
 		case !n.Window.IsFull():
 			n.startOperation(now, r, out)
 			n.releaseFinished(now) // A read may need no other node.
-		case (now - n.Backlog[0].QueuedAt).Abs() > n.backlogTimeout(now):
+		case n.Overload.MustRefuse(now, now-n.Backlog[0].QueuedAt, timeout):
 			n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request, Refusal: protocols.Busy}
 			out.Refuse(r.Client, r.Request, protocols.Busy)
 		default:
+			n.Overload.Update(now, true, timeout)
 			return
 		}
 		n.Backlog = queue.DropFirst(n.Backlog)
+	}
+	if !n.Window.IsFull() {
+		n.Overload = flow.Overload{}
 	}
 }
 
@@ -93,16 +95,6 @@ func (n *Node) releaseFinished(now time.Duration) {
 		n.Window.AckOnly(now, number, n.Settings.latencyMax())
 	}
 	n.Finished = n.Finished[:0]
-}
-
-// backlogTimeout returns how long a request may wait in the backlog. That is less in a lasting overload
-// than in a burst (see flow.Overload).
-func (n *Node) backlogTimeout(now time.Duration) time.Duration {
-	timeout := n.Settings.duration(n.Settings.Timeout)
-	if (now - n.BacklogSince).Abs() > 2*timeout {
-		return timeout / 4
-	}
-	return timeout
 }
 
 // isOverdue reports whether a message that o sent at the given age must have left its link by now.
@@ -121,12 +113,15 @@ func (n *Node) admitMessage(o *Operation, t Transmission) bool {
 	at := slices.IndexFunc(o.Transmissions, func(earlier Transmission) bool {
 		return earlier.To == t.To && earlier.HintFor == t.HintFor && earlier.IsStore == t.IsStore
 	})
+	isLarge := t.IsStore && flow.MaxTransmission(n.expectedBytes(o.Command)) > 0
 	switch {
+	case at >= 0 && isLarge && o.Replied && o.Number != n.Operations[0].Number:
+		return false // Answered writes have left the window, so only the oldest is repeated.
 	case at >= 0 && !n.isOverdue(o, o.Transmissions[at].Tick):
 		return false
 	case at >= 0:
 		o.Transmissions[at] = t
-	case n.Window.IsBusy():
+	case isLarge, n.Window.IsBusy():
 		o.Transmissions = append(o.Transmissions, t)
 	}
 	return true
@@ -137,4 +132,48 @@ func (n *Node) admitMessage(o *Operation, t Transmission) bool {
 func (n *Node) canHintsWait(o *Operation) bool {
 	isUrgent := n.Settings.Sloppy && !o.Replied || o.Ticks+1 >= n.Settings.Timeout
 	return !isUrgent && len(o.Transmissions) > 0 && !n.isOverdue(o, 0)
+}
+
+// Shipment records a LeafRange that may still be in its link. A damaged node repeats its request at every tick. If
+// each copy were answered, every range would wait behind more copies than the one before.
+type Shipment struct {
+	// Round is that of the request.
+	Round uint64
+	// FirstLeaf is the first leaf that it asks for.
+	FirstLeaf int
+	// SentAt is the time of the last answer.
+	SentAt time.Duration
+	// Pause is how long the same request is ignored after that.
+	Pause time.Duration
+}
+
+// answers reports whether s is the answer to the request.
+func (s Shipment) answers(request Digest) bool {
+	return s.Round == request.Round && s.FirstLeaf == request.FirstLeaf
+}
+
+// isUnderWay reports whether s answers the request, and may not have arrived yet.
+func (s Shipment) isUnderWay(now time.Duration, request Digest) bool {
+	return s.answers(request) && (now-s.SentAt).Abs() < s.Pause
+}
+
+// recordShipment records an answer of the given size to a damaged peer. The pause doubles with each
+// repetition, until it suffices for the thinnest link.
+func (n *Node) recordShipment(now time.Duration, peer protocols.NodeID, request Digest, bytes int) {
+	pause := 2 * n.Settings.duration(n.Settings.Timeout)
+	if last := n.Shipments[peer]; last.answers(request) {
+		pause = 2 * last.Pause
+	}
+	pause = min(pause, flow.MaxTransmission(bytes))
+	if pause > 0 {
+		n.Shipments[peer] = Shipment{Round: request.Round, FirstLeaf: request.FirstLeaf, SentAt: now, Pause: pause}
+	}
+}
+
+// entryBytes returns the approximate size of the given entries on the wire.
+func entryBytes(entries []Entry) (bytes int) {
+	for _, entry := range entries {
+		bytes += flow.EntryOverhead + len(entry.Key) + valueBytes(entry.Versions)
+	}
+	return bytes
 }

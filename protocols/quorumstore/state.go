@@ -74,14 +74,16 @@ type Node struct {
 	Finished []uint64
 	// Backlog holds the requests for which Window has no room, oldest first.
 	Backlog []QueuedRequest
-	// BacklogSince is the time at which Backlog last ceased to be empty.
-	BacklogSince time.Duration
+	// Overload says how long a request may wait in Backlog.
+	Overload flow.Overload
 	// EarlyRequests are the client requests that arrived just after a start, before the node could
 	// serve them.
 	EarlyRequests []protocols.Requested
 	// Clients holds the reply to each client's last request, for answering retries. While a request
 	// is in progress, its entry has neither a result nor a refusal.
 	Clients map[protocols.ClientID]protocols.Reply
+	// Shipments holds the last large LeafRange that each peer was sent.
+	Shipments map[protocols.NodeID]Shipment
 }
 
 // Settings holds a node's configuration, which does not change while the node runs.

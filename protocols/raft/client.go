@@ -31,6 +31,8 @@ type Clients struct {
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.
 	ReadCount uint64
+	// DeferredReads is the number of the latest reads that wait to share a request for a read index.
+	DeferredReads uint64
 	// RetryTimerSet is true while the timer that resends or times out the waiting requests is
 	// running.
 	RetryTimerSet bool
@@ -122,7 +124,7 @@ func (n *Node) submit(now time.Duration, w *Write, out *protocols.Effects) {
 		}
 	}
 	if !w.Admitted {
-		window.Add(now, flow.WriteID(w.Command.Origin()), bytes)
+		window.Add(now, flow.WriteID(w.Command.Origin()), flow.WriteCost(w.Command.Client, bytes, len(n.Nodes)))
 	}
 	w.Sent = true
 	w.Admitted = true
@@ -215,15 +217,18 @@ func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
 	if c.Window.IsStuck(now, n.Options.electionTimeout()) {
 		n.resubmit(now, out)
 	}
-	c.Overload.OnTick(n.Leader != 0 && c.Window.IsFull())
+	c.Overload.Update(now, n.Leader != 0 && c.Window.IsFull(), n.Options.electionTimeout())
 	waiting := c.Writes[:0]
 	for _, w := range c.Writes {
 		w.Age++
 		w.SinceSent++
+		waited := time.Duration(w.Age) * n.Options.Tick
 		switch {
 		case n.answerFromSession(&w, out): // The write was applied as part of a snapshot.
-		case !w.Sent && w.Age > c.Overload.MaxWait(timeoutTicks, n.Options.ElectionTicks):
-			out.Refuse(w.Command.Client, w.Command.Request, c.Overload.Refusal())
+		case !w.Sent && c.Overload.MustRefuse(now, waited, n.Options.electionTimeout()):
+			out.Refuse(w.Command.Client, w.Command.Request, protocols.Busy)
+		case !w.Sent && w.Age > timeoutTicks && !c.Overload.HasBacklog():
+			out.Refuse(w.Command.Client, w.Command.Request, protocols.NoQuorum)
 		case w.Age <= 4*timeoutTicks:
 			if powerOfTwo := w.Age&(w.Age-1) == 0; !w.Admitted || powerOfTwo && w.Age > 1 {
 				n.submit(now, &w, out)

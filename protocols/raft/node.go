@@ -115,8 +115,9 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 		n.onReadIndex(now, from, m.ID, out)
 	case ReadIndexReply:
 		n.onReadIndexReply(m)
+		n.requestForDeferredReads(now, m.ID, out)
 	case RepairRequest:
-		n.onRepairRequest(from, m.At, out)
+		n.onRepairRequest(now, from, m.At, out)
 	case RepairReply:
 		n.onRepairReply(m.Entry, out)
 	}
@@ -134,6 +135,9 @@ func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termMessage
 	}
 	if m.term() == n.Meta.Term {
 		return true
+	}
+	if late, ok := m.(AppendEntries); ok {
+		n.observeSizes(late.Entries)
 	}
 	switch m.(type) {
 	case PreVote, RequestVote, AppendEntries:

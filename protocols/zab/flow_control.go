@@ -41,25 +41,17 @@ func (n *Node) submitBacklog(now time.Duration, out *protocols.Effects) {
 		switch {
 		case !n.Window.IsFull() || !w.isThrottled():
 			n.admitWrite(now, w, out)
-		case now-w.QueuedAt > n.backlogTimeout():
-			n.Overloaded = true
+		case n.Overload.MustRefuse(now, now-w.QueuedAt, n.Options.syncTimeout()):
 			out.Refuse(w.Client, w.Request, protocols.Busy)
 		default:
+			n.Overload.Update(now, true, n.Options.syncTimeout())
 			return
 		}
 		n.Backlog = queue.DropFirst(n.Backlog)
 	}
-	n.Overloaded = n.Overloaded && n.Window.IsFull()
-}
-
-// backlogTimeout returns how long a write may wait for the window. A burst may take syncLimit to drain. A
-// backlog that lasts longer only delays every write, until clients give up on those that are served
-// (Maurer, "Fail at Scale", ACM Queue 2015).
-func (n *Node) backlogTimeout() time.Duration {
-	if n.Overloaded {
-		return n.Options.syncTimeout() / 8
+	if !n.Window.IsFull() {
+		n.Overload = flow.Overload{}
 	}
-	return n.Options.syncTimeout()
 }
 
 // admitWrite submits w, and keeps it in the window until it is delivered.
@@ -70,8 +62,7 @@ func (n *Node) admitWrite(now time.Duration, w Write, out *protocols.Effects) {
 	}
 	bytes := 0
 	if w.isThrottled() {
-		// All nodes share the leader's links, so each may use only its share of the smallest window.
-		bytes = (flow.EntryOverhead + kv.SizeOf(w.Command)) * len(n.Nodes)
+		bytes = flow.WriteCost(w.Client, flow.EntryOverhead+kv.SizeOf(w.Command), len(n.Nodes))
 	}
 	n.Writes = append(n.Writes, w)
 	n.Window.Add(now, 0, bytes)

@@ -185,7 +185,7 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Position", "Options",
 	// These are volatile.
-	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Window", "Backlog", "Overloaded", "Reads", "ReadCount", "TouchedClients",
+	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Window", "Backlog", "Overload", "Reads", "ReadCount", "TouchedClients",
 	// These describe the health of one process.
 	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff", "Starvation",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
@@ -294,15 +294,16 @@ func (o *observer) checkMonotonic(s *steprule.Step, n *Node, after *observedStat
 	}
 }
 
-// isMajority reports whether the positions of most members of c satisfy `holds`.
+// isMajority reports whether the positions of most voters of c satisfy `holds`.
 func isMajority(n *Node, c *Configuration, holds func(position int) bool) bool {
 	count := 0
-	for _, id := range c.Members {
-		if p := slices.Index(n.Nodes, id); p >= 0 && holds(p) {
+	for i, id := range c.Members {
+		isAdmitted := c.Disks == nil || DiskID(c.Disks[i]) != unknownDisk
+		if p := slices.Index(n.Nodes, id); p >= 0 && isAdmitted && holds(p) {
 			count++
 		}
 	}
-	return 2*count > len(c.Members)
+	return 2*count > c.VoterCount()
 }
 
 // checkCommit compares what an established leader has committed with the ACKs that it has received.
@@ -389,9 +390,10 @@ func (o *observer) checkReads(s *steprule.Step, n *Node, after *observedState) {
 // before, and must not be able to use it again after a crash.
 func (o *observer) checkAttempt(s *steprule.Step, attempt uint64) {
 	incarnation := metaOf(s.Durable()).Incarnation
-	isUnique := attempt > o.lastAttempt && attempt>>32 == uint64(s.Node.(*Node).Incarnation) && attempt>>32 <= uint64(incarnation)
+	isNew := attempt > o.lastAttempt || s.Withheld // A filter may release a message after later ones to other peers.
+	isUnique := isNew && attempt>>32 == uint64(s.Node.(*Node).Incarnation) && attempt>>32 <= uint64(incarnation)
 	steprule.Require(s, steprule.Recovery, isUnique, "steprule.attempt", attempt, incarnation)
-	o.lastAttempt = attempt
+	o.lastAttempt = max(o.lastAttempt, attempt)
 }
 
 // checkElection records the votes that a looking node receives, and checks the leader that it

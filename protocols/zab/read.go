@@ -1,9 +1,10 @@
 package zab
 
 import (
-	"slices"
+	"math"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/queue"
 )
 
@@ -50,11 +51,7 @@ type UnconfirmedRead struct {
 // the node asks the leader for a read index.
 func (n *Node) onRead(e protocols.Requested, localResult protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
-		if n.Role == LeadingFollowers {
-			n.touchSession(e.Client)
-		} else if n.Options.SessionTimeout > 0 && !slices.Contains(n.TouchedClients, e.Client) {
-			n.TouchedClients = append(n.TouchedClients, e.Client)
-		}
+		n.touchSession(e.Client)
 		out.Reply(e.Client, e.Request, localResult)
 		return
 	}
@@ -77,10 +74,12 @@ func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	}
 	f := &n.Following
 	f.HasUnsentRead = f.ReadsInFlight >= n.Options.ReadWindow
-	if !f.HasUnsentRead {
-		f.ReadsInFlight++
-		out.Send(f.Leader, ReadIndex{Epoch: f.Epoch, Number: read.Number, Client: read.Client})
+	if f.HasUnsentRead {
+		n.touchSession(read.Client) // The shared request will name only one client.
+		return
 	}
+	f.ReadsInFlight++
+	out.Send(f.Leader, ReadIndex{Epoch: f.Epoch, Number: read.Number, Client: read.Client})
 }
 
 // handleAtLeader holds the read of the follower or observer n.Nodes[position] until the next round
@@ -103,13 +102,16 @@ func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects
 		From: position, Number: readNumber, Zxid: leading.Committed, Round: leading.Round + 1,
 	})
 	if leading.ConfirmedRound == leading.Round {
-		n.ping(out)
+		n.ping(flow.MaxRoundsBehind, out)
 	}
 }
 
-// ping makes the leader send a new round of pings (heartbeats) to its followers. The leader counts
-// itself toward the quorum that must answer the round.
-func (n *Node) ping(out *protocols.Effects) {
+// anyRoundsBehind is for heartbeats, which go to every learner. Rounds for reads have flow.MaxRoundsBehind.
+const anyRoundsBehind = math.MaxUint64
+
+// ping makes the leader send a new round of pings to the learners that lag by at most roundsBehind. The
+// leader counts itself toward the quorum that must answer the round.
+func (n *Node) ping(roundsBehind uint64, out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Round++
 	leading.Learners[n.Position].AnsweredRound = leading.Round
@@ -122,22 +124,17 @@ func (n *Node) ping(out *protocols.Effects) {
 		case l.PaddedRound < leading.Probe.Round:
 			l.PaddedRound = leading.Round
 			out.Send(n.Nodes[p], Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: padding})
-		default:
+		case leading.Round-l.AnsweredRound <= roundsBehind:
 			out.Send(n.Nodes[p], plain)
 		}
 	}
 	n.confirmRound(out)
 }
 
-// handleAtLearner answers the leader's ping. It also tells the leader which clients were active
-// here since the last ping, so that their sessions stay alive.
+// handleAtLearner answers the leader's ping.
 func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.Starvation.OnHeartbeat(m.Padding)
 	out.Send(n.Following.Leader, Pong(m))
-	if len(n.TouchedClients) > 0 {
-		out.Send(n.Following.Leader, Touch{Epoch: m.Epoch, Clients: n.TouchedClients})
-		n.TouchedClients = nil // The message now owns the slice.
-	}
 }
 
 // handleAtLeader records, at the leader, that the follower or observer n.Nodes[position] has
@@ -167,7 +164,7 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 		n.releaseRead(read, out)
 	}
 	if len(leading.Reads) > 0 && leading.ConfirmedRound == leading.Round {
-		n.ping(out)
+		n.ping(flow.MaxRoundsBehind, out)
 	}
 }
 

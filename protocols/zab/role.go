@@ -178,7 +178,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, half, half)
 	leading.HalfTicks++
 	if leading.HalfTicks%2 == 1 {
-		n.ping(out)
+		n.ping(anyRoundsBehind, out)
 		return
 	}
 	tick := leading.HalfTicks / 2
@@ -204,7 +204,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 			}
 		}
 	}
-	n.ping(out)
+	n.ping(anyRoundsBehind, out)
 	n.expireSessions(out)
 	n.readmitReplacedDisks(out)
 }
@@ -234,11 +234,9 @@ func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 		return true // The log no longer reaches back to the snapshot that is being sent.
 	case l.Stage < Serving:
 		return tick > max(l.JoinTick, n.Leading.PhaseStartTick)+n.Options.InitLimit+n.Options.SyncLimit
-	case !n.isVoter(position): // An observer sends no ACKs.
-		l.DueZxid = 0
-		return false
-	case l.Acked >= l.DueZxid:
+	case n.isVoter(position) && l.Acked >= l.DueZxid, !n.isVoter(position) && l.AnsweredRound >= l.DueRound:
 		l.DueZxid = n.Leading.Committed
+		l.DueRound = n.Leading.ConfirmedRound
 		l.DueTick = tick + n.Options.InitLimit + n.Options.SyncLimit
 		return false
 	}
@@ -255,6 +253,7 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 	}
 	n.watchForwardedWrites()
 	n.reportSyncProgress(out)
+	n.reportTouchedClients(out)
 	f.SilentTicks++
 	if f.SilentTicks > limit {
 		n.startLooking(cmp.Or(f.Failure, "the leader was not heard in time"), out)

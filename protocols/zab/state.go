@@ -100,15 +100,14 @@ type Node struct {
 	Window flow.Window
 	// Backlog lists the later writes, which wait for room in Window or for the end of a handover.
 	Backlog []Write
-	// Overloaded is true if the node has refused a write as busy since Window last had room to spare.
-	Overloaded bool
+	// Overload says how long a write may wait in Backlog.
+	Overload flow.Overload
 	// Reads lists, in order of arrival, the reads that wait for their read index.
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.
 	ReadCount uint64
-	// TouchedClients lists the clients whose reads this node has answered without the leader since
-	// the leader's last ping. The node reports them to the leader, which would otherwise expire
-	// their sessions.
+	// TouchedClients lists the clients that have read at this node, unknown to the leader, since
+	// its last Touch. Without the next one, the leader would expire their sessions.
 	TouchedClients []protocols.ClientID
 
 	// DiskHealth detects a stalled disk (gray_failure.go).
@@ -270,6 +269,8 @@ type FollowerState struct {
 	// Failure says why the node has closed the connection, if it now waits for initLimit before it looks
 	// for a leader again. Leader is 0 in that time.
 	Failure string
+	// TouchTicks counts the ticks for which Node.TouchedClients has waited to be sent.
+	TouchTicks uint64
 	// ReadsInFlight counts the unanswered requests for a read index.
 	ReadsInFlight int
 	// HasUnsentRead is true if the latest read came after the latest of those requests.
@@ -401,8 +402,11 @@ type Learner struct {
 	// DueZxid is a committed transaction that the follower must acknowledge by the time DueTick. That
 	// bounds what waits in the link to a follower that is slower than the quorum.
 	DueZxid Zxid
+	// DueRound takes the place of DueZxid for an observer, which sends no ACKs. It is a round of pings
+	// that a quorum has answered.
+	DueRound uint64
 	// DueTick is the tick after which the follower or observer is dropped unless it has
-	// acknowledged DueZxid.
+	// acknowledged DueZxid or DueRound.
 	DueTick uint64
 	// ReportedEpoch is true if this follower reported its accepted epoch (FOLLOWERINFO) before the
 	// leader chose the new one. It stays true after a disconnection, because the report counts for

@@ -105,6 +105,8 @@ type Transaction struct {
 	// Decision is the coordinator's decision. It is set as soon as the coordinator starts to write
 	// it to disk.
 	Decision resource.Decision
+	// AckWait is how long, at least, the decision has waited for acknowledgements, up to Settings.VoteTimeout.
+	AckWait time.Duration
 }
 
 // TransactionID returns the ID of the transaction. It implements txnmanager.Keyed.
@@ -123,6 +125,8 @@ type ParticipantStatus struct {
 	NeedsDecision bool
 	// Acked is true if the participant has acknowledged the decision.
 	Acked bool
+	// IsResendDue is true if the decision is to be repeated as soon as the participant acknowledges another.
+	IsResendDue bool
 }
 
 // Doubt is a participant's volatile state for a transaction that it is in doubt about.

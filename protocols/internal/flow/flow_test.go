@@ -51,3 +51,83 @@ func TestLateAcknowledgementLowersTheLimitAndDelaysResending(t *testing.T) {
 		t.Fatalf("after Clear: %+v", w)
 	}
 }
+
+func TestWindowStaysWithinItsLimits(t *testing.T) {
+	w := Window{Limit: 1}
+	w.Add(0, 1, minLimit-1)
+	if w.IsFull() || w.IsStuck(time.Hour, timeout) || w.BatchBytes() != minLimit/2 {
+		t.Errorf("below the smallest limit: %+v", w)
+	}
+	w.Add(time.Second, 2, 1)
+	if !w.IsFull() || w.IsStuck(time.Second+4*timeout, timeout) || !w.IsStuck(time.Second+5*timeout, timeout) {
+		t.Errorf("at the smallest limit: %+v", w)
+	}
+	w.AckThrough(time.Second, 2, timeout)
+	if w.Limit != maxGrowth*minLimit {
+		t.Errorf("after an immediate reply: %+v", w)
+	}
+	w.Add(0, 3, minLimit)
+	w.Ack(time.Hour, 3, timeout)
+	if w.RoundTrip != 2*timeout || w.IsFull() {
+		t.Errorf("after an outage: %+v", w)
+	}
+	w.Limit = 1 << 30
+	if w.BatchBytes() != maxBatchBytes {
+		t.Errorf("on a fast link a batch has %d bytes", w.BatchBytes())
+	}
+}
+
+func TestGraceGrowsOnlyAsFarAsTheValuesNeed(t *testing.T) {
+	for bytes, want := range map[int]uint64{minLimit - 1: 0, minLimit: 16, 1 << 20: 5 * maxGraceTimeouts} {
+		var g Grace
+		for range 10 {
+			g.Observe(bytes)
+			g.Extend(5, timeout/5)
+		}
+		g.Extend(5, timeout/5)
+		if g.Intervals != want {
+			t.Errorf("%d bytes get %d intervals, want %d", bytes, g.Intervals, want)
+		}
+		for range want + 1 {
+			g.Shorten()
+		}
+		if g != (Grace{}) {
+			t.Errorf("under a working leader %+v is left", g)
+		}
+	}
+}
+
+func TestAckOnlyKeepsTheOvertakenMessages(t *testing.T) {
+	var w Window
+	for id := range uint64(3) {
+		w.Add(0, id, minLimit)
+	}
+	w.AckOnly(1, 9, timeout)
+	w.AckOnly(1, 1, timeout)
+	w.AckOnly(1, 0, timeout)
+	if w.Bytes != minLimit || w.InFlight[0].ID != 2 || w.Limit != maxGrowth*minLimit {
+		t.Errorf("only message 2 should be left, and only message 0 measured: %+v", w)
+	}
+}
+
+func TestWritesWaitInABurstButNotInALastingOverload(t *testing.T) {
+	var o Overload
+	for _, test := range []struct {
+		now, waited           time.Duration
+		hasBacklog, isRefused bool
+	}{
+		{0, 0, true, false},
+		{timeout, timeout, true, false},
+		{timeout + 1, timeout / 8, true, false},
+		{timeout + 1, timeout / 4, true, true},
+		{2 * timeout, timeout, false, false},
+		{time.Hour, timeout, true, false},
+		{0, timeout, true, false}, // The clock has jumped back.
+		{timeout + 1, timeout, true, true},
+	} {
+		o.Update(test.now, test.hasBacklog, timeout)
+		if o.MustRefuse(test.now, test.waited, timeout) != test.isRefused {
+			t.Errorf("the answer is wrong for %+v", test)
+		}
+	}
+}

@@ -35,8 +35,9 @@ type Store struct {
 	// retries.
 	MaxForgottenClient protocols.ClientID
 	// Finished holds the decision on each transaction that has finished here, until its coordinator
-	// reports that it may be forgotten. The decision is Undecided if the node only read.
-	Finished map[ID]Decision
+	// reports that it may be forgotten. The decision is Undecided if the node only read. Many transactions may
+	// abort before their coordinator notices that another participant is away, and they stay until that returns.
+	Finished map[ID]Decision `cost:"128"`
 	// Watermarks holds, for each coordinator, the transactions that it has reported as finished. This
 	// node treats them as finished too, except for those that are still in progress here.
 	Watermarks map[protocols.NodeID]Watermark
@@ -44,6 +45,8 @@ type Store struct {
 	Stalled []ID
 	// ShouldWake is true if the locks or the waiters have changed since the last call of Wake.
 	ShouldWake bool
+	// LastSerial is the highest Session.Serial.
+	LastSerial uint64
 }
 
 // Lock lists the transactions that have locked one key. At most one of its fields is set.
@@ -132,7 +135,7 @@ func (s *Store) Execute(r Request) ExecResult {
 	shared, exclusive := keysOf(r.Commands)
 	branch := Branch{
 		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber,
-		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive,
+		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive, Priority: r.Priority,
 	}
 	succeeded := s.applyTentatively(&r, &branch)
 	if (kv.TransactionResult{Results: branch.Results}).Size()*len(r.Participants) > resultBytesMax {

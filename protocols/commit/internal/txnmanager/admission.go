@@ -37,7 +37,7 @@ func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested,
 		out.Reply(r.Client, r.Request, resource.ErrorResult(r.Command, err))
 		return
 	}
-	if slices.ContainsFunc(parts, func(part resource.Part) bool { return p.CountOverdue(part.Node, now) >= overdueMax }) {
+	if slices.ContainsFunc(parts, func(part resource.Part) bool { return p.CountOverdue(part.Node) >= overdueMax }) {
 		out.Refuse(r.Client, r.Request, protocols.Aborted)
 		return
 	}
@@ -93,6 +93,7 @@ func (s *Site) begin(p Protocol, c *ClientRequest, out *protocols.Effects) bool 
 	id, ok := s.IDs.Allocate(s.Self)
 	if ok {
 		s.ReserveIDs(out)
+		s.inheritPriority(c)
 		p.Begin(id, *c, out)
 	}
 	return ok

@@ -44,6 +44,8 @@ type Site struct {
 	ShouldAdmit bool
 	// HasAdmissionTimer is true while timerAdmission is running.
 	HasAdmissionTimer bool
+	// Priorities holds the priority of this coordinator's next transaction on each key, if that is above 0.
+	Priorities map[string]int `cost:"1024"`
 }
 
 // Limits holds the settings that protect a node from overload.
@@ -74,7 +76,7 @@ type Protocol interface {
 	VisitUndecided(visit func(resource.ID, *ClientRequest))
 	// CountOverdue returns the number of this coordinator's decisions that the given node has failed to
 	// acknowledge in time. An acknowledgement waits for no lock.
-	CountOverdue(node protocols.NodeID, now time.Duration) int
+	CountOverdue(node protocols.NodeID) int
 	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
 	// Resume executes again a request that has waited for locks.
@@ -116,6 +118,7 @@ func NewSite(r *protocols.ParameterReader, timeout time.Duration) Site {
 	s := Site{Self: r.Self, SnapshotEvery: r.Number("snapshot_every", 0), Ownership: resource.ReadOwnership(r)}
 	s.Limits = Limits{Timeout: timeout, LockQueue: int(r.Number("lock_queue", 1)), Tick: r.Tick, Window: int(r.Number("window", 1))}
 	s.Links = map[protocols.NodeID]Link{}
+	s.Priorities = map[string]int{}
 	if r.Err == nil {
 		s.Store, r.Err = resource.NewStore(r.Self, s.Ownership, r.Machine)
 	}
