@@ -1,6 +1,8 @@
 package paxos
 
 import (
+	"slices"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 )
@@ -57,5 +59,6 @@ func resume(node protocols.Node, all []protocols.Sketch, _ *protocols.Effects) {
 	}
 	n.Proposer = n.newProposer(0, n.Promised)
 	n.Proposer.Stage, n.Proposer.Next, n.Proposer.Responders = Established, 1, bit(len(n.Nodes))-1
+	n.Proposer.Peers = slices.Repeat([]Peer{{Next: 1}}, len(n.Nodes))
 	n.Leader = n.Self
 }

@@ -98,6 +98,10 @@ func TestPublicQuestions(t *testing.T) {
 	}
 }
 
+func TestSketchedPaxosLeaderProposes(t *testing.T) {
+	checkClaims(t, "protocol: paxos; n1: leads 1.1; n2: promised 1.1; n3: promised 1.1; goal: n2 accepts X; answer: yes")
+}
+
 // TestEveryRuleDoesItsHarm checks the most common question: what breaks without this rule?
 func TestEveryRuleDoesItsHarm(t *testing.T) {
 	for _, p := range Protocols(testLab(t)) {
