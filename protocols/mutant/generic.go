@@ -39,7 +39,7 @@ var genericMutants = []protocols.Mutant{{
 	Bug:      "after a message that only a newer version sends, a node reads nothing more from that peer",
 	Source:   "Zhang et al., Understanding and Detecting Software Upgrade Failures in Distributed Systems (SOSP 2021)",
 	Scenario: "edited-configurations", Seeds: 100,
-	Check: protocols.MutantCheck{Protocol: "twopc", Violates: "ac5", Steps: 18, Bounds: protocols.ParseSettings("nodes=2 edits=1 losses=0 eventually=on")},
+	Check: protocols.MutantCheck{Protocol: "twopc", Violates: "ac5", Steps: 16, Bounds: protocols.ParseSettings("nodes=2 edits=1 losses=0 eventually=on")},
 	Rule:  dropAfterUnknown,
 }}
 

@@ -150,6 +150,7 @@ timeline:
   - {at: 2s, lead: n1}
   - {at: 3s, links: {bandwidth: 5KB/s}, between: [n1 -> n3, n2 -> n3]}
   - {at: 8s, crash: n2}
+  - {at: 17s, lead: n1} # There may have been an election, and the latency depends on who leads.
 `, pick(r, "rate: 1000/s, keys: 500, mix: {read: 1}", "rate: 50/s, keys: 4, size: 100, mix: {write: 1}"))
 }
 
