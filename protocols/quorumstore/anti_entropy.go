@@ -184,7 +184,7 @@ func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, o
 	if digest.Level < 0 || digest.Level > treeDepth || digest.FirstLeaf < 0 || len(digest.Ranges) == 0 {
 		return
 	}
-	if digest.Damaged && n.Shipments[from].isUnderWay(now, digest) {
+	if digest.Damaged && n.Shipments[from].isInFlight(now, digest) {
 		return
 	}
 	own := n.buildTree(now, from)

@@ -152,8 +152,8 @@ func (s Shipment) answers(request Digest) bool {
 	return s.Round == request.Round && s.FirstLeaf == request.FirstLeaf
 }
 
-// isUnderWay reports whether s answers the request, and may not have arrived yet.
-func (s Shipment) isUnderWay(now time.Duration, request Digest) bool {
+// isInFlight reports whether s answers the request, and may not have arrived yet.
+func (s Shipment) isInFlight(now time.Duration, request Digest) bool {
 	return s.answers(request) && (now-s.SentAt).Abs() < s.Pause
 }
 
