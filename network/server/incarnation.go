@@ -69,8 +69,6 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if s.protocol.ComparesClocks {
 		driver.Clock = setToWallTime(driver.Clock)
 	}
-	s.restrictFolderAccess(c.Data)
-	s.restrictFolderAccess(c.DataLog)
 	store := wal.New(c.Data, disk)
 	s.incarnationClosers = []io.Closer{store}
 	driver.Disk = store

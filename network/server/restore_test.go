@@ -15,6 +15,7 @@ import (
 	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/tree"
@@ -138,6 +139,18 @@ func TestMajorityAwaitsTheDataOfAServerThatIsGone(t *testing.T) {
 			c.wantText(s.call("GET /readyz", ""), "503", "until a backup has been restored")
 			s.wantSession(false)
 		}
+	})
+}
+
+func TestSecondProcessLeavesNoMarker(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "awaitRestore: true")
+		lock, err := wal.LockFolder(wal.OS{}, s.data)
+		c.must(err)
+		s.start().wantFailure("the folder is in use")
+		c.must(lock.Close())
+		s.edit("true", "false")
+		s.start().wantSession(true)
 	})
 }
 

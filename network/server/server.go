@@ -272,6 +272,8 @@ func (s *server) start(ctx context.Context, plan startPlan) (err error) {
 	s.logIgnoredSettings()
 	s.kerberos.start(ctx)
 	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.MaxOpenFiles(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
+	s.restrictFolderAccess(c.Data)
+	s.restrictFolderAccess(c.DataLog)
 	if err := s.awaitData(plan); err != nil {
 		return err
 	}

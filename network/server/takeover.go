@@ -235,6 +235,11 @@ func (s *server) awaitData(plan startPlan) (err error) {
 	if plan.zooKeeperRuns != nil {
 		return zooKeeperRunsError(plan.zooKeeperRuns)
 	}
+	lock, err := wal.LockFolder(s.files, s.config.Data)
+	if err != nil {
+		return failure(fmt.Errorf("the disk cannot be used: %w", err))
+	}
+	defer lock.Close()
 	if !plan.awaitsRestore {
 		os.Remove(s.awaitsBackupFile()) // An operator who ends the wait deletes only the first marker.
 	}

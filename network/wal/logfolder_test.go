@@ -74,13 +74,7 @@ func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	options := func(logDir string) wal.Options {
 		return wal.Options{Codec: recordCodec(t), Identity: "1", LogDir: root + logDir}
 	}
-	extend := func(dir, logDir string, records int) {
-		store, listener, disk := recoverStore(t, root+dir, options(logDir))
-		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
-		if err := errors.Join(listener.await(1), store.Close()); err != nil || len(disk.Log) != records || disk.DescribeDamage() != "" {
-			t.Fatalf("%s with %s has %+v, want %d records: %v", dir, logDir, disk, records, err)
-		}
-	}
+	extend := func(dir, logDir string, records int) { extendLog(t, root+dir, options(logDir), records) }
 	extend("other-data", "other-log", 0)
 	extend("old-data", "old-log", 0)
 	for _, name := range []string{"data", "log"} {
@@ -103,4 +97,41 @@ func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	}
 	extend("data", "log", 2)
 	extend("other-data", "other-log", 1)
+}
+
+func TestOutdatedFolderIsRefusedWhileTheRightOneIsNotMounted(t *testing.T) {
+	for _, folder := range []string{"data", "log"} {
+		root := t.TempDir() + "/"
+		paths := map[string]string{"data": root + "data", "log": root + "log"}
+		options := func() wal.Options { return wal.Options{Codec: recordCodec(t), Identity: "1", LogDir: paths["log"]} }
+		for records := range 3 {
+			extendLog(t, paths["data"], options(), records)
+			if records == 0 {
+				if err := os.CopyFS(root+"outdated", os.DirFS(paths[folder])); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		if err := os.Rename(paths[folder], root+"moved"); err != nil {
+			t.Fatal(err)
+		}
+		paths[folder] = root + "outdated"
+		store := wal.New(paths["data"], options())
+		if _, err := store.Recover(func(uint64, error) {}); !errors.Is(err, wal.ErrLogMisplaced) {
+			t.Errorf("with an outdated %s, Recover says %v", folder, err)
+		}
+		store.Close()
+		paths[folder] = root + "moved"
+		extendLog(t, paths["data"], options(), 3)
+	}
+}
+
+// extendLog appends a record to an intact log, which must have the given number of them.
+func extendLog(t *testing.T, dir string, options wal.Options, records int) {
+	t.Helper()
+	store, listener, disk := recoverStore(t, dir, options)
+	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
+	if err := errors.Join(listener.await(1), store.Close()); err != nil || len(disk.Log) != records || disk.DescribeDamage() != "" {
+		t.Fatalf("%s with %s has %+v, want %d records: %v", dir, options.LogDir, disk, records, err)
+	}
 }

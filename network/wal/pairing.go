@@ -12,7 +12,8 @@ import (
 // A wrong path can combine one of a store's two folders with an outdated copy of the other, or with a folder
 // of another cluster that has the same name. Recovery would take that for damage and record it in both, so
 // that correcting the path would not help. Each folder therefore names the other. A new path is refused
-// if the former one still holds files of a store, and they differ.
+// if the former one still holds files of a store, and they differ. The former one may also be on a disk that is
+// not mounted, so the log must end where the sync marker says.
 
 // dataLocationName is the name of the file in a separate folder of the log that names the store's folder.
 const dataLocationName = "location-of-data"
@@ -40,7 +41,7 @@ func (s *Store) recordDataLocation() error {
 	return s.fs.SyncFolder(s.logDir())
 }
 
-// checkFoldersBelongTogether returns an error if either folder was last used with other files that still exist.
+// checkFoldersBelongTogether returns an error if either folder was last used with other files.
 func (s *Store) checkFoldersBelongTogether(lastLogDir string) error {
 	const format = "%w: %s was last used with %s, whose files differ from those in %s\n" +
 		"  hint: correct dataDir and dataLogDir (data and dataLog in YAML). Only if they are right, delete %s"
@@ -55,7 +56,42 @@ func (s *Store) checkFoldersBelongTogether(lastLogDir string) error {
 	if s.holdsOtherFiles(lastDir, s.dir, showsAge) {
 		return fmt.Errorf(format, ErrLogMisplaced, s.logDir(), lastDir, s.dir, s.inFolder(s.logDir()).path(dataLocationName))
 	}
-	return err
+	isNewPair := lastDir != "" && lastDir != absolutePath(s.dir) || lastLogDir != s.dir && lastLogDir != absolutePath(s.logDir())
+	if err != nil || !isNewPair {
+		return err
+	}
+	return s.checkLogFitsMarker()
+}
+
+// checkLogFitsMarker returns an error unless the last synced frame of the log is the one that the sync marker
+// describes. A lost marker is left to recovery.
+func (s *Store) checkLogFitsMarker() error {
+	reader := New(s.dir, Options{FS: s.fs, LogDir: s.options.LogDir, Identity: s.options.Identity})
+	encoded, err := reader.readFile(syncMarkerName)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	marker, isIntact := decodeSyncMarker(encoded)
+	if _, err := reader.findLabel(); err != nil || !isIntact {
+		return err
+	}
+	names, err := s.fs.List(s.logDir())
+	if err != nil {
+		return err
+	}
+	segments, err := reader.readSegments(segmentsAmong(names, ""), "", marker.sequence)
+	if err != nil {
+		return err
+	}
+	hasMarkedFrame := slices.ContainsFunc(segments, func(content segmentContent) bool {
+		return slices.ContainsFunc(content.frames, func(f frame) bool { return f.sequence == marker.sequence && f.bounds == marker.bounds })
+	})
+	if hasMarkedFrame && lastSyncedSequence(segments, marker, true) == marker.sequence {
+		return nil
+	}
+	return fmt.Errorf("%w: %s and the log in %s were last used with other paths, and are not of the same age\n"+
+		"  hint: correct dataDir and dataLogDir (data and dataLog in YAML), and mount their disks. Only if they are right, delete %s and %s",
+		ErrLogMisplaced, s.dir, s.logDir(), s.path(logLocationName), s.inFolder(s.logDir()).path(dataLocationName))
 }
 
 // areCopiesOfOnePair reports whether both folders are in new places, and their former ones belong together. That is so

@@ -226,6 +226,14 @@ func (s *Store) lockFolders() (err error) {
 	return nil
 }
 
+// LockFolder locks a store's folder until the result is closed, so that other files can be put there before the
+// store is opened. It creates the folder if necessary, and fails if a store has it open.
+func LockFolder(files FS, folder string) (io.Closer, error) {
+	s := New(folder, Options{FS: files})
+	lock, err := s.lockFolder(folder)
+	return lock, s.wrapError(err)
+}
+
 // lockFolder creates a folder if necessary, and locks it against other processes. Closing the
 // result releases the lock.
 func (s *Store) lockFolder(folder string) (io.Closer, error) {
