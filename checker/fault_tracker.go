@@ -41,8 +41,8 @@ type FaultTracker struct {
 	heldLinks map[string]int
 	// hasHeldMessage is RecorderConfig.HasHeldMessage.
 	hasHeldMessage func(name string) bool
-	// edits holds the latest edit of each node's configuration.
-	edits map[protocols.NodeID]sim.Edit
+	// savedEdits holds the latest edit of each node's configuration, and edits the one that it has read at its start.
+	savedEdits, edits map[protocols.NodeID]sim.Edit
 	// hasUnnoticedRollback is true once a disk has been replaced without its node's knowledge.
 	hasUnnoticedRollback bool
 	// changedAt is the last time at which a fault began or ended.
@@ -97,6 +97,9 @@ func (t *FaultTracker) RecordInstant(kind sim.FaultClass, at time.Duration) {
 // recovered lost disk data.
 func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 	now := step.Time
+	if _, starts := step.Event.(protocols.Recovered); starts {
+		t.edits[step.Node] = t.savedEdits[step.Node]
+	}
 	switch {
 	case step.Fault != nil:
 		t.observeFault(w, step.Fault, now)
@@ -219,7 +222,7 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 	case sim.CrashAtSync: // The crash is recorded when it happens.
 	default:
 		if f.Kind == sim.EditConfig {
-			t.edits[f.Node] = f.Edit
+			t.savedEdits[f.Node] = f.Edit
 		}
 		if f.Kind == sim.SlowDisk && !f.Starts() && t.activeSpan(affected) >= 0 && w.Nodes[f.Node-1].Disk.Syncing > 0 {
 			t.slowFsyncs = append(slices.Clip(t.slowFsyncs), f.Node)

@@ -45,7 +45,8 @@ func (r *Recording) healthyCore(since time.Duration) core {
 		return core{}
 	}
 	if mayDrop := setup.Protocol.Lab.MayDropNonVoters; mayDrop != nil && mayDrop(setup.Parameters) {
-		healthy = selectNodes(healthy, func(id protocols.NodeID) bool { return slices.Contains(r.Membership.Latest, id) })
+		members := slices.Concat(r.Membership.Latest, r.Membership.Dropped)
+		healthy = selectNodes(healthy, func(id protocols.NodeID) bool { return slices.Contains(members, id) })
 	}
 	isInCore := func(id protocols.NodeID) bool {
 		return r.hasOrCanGetData(id, healthy, since) && r.reachesEveryLeader(id)

@@ -68,7 +68,7 @@ type livenessMonitor struct {
 	// traffic holds the debts of nodes that flood their peers, or do not fall silent.
 	traffic ledger
 	// unserved holds the failed requests with or without a cause, of nodes that have not left the core. No
-	// cause is evidence of service, so liveness is unknown if one of these debts outlasts the limit.
+	// cause is evidence of service, so liveness is unknown if one of these debts outlasts the limit or the run.
 	unserved ledger
 	// unservedCore holds the nodes of the core when that was last checked.
 	unservedCore []protocols.NodeID
@@ -324,6 +324,7 @@ func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
 			return i18n.Sentences(m.describe(d, now), i18n.New(unfinishedID))
 		}
 	}
+	unserved, isUnserved := m.unserved.findBinding(&m.core, func(d debt) bool { return d.failures >= steadyFailures && m.isSuspicious(d, now) })
 	switch {
 	case !m.doubt.IsZero():
 		return m.doubt
@@ -331,6 +332,8 @@ func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
 		return i18n.New("check.liveness.links-degraded")
 	case len(m.core.quorum) == 0:
 		return i18n.New("check.liveness.no-quorum", "From", m.start)
+	case isUnserved:
+		return i18n.Sentences(m.describe(unserved, now), i18n.New("check.liveness.excused"), i18n.New(unfinishedID))
 	case m.hasRecovered(now):
 		return i18n.Message{}
 	case m.hasClients && !m.isRequested:

@@ -29,6 +29,7 @@ const (
 	catchUp      duty = "check.liveness.behind"
 	repairDisk   duty = "check.liveness.not-repaired"
 	adoptVoters  duty = "check.liveness.wrong-voters"
+	becomeVoter  duty = "check.liveness.no-vote"
 	learnOutcome duty = "check.liveness.in-doubt"
 	stopFlooding duty = "check.liveness.busy"
 	fallSilent   duty = "check.liveness.not-silent"

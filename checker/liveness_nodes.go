@@ -273,6 +273,8 @@ func (m *livenessMonitor) sampleNode(id protocols.NodeID, now time.Duration) boo
 	m.recovery.update(obligation{duty: findLeader, node: id}, isExempt || m.hasKeptLeader(n, now), since, now)
 	isRepaired := !health.NeedsRepair(id, now) || !m.state.mayVote(id)
 	m.recovery.update(obligation{duty: repairDisk, node: id}, isExempt || isRepaired || health.LinksDegraded, since, now)
+	lacksVote := slices.Contains(m.state.Membership.Unadmitted, id) || slices.Contains(m.state.Membership.Dropped, id)
+	m.recovery.update(obligation{duty: becomeVoter, node: id}, isExempt || !lacksVote || health.LinksDegraded, since, now)
 
 	hasReachedTarget := n.applied >= min(n.target, newest)
 	// A snapshot that took long to arrive is out of date, so a node that gets nothing else never catches up.

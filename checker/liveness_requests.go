@@ -323,7 +323,8 @@ func (m *livenessMonitor) shortestFairWait() time.Duration {
 func (m *livenessMonitor) mayReferToLeader(a *attempt) bool {
 	_, isChange := a.command.(protocols.Reconfigure)
 	isLeader := int(a.node) <= len(m.nodes) && m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
-	return isChange || a.refusal == protocols.NotLeader && !isLeader || m.guarantees.ServesOnlyAtLeader
+	isReferral := a.refusal == protocols.NotLeader && !isLeader && !m.guarantees.ForwardsRequests
+	return isChange || isReferral || m.guarantees.ServesOnlyAtLeader
 }
 
 // hasCause reports whether a correct node may fail an attempt while the core serves others.

@@ -97,7 +97,10 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 		config.Links = func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{} }
 	}
 	r := &Recorder{
-		Faults: FaultTracker{normal: config.Links, hasHeldMessage: config.HasHeldMessage, edits: map[protocols.NodeID]sim.Edit{}},
+		Faults: FaultTracker{
+			normal: config.Links, hasHeldMessage: config.HasHeldMessage,
+			savedEdits: map[protocols.NodeID]sim.Edit{}, edits: map[protocols.NodeID]sim.Edit{},
+		},
 		config: config, world: w, schedule: scheduleOf(config.Clients),
 		milestones: newMilestoneTracker(protocol.Lab.Milestones), inDoubt: newInDoubtMeter(), noteKinds: config.Expect.NoteKinds(),
 	}
@@ -224,6 +227,9 @@ func (r *Recorder) state() *Recording {
 	// What the nodes report of their members counts only if somebody may have asked for a change.
 	if r.config.Membership != nil && (r.Faults.mayHaveChangedMembers() || r.config.HasApplications || r.explored) {
 		recording.Membership = r.config.Membership()
+		if r.config.HasApplications || w.Setup().Protocol.Lab.WantedVoters != nil { // Not only the operator removes members.
+			recording.Membership.Dropped = nil
+		}
 		return recording
 	}
 	voters := r.initialVoters

@@ -155,6 +155,10 @@ type Membership struct {
 	// Requested lists the sets of voters that an operator has asked for without getting a reply.
 	// They are a subset of Possible.
 	Requested [][]protocols.NodeID
+	// Unadmitted lists the members that Latest leaves out because their disks are not known yet.
+	Unadmitted []protocols.NodeID
+	// Dropped lists the nodes that Latest leaves out, although the operator has not asked for that.
+	Dropped []protocols.NodeID
 }
 
 // InitialValues converts the initial values of keys to the type that package history uses.

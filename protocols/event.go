@@ -117,6 +117,10 @@ type Reconfigure struct {
 	Context string
 }
 
+// UnknownDisk in Reconfigure.Disks marks a member from which the leader has not heard yet. It gets its vote by a
+// further change.
+const UnknownDisk uint64 = 1<<64 - 3
+
 // TransferLeadership is the command that makes the leader hand over to another member. Only the
 // leader obeys it, and it is not written to the log. The leader replies with a nil result as soon
 // as the transfer has begun.

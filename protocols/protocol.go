@@ -193,6 +193,8 @@ type Guarantees struct {
 	ElectsWithoutFault bool
 	// ServesOnlyAtLeader is true if the other nodes may refuse or ignore requests without saying NotLeader.
 	ServesOnlyAtLeader bool
+	// ForwardsRequests is true if every node serves reads and writes, so that NotLeader is a failure like any other.
+	ForwardsRequests bool
 	// Owner, if not nil, returns the node of a Sharded protocol that stores a key. Healthy nodes must then
 	// serve their own keys while others are away, unless an interrupted transaction has locked those.
 	Owner func(key string) NodeID

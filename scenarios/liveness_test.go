@@ -35,7 +35,7 @@ func (f *flawedNode) Step(now time.Duration, event protocols.Event, out *protoco
 	if f.Flaw == "halt" && now > 5*time.Second || f.Flaw == "relapse" && now > 20*time.Second && f.Inner.(*raft.Node).Self.Node == 1 {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "on a whim"})
 	}
-	if f.withholds(event, out) || f.Flaw == "hiccup" && isMessage && now > 30*time.Second && now < 32*time.Second {
+	if f.withholds(now, event, out) || f.Flaw == "hiccup" && isMessage && now > 30*time.Second && now < 32*time.Second {
 		return
 	}
 	f.Inner.Step(now, event, out)
@@ -51,7 +51,7 @@ func (f *flawedNode) Step(now time.Duration, event protocols.Event, out *protoco
 }
 
 // withholds reports whether the flaw keeps an event from the server.
-func (f *flawedNode) withholds(event protocols.Event, out *protocols.Effects) bool {
+func (f *flawedNode) withholds(now time.Duration, event protocols.Event, out *protocols.Effects) bool {
 	n := f.Inner.(*raft.Node)
 	isVictim := n.Self.Node == 4 // It never votes, so the others make progress.
 	switch e := event.(type) {
@@ -61,6 +61,15 @@ func (f *flawedNode) withholds(event protocols.Event, out *protocols.Effects) bo
 	case protocols.Requested:
 		if _, isChange := e.Command.(protocols.Reconfigure); isChange && f.Flaw == "conflict" {
 			out.Refuse(e.Client, e.Request, protocols.Conflict)
+			return true
+		}
+		if _, isChange := e.Command.(protocols.Reconfigure); isChange && f.Flaw == "other-members" {
+			e.Command = protocols.Reconfigure{Members: []protocols.NodeID{1}}
+			f.Inner.Step(now, e, out)
+			return true
+		}
+		if f.Flaw == "referrals" && isVictim {
+			out.Refuse(e.Client, e.Request, protocols.NotLeader)
 			return true
 		}
 		if f.Flaw == "one-refusal" && e.Client == 1 && e.Request == 60 {
@@ -134,6 +143,8 @@ func TestLivenessAndCostOfEachNode(t *testing.T) {
 		{"ignored-file", property.Liveness, "check.liveness.wrong-voters"},
 		{"halt", property.Liveness, "check.liveness.halted"},
 		{"relapse", property.Liveness, "check.liveness.halted"},
+		{"other-members", property.Liveness, "check.liveness.no-vote"},
+		{"referrals", property.Liveness, "check.liveness.no-read"},
 		{"hiccup", property.Liveness, "check.liveness.leader-lost"},
 		{"one-refusal", property.Liveness, "check.liveness.no-cause"},
 		{"unrepaired", property.Liveness, "check.liveness.not-repaired"},
@@ -153,6 +164,15 @@ func TestLivenessAndCostOfEachNode(t *testing.T) {
 		}[test.flaw]
 		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, overrides...); v.Status != verdict.Violated || !v.Detail.Has(test.want) {
 			t.Errorf("%s: %s is %v, want %s: %s", test.flaw, test.property, v.Status, test.want, render.English(v.Detail))
+		}
+	}
+}
+
+func TestEditExplainsAHaltOnlyOnceItIsRead(t *testing.T) {
+	for restart, isViolated := range map[string]bool{"": true, ", {at: 12s, crash: n1, for: 1s}": false} {
+		v := verdictWithFlaw(t, "relapse", property.Liveness, 30*time.Second, "timeline=[{at: 10s, edit: n1, tick: 90ms}"+restart+"]")
+		if v.Detail.Has("check.liveness.halted") != isViolated {
+			t.Errorf("with the restart %q it is %v: %s", restart, v.Status, render.English(v.Detail))
 		}
 	}
 }
@@ -251,6 +271,7 @@ func TestNothingHoldsWithoutEvidence(t *testing.T) {
 		"a cut between followers":   {"no-reads", property.Liveness, "check.liveness.excused", "cluster.members=[n1, n2, n4]; timeline=[{at: 3s, lead: n1}, {at: 5s, partition: {cut: [n2 <-> n4]}}]"},
 		"faults of another node":    {"declined-reads", property.Liveness, "check.liveness.excused", "liveness.within=50s; timeline=[{at: 45s, pause: n3, for: 1s}]"},
 		"reads that are declined":   {"declined-reads", property.Liveness, "check.liveness.excused", "timeline=[]"},
+		"a run below the limit":     {"declined-reads", property.Liveness, "check.liveness.excused", "liveness.within=100s"},
 		"a few unserved reads":      {"no-reads", property.Liveness, "check.liveness.unfinished", twoReads},
 		"the same before a fault":   {"no-reads", property.Liveness, "check.liveness.interrupted", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
 	} {

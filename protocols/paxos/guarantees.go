@@ -35,7 +35,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	// Proposers may preempt each other forever if all of them propose or none backs off, and a log
 	// with a last slot fills up.
 	isLive := latencies(config.Parameters) != nil && config.Parameters["slots"] == "0"
-	g := protocols.Guarantees{ToleratesGrayFailures: isLive, DetectsDivergence: isLive, Extra: []string{"bounded-cost"}}
+	g := protocols.Guarantees{ForwardsRequests: true, ToleratesGrayFailures: isLive, DetectsDivergence: isLive, Extra: []string{"bounded-cost"}}
 	r := config.ReadParameters(nil)
 	slots := int(r.Number("snapshot", 1)) + int(r.Number("retain", 0))
 	g.LengthsMax = map[string]int{"Log.Entries": slots, "Disk.Log": slots, "Node.Configurations": slots}

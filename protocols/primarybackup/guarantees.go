@@ -36,6 +36,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config, "Node.Log")
 	g.ToleratesOverload = true
 	value := config.Parameters
+	g.ForwardsRequests = value["replication"] != replicationNone
 	waitsForAll := value["replication"] == replicationSync && value["wait"] == waitAll
 	switch {
 	case value["replication"] == replicationNone:

@@ -25,7 +25,7 @@ func sweepValues() map[string]string {
 
 // guarantees returns what Raft promises with the given configuration.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := protocols.Guarantees{ToleratesGrayFailures: true, HaltsOnDivergence: true, Extra: []string{"bounded-cost"}}
+	g := protocols.Guarantees{ForwardsRequests: true, ToleratesGrayFailures: true, HaltsOnDivergence: true, Extra: []string{"bounded-cost"}}
 	r := config.ReadParameters(nil)
 	entries := int(r.Number("snapshot", 1))
 	kept := entries + int(r.Number("retain", 0))

@@ -27,7 +27,7 @@ func sweepValues() map[string]string {
 
 // guarantees returns what Zab promises with the given configuration.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := protocols.Guarantees{ToleratesGrayFailures: true, DetectsDivergence: true, Extra: []string{"bounded-cost"}}
+	g := protocols.Guarantees{ForwardsRequests: true, ToleratesGrayFailures: true, DetectsDivergence: true, Extra: []string{"bounded-cost"}}
 	r := config.ReadParameters(nil)
 	retained, between := int(r.Number("commitLogCount", 0)), int(r.Number("snapCount", 0))
 	if between == 0 {

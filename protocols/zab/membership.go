@@ -77,7 +77,7 @@ const (
 	// length. The vote of such a node never counts.
 	damagedDisk = noDisk - 1
 	// unknownDisk stands for the disk of a node from which no message has arrived yet.
-	unknownDisk = noDisk - 2
+	unknownDisk = DiskID(protocols.UnknownDisk)
 )
 
 // Damaged reports whether d is the special ID that a node reports when its log is damaged and it

@@ -166,7 +166,10 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 
 // membership returns the sets of voters that may be in force now.
 func (x *Execution) membership() checker.Membership {
-	return checker.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
+	return checker.Membership{
+		Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed(),
+		Unadmitted: x.members.Unadmitted(), Dropped: x.members.Dropped(),
+	}
 }
 
 // observeNote passes a note, a milestone that a node reports, such as winning an election, to the

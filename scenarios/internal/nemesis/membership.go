@@ -2,7 +2,6 @@ package nemesis
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"quorumlab/protocols"
@@ -19,6 +18,8 @@ type Membership struct {
 	configurations []configuration
 	// delivered[i] is the last log slot that node i+1 has delivered.
 	delivered []uint64
+	// confirmed holds the members of the last request that succeeded, or else the initial ones.
+	confirmed []protocols.NodeID
 	// unconfirmed holds the memberships that have been requested since the last request that
 	// succeeded.
 	unconfirmed [][]protocols.NodeID
@@ -29,9 +30,10 @@ type Membership struct {
 
 // configuration is one node's view of which nodes vote.
 type configuration struct {
-	slot    uint64             // the log slot from which members vote; 0 for the initial members
-	members []protocols.NodeID // the voters from slot on, in ascending order
-	earlier []earlierVoters    // the voters before slot; in Paxos, several changes can be waiting to take effect
+	slot       uint64             // the log slot from which members vote; 0 for the initial members
+	members    []protocols.NodeID // the voters from slot on, in ascending order
+	unadmitted []protocols.NodeID // the members that become voters by a further change
+	earlier    []earlierVoters    // the voters before slot; in Paxos, several changes can be waiting to take effect
 }
 
 // earlierVoters is a set of voters that a later configuration replaces.
@@ -44,7 +46,11 @@ type earlierVoters struct {
 // the initial voters of the given run.
 func NewMembership(run *spec.Run) *Membership {
 	nodes, voters := len(run.Cluster.Nodes), run.Cluster.Voters()
-	return &Membership{configurations: slices.Repeat([]configuration{{members: voters}}, nodes), delivered: make([]uint64, nodes)}
+	return &Membership{
+		configurations: slices.Repeat([]configuration{{members: voters}}, nodes),
+		delivered:      make([]uint64, nodes),
+		confirmed:      voters,
+	}
 }
 
 // Heard keeps track of the cluster's membership. It is called with each report (note) that a node
@@ -63,22 +69,23 @@ func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 		if change, ok := note.Value.(protocols.Reconfigure); ok && len(change.Members) > 0 {
 			c := &m.configurations[step.Node-1]
 			earlier := append(m.stillVoting(step.Node), earlierVoters{c.members, note.Slot})
-			*c = configuration{slot: note.Slot, members: votersOf(change), earlier: earlier}
+			*c = configurationOf(change, note.Slot)
+			c.earlier = earlier
 		}
 	}
 }
 
-// unknownDisk is the disk that Zab records for a member that a client has added before the leader has heard from it.
-const unknownDisk = math.MaxUint64 - 2
-
-// votersOf returns the voters after a change. A member with an unknown disk becomes one by a further change.
-func votersOf(change protocols.Reconfigure) (voters []protocols.NodeID) {
+// configurationOf returns the configuration that a change brings from the given slot on.
+func configurationOf(change protocols.Reconfigure, slot uint64) configuration {
+	c := configuration{slot: slot}
 	for i, id := range change.Members {
-		if i >= len(change.Disks) || change.Disks[i] != unknownDisk {
-			voters = append(voters, id)
+		if i < len(change.Disks) && change.Disks[i] == protocols.UnknownDisk {
+			c.unadmitted = append(c.unadmitted, id)
+		} else {
+			c.members = append(c.members, id)
 		}
 	}
-	return voters
+	return c
 }
 
 // stillVoting returns the sets of voters that the given node knows to be replaced, but that vote on
@@ -93,7 +100,7 @@ func (m *Membership) recordProposal(slot uint64, command protocols.Command) {
 	change, ok := command.(protocols.Reconfigure)
 	isRequested := func(members []protocols.NodeID) bool { return slices.Equal(members, change.Members) }
 	if ok && len(change.Members) > 0 && !slices.ContainsFunc(m.unconfirmed, isRequested) && slot > slices.Max(m.delivered) {
-		m.proposed = append(m.proposed, configuration{slot: slot, members: votersOf(change)})
+		m.proposed = append(m.proposed, configurationOf(change, slot))
 	}
 }
 
@@ -111,8 +118,26 @@ func (m *Membership) setForAllNodes(members []protocols.NodeID) {
 
 // Latest returns the newest set of voters that any node uses, which is the one that takes effect at
 // the highest log position.
-func (m *Membership) Latest() []protocols.NodeID {
-	return slices.MaxFunc(m.configurations, func(a, b configuration) int { return cmp.Compare(a.slot, b.slot) }).members
+func (m *Membership) Latest() []protocols.NodeID { return m.newest().members }
+
+func (m *Membership) newest() configuration {
+	return slices.MaxFunc(m.configurations, func(a, b configuration) int { return cmp.Compare(a.slot, b.slot) })
+}
+
+// Unadmitted returns the members that Latest leaves out because their disks are not known yet.
+func (m *Membership) Unadmitted() []protocols.NodeID { return m.newest().unadmitted }
+
+// Dropped returns the nodes that Latest leaves out, although the operator's last successful request and all
+// later ones name them.
+func (m *Membership) Dropped() (dropped []protocols.NodeID) {
+	latest := m.Latest()
+	for _, id := range m.confirmed {
+		omits := func(members []protocols.NodeID) bool { return !slices.Contains(members, id) }
+		if omits(latest) && !slices.ContainsFunc(m.unconfirmed, omits) {
+			dropped = append(dropped, id)
+		}
+	}
+	return dropped
 }
 
 // Unconfirmed returns the target sets of nodes of all membership changes that were requested but

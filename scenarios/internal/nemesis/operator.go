@@ -172,6 +172,7 @@ func (o *operator) onReconfigureReply(step *sim.Step) {
 	switch {
 	case !o.lastAttemptFailed:
 		o.logReply(step, i18n.New("nemesis.members.confirmed", "Members", o.listNames(o.inFlight)))
+		config.Membership.confirmed = o.inFlight
 		config.Membership.unconfirmed = nil // Earlier requests of the session can no longer take effect.
 		if config.Simulator == nil {        // The notes of real nodes arrive only after the run.
 			config.Membership.setForAllNodes(o.inFlight)

@@ -16,6 +16,7 @@ check.liveness.starved: "{{.Node}} has not served a request that its client has 
 check.liveness.no-leader: "{{.Node}} has had no lasting leader for {{.For}}."
 check.liveness.behind: "{{.Node}} still lacks entries that other nodes had applied {{.For}} earlier."
 check.liveness.not-repaired: "{{.Node}} has not recovered its lost data in {{.For}}, although its peers have that data."
+check.liveness.no-vote: "{{.Node}} has had no vote for {{.For}}, although it should be a member."
 check.liveness.wrong-voters: "{{.Node}} has not adopted the voters that its configuration has named for {{.For}}."
 check.liveness.in-doubt: "{{.Node}} has been in doubt about a transaction for {{.For}}."
 check.liveness.busy: "For {{.For}}, {{.Node}} has been sending one peer many messages that no request explains."

@@ -16,6 +16,7 @@ check.liveness.starved: "客户端在 {{.For}} 内把同一个请求发送了 {{
 check.liveness.no-leader: "{{.Node}} 已有 {{.For}} 没有稳定的领导者。"
 check.liveness.behind: "{{.Node}} 仍缺少其他节点在 {{.For}} 之前就已应用的条目。"
 check.liveness.not-repaired: "{{.Node}} 在 {{.For}} 内没有恢复丢失的数据，尽管其他节点持有这些数据。"
+check.liveness.no-vote: "{{.Node}} 本应是成员，却在 {{.For}} 内一直没有投票权。"
 check.liveness.wrong-voters: "{{.Node}} 在 {{.For}} 内没有采用配置所指定的投票者。"
 check.liveness.in-doubt: "{{.Node}} 对一个事务的结果存疑已有 {{.For}}。"
 check.liveness.busy: "{{.Node}} 持续 {{.For}} 向一个节点发送大量无法用请求解释的消息。"
