@@ -128,6 +128,9 @@ func (s *Store) recordLogLocation() error {
 // Check reports whether the store has a log. It returns an error if the log is not in the
 // configured folder, or if the file that identifies the disk is missing, damaged or from another
 // node or version. It creates, locks and changes nothing, so it may run while the node does.
+//
+// Check should precede Recover. It also refuses an outdated copy of one of two folders, which Recover would
+// record as damage.
 func (s *Store) Check() (hasLog bool, err error) {
 	for _, folder := range []string{s.dir, s.logDir()} {
 		if hasLog, err = s.hasSegments(folder); err != nil {
@@ -140,6 +143,8 @@ func (s *Store) Check() (hasLog bool, err error) {
 	if s.abandonedFiles() != nil {
 		return false, nil
 	}
-	_, err = s.findLabel()
+	if _, err = s.findLabel(); err == nil && hasLog {
+		err = s.checkFoldersAreOfOneAge()
+	}
 	return hasLog, s.wrapError(err)
 }

@@ -99,33 +99,6 @@ func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	extend("other-data", "other-log", 1)
 }
 
-func TestOutdatedFolderIsRefusedWhileTheRightOneIsNotMounted(t *testing.T) {
-	for _, folder := range []string{"data", "log"} {
-		root := t.TempDir() + "/"
-		paths := map[string]string{"data": root + "data", "log": root + "log"}
-		options := func() wal.Options { return wal.Options{Codec: recordCodec(t), Identity: "1", LogDir: paths["log"]} }
-		for records := range 3 {
-			extendLog(t, paths["data"], options(), records)
-			if records == 0 {
-				if err := os.CopyFS(root+"outdated", os.DirFS(paths[folder])); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
-		if err := os.Rename(paths[folder], root+"moved"); err != nil {
-			t.Fatal(err)
-		}
-		paths[folder] = root + "outdated"
-		store := wal.New(paths["data"], options())
-		if _, err := store.Recover(func(uint64, error) {}); !errors.Is(err, wal.ErrLogMisplaced) {
-			t.Errorf("with an outdated %s, Recover says %v", folder, err)
-		}
-		store.Close()
-		paths[folder] = root + "moved"
-		extendLog(t, paths["data"], options(), 3)
-	}
-}
-
 // extendLog appends a record to an intact log, which must have the given number of them.
 func extendLog(t *testing.T, dir string, options wal.Options, records int) {
 	t.Helper()
@@ -133,5 +106,33 @@ func extendLog(t *testing.T, dir string, options wal.Options, records int) {
 	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
 	if err := errors.Join(listener.await(1), store.Close()); err != nil || len(disk.Log) != records || disk.DescribeDamage() != "" {
 		t.Fatalf("%s with %s has %+v, want %d records: %v", dir, options.LogDir, disk, records, err)
+	}
+}
+
+func TestOutdatedFolderIsRefusedWhileTheRightOneIsNotMounted(t *testing.T) {
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, folder := range []string{"data", "log"} {
+		root := t.TempDir() + "/"
+		paths := map[string]string{"data": root + "data", "log": root + "log"}
+		options := func() wal.Options { return wal.Options{Codec: recordCodec(t), Identity: "1", LogDir: paths["log"]} }
+		extendLog(t, paths["data"], options(), 0)
+		must(os.CopyFS(root+"outdated", os.DirFS(paths[folder])))
+		store, listener, _ := recoverStore(t, paths["data"], options())
+		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{compactBefore(2)}})
+		must(errors.Join(listener.await(1), store.Close(), os.Rename(paths[folder], root+"right")))
+		must(os.CopyFS(paths[folder], os.DirFS(root+"outdated")))
+		for _, paths[folder] = range []string{root + "outdated", root + folder} {
+			_, err := wal.New(paths["data"], options()).Check()
+			checkError(t, err, "outdated copy", "mount its disk")
+		}
+		must(os.RemoveAll(root + folder))
+		paths[folder] = root + "right"
+		_, err := wal.New(paths["data"], options()).Check()
+		must(err)
+		extendLog(t, paths["data"], options(), 0)
 	}
 }

@@ -12,8 +12,8 @@ import (
 // A wrong path can combine one of a store's two folders with an outdated copy of the other, or with a folder
 // of another cluster that has the same name. Recovery would take that for damage and record it in both, so
 // that correcting the path would not help. Each folder therefore names the other. A new path is refused
-// if the former one still holds files of a store, and they differ. The former one may also be on a disk that is
-// not mounted, so the log must end where the sync marker says.
+// if the former one still holds files of a store, and they differ. A disk that is not mounted hides the right
+// folder, and may bare an old copy at the same path, so the ages of the two folders are compared as well.
 
 // dataLocationName is the name of the file in a separate folder of the log that names the store's folder.
 const dataLocationName = "location-of-data"
@@ -41,7 +41,7 @@ func (s *Store) recordDataLocation() error {
 	return s.fs.SyncFolder(s.logDir())
 }
 
-// checkFoldersBelongTogether returns an error if either folder was last used with other files.
+// checkFoldersBelongTogether returns an error if either folder was last used with other files that still exist.
 func (s *Store) checkFoldersBelongTogether(lastLogDir string) error {
 	const format = "%w: %s was last used with %s, whose files differ from those in %s\n" +
 		"  hint: correct dataDir and dataLogDir (data and dataLog in YAML). Only if they are right, delete %s"
@@ -56,42 +56,43 @@ func (s *Store) checkFoldersBelongTogether(lastLogDir string) error {
 	if s.holdsOtherFiles(lastDir, s.dir, showsAge) {
 		return fmt.Errorf(format, ErrLogMisplaced, s.logDir(), lastDir, s.dir, s.inFolder(s.logDir()).path(dataLocationName))
 	}
-	isNewPair := lastDir != "" && lastDir != absolutePath(s.dir) || lastLogDir != s.dir && lastLogDir != absolutePath(s.logDir())
-	if err != nil || !isNewPair {
-		return err
-	}
-	return s.checkLogFitsMarker()
+	return err
 }
 
-// checkLogFitsMarker returns an error unless the last synced frame of the log is the one that the sync marker
-// describes. A lost marker is left to recovery.
-func (s *Store) checkLogFitsMarker() error {
-	reader := New(s.dir, Options{FS: s.fs, LogDir: s.options.LogDir, Identity: s.options.Identity})
-	encoded, err := reader.readFile(syncMarkerName)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// errFolderOutdated means that one of a store's two folders lacks what the other shows to have been written.
+var errFolderOutdated = errors.New("is an outdated copy, or has lost files")
+
+// checkFoldersAreOfOneAge returns an error if a separate log ends before the sync marker says, or points to a snapshot
+// that is younger than the store's folder. Unreadable bytes are damage, and are left to recovery.
+func (s *Store) checkFoldersAreOfOneAge() error {
+	if _, wasSeparate, err := s.readLogLocation(); err != nil || !wasSeparate && s.options.LogDir == "" {
 		return err
 	}
+	encoded, _ := s.readFile(syncMarkerName) // Recovery reports a marker that is lost.
 	marker, isIntact := decodeSyncMarker(encoded)
-	if _, err := reader.findLabel(); err != nil || !isIntact {
+	names, err := s.listFolders()
+	segments := segmentsAmong(names, "")
+	if err != nil || !isIntact || len(segments) == 0 {
 		return err
 	}
-	names, err := s.fs.List(s.logDir())
+	contents, err := s.readSegments(segments[len(segments)-1:], "", marker.sequence)
 	if err != nil {
 		return err
 	}
-	segments, err := reader.readSegments(segmentsAmong(names, ""), "", marker.sequence)
-	if err != nil {
-		return err
+	const format = "%s %w\n  hint: mount its disk, or correct dataDir and dataLogDir (data and dataLog in YAML). If the right folder is lost for good: %s"
+	last := contents[0]
+	if !last.endsUnreadably() && last.frames[len(last.frames)-1].sequence < marker.sequence {
+		return fmt.Errorf(format, "the log in "+s.logDir(), errFolderOutdated, Advice)
 	}
-	hasMarkedFrame := slices.ContainsFunc(segments, func(content segmentContent) bool {
-		return slices.ContainsFunc(content.frames, func(f frame) bool { return f.sequence == marker.sequence && f.bounds == marker.bounds })
-	})
-	if hasMarkedFrame && lastSyncedSequence(segments, marker, true) == marker.sequence {
-		return nil
+	for _, f := range slices.Backward(last.frames) {
+		if pointer, err := decodePointer(f.payload); f.kind == kindSnapshot && err == nil {
+			if names, _ := s.fs.List(s.dir); pointer.file > marker.sequence && !slices.Contains(numbersAmong(names, snapshotName), pointer.file) {
+				return fmt.Errorf(format, "the folder", errFolderOutdated, Advice)
+			}
+			break
+		}
 	}
-	return fmt.Errorf("%w: %s and the log in %s were last used with other paths, and are not of the same age\n"+
-		"  hint: correct dataDir and dataLogDir (data and dataLog in YAML), and mount their disks. Only if they are right, delete %s and %s",
-		ErrLogMisplaced, s.dir, s.logDir(), s.path(logLocationName), s.inFolder(s.logDir()).path(dataLocationName))
+	return nil
 }
 
 // areCopiesOfOnePair reports whether both folders are in new places, and their former ones belong together. That is so
