@@ -17,9 +17,13 @@ func (n *Node) observeSizes(entries []Entry) {
 	}
 }
 
-// extendGrace lengthens the timeouts for a new term, if its leader has to send a large entry.
-func (n *Node) extendGrace() {
-	n.observeSizes(n.Log.entriesAfter(n.CommitIndex))
+// extendGrace lengthens the timeouts for a new term, if its leader has to send a large entry. The node's own
+// entries count only if it is the candidate. As a follower it need not wait for them, and may be the only one
+// that can replace a leader who keeps failing.
+func (n *Node) extendGrace(candidate Server) {
+	if candidate == n.Self {
+		n.observeSizes(n.Log.entriesAfter(n.CommitIndex))
+	}
 	n.Grace.Extend(n.Options.ElectionTicks, n.Options.Tick)
 }
 
