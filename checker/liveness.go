@@ -97,7 +97,7 @@ func newLivenessMonitor(run MonitoredRun) Monitor {
 		result: Verdict{Property: property.Liveness, Status: verdict.Holds},
 	}
 	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
-	m.steady = ledger{limit: max(steadyTimeouts*m.timing.timeout, m.timing.settling), failuresMin: steadyFailures}
+	m.steady = ledger{limit: max(steadyTimeouts*m.timing.timeout, m.timing.settling, steadyFailures*m.timing.usualResponse), failuresMin: steadyFailures}
 	m.unserved = ledger{limit: max(m.recovery.limit, m.steady.limit), failuresMin: steadyFailures}
 	m.traffic = ledger{limit: max(trafficTimeouts*m.timing.timeout, 2*m.timing.settling)}
 	return m

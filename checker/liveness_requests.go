@@ -33,7 +33,7 @@ type attempt struct {
 	refusal string
 	// isOwed is true if the core must serve the request.
 	isOwed bool
-	// isContended is true if another request may hold one of its locks.
+	// isContended is true if another request may hold one of its locks, or may make an application start over.
 	isContended bool
 	isRetry     bool
 	isOpen      bool
@@ -127,6 +127,11 @@ func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 			}
 		}
 	}
+	for i := range m.attempts {
+		if other := &m.attempts[i]; other.isOpen && m.isOptimisticWrite(a) && m.isOptimisticWrite(other) {
+			a.isContended, other.isContended = true, true
+		}
+	}
 	a.isOpen = true
 	a.isOwed = now >= m.start && m.isOwed(a)
 	for _, key := range a.keys {
@@ -136,6 +141,12 @@ func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 	m.openWork += m.timing.latencyOf(a.bytes)
 	m.requestedAt = now
 	m.largestRequest = max(m.largestRequest, a.bytes)
+}
+
+// isOptimisticWrite reports whether an attempt is a write at an application. That reads, writes if nothing has changed,
+// and otherwise starts over without telling its client.
+func (m *livenessMonitor) isOptimisticWrite(a *attempt) bool {
+	return int(a.node) > len(m.nodes) && m.dutyOf(a.command) != serveRead
 }
 
 // measureCommand returns the size of a command, with that of the value that it may read.
@@ -331,7 +342,7 @@ func (m *livenessMonitor) mayReferToLeader(a *attempt) bool {
 func (m *livenessMonitor) hasCause(a *attempt, now time.Duration) bool {
 	backlog := max(a.backlog, m.backlog(now))
 	switch {
-	case m.mayReferToLeader(a):
+	case m.mayReferToLeader(a), a.isContended && m.isOptimisticWrite(a):
 		return true
 	case a.isRetry && m.run.Expect.Properties["ac1"] == expect.Any:
 		return true // The first attempt may have both committed and aborted, and then no answer is true.

@@ -164,6 +164,9 @@ func (d *draft) expect(run *spec.Run) {
 	}
 	if d.isOverloaded {
 		waived = slices.Concat(waived, []string{property.Liveness, property.Convergence})
+		if d.protocol.HasLeader() { // There may never be one.
+			waived = slices.Concat(waived, d.progressProperties())
+		}
 	}
 	if d.hasGrayFailures || d.isSteady { // Clients write until the early end of such a run, which leaves no time to converge.
 		waived = slices.Concat(waived, []string{property.Convergence})
