@@ -42,6 +42,8 @@ type watchedNode struct {
 type nodeTracker struct {
 	// nodes holds server i at index i-1.
 	nodes []watchedNode
+	// handshakes holds the latest request for a connection of each application, until it is accepted.
+	handshakes map[protocols.NodeID]handshake
 	// sent counts the messages since the last sample, in a row for each sender.
 	sent []int
 	// sentAt is the time of the last of them.
@@ -62,6 +64,7 @@ func newNodeTracker(setup *sim.Setup) nodeTracker {
 	return nodeTracker{
 		nodes: make([]watchedNode, servers), sent: make([]int, servers*servers), agreedAt: sim.Forever,
 		reportsRoles: setup.Protocol.HasInvariant("election-safety"), hasLeader: setup.Protocol.HasLeader(),
+		handshakes: map[protocols.NodeID]handshake{},
 	}
 }
 
@@ -70,8 +73,8 @@ func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
 	servers := len(m.nodes)
 	isServer := int(step.Node) <= servers
 	if e, ok := step.Event.(protocols.Received); ok && isServer && int(e.From) > servers {
-		if _, ok := e.Message.(protocols.Handshake); ok && m.isWatched(step.Node) && m.hasHealthyLinks() {
-			m.fail(obligation{duty: serveConnection, node: step.Node}, step.Time, step.Time)
+		if _, ok := e.Message.(protocols.Handshake); ok {
+			m.beginHandshake(e.From, step.Node, step.Time)
 		}
 	}
 	for _, effect := range step.Effects {
@@ -89,14 +92,49 @@ func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
 			if isServer && int(e.To) <= servers {
 				m.sent[int(step.Node-1)*servers+int(e.To-1)]++
 				m.sentAt = step.Time
-			} else if _, ok := e.Message.(protocols.Handshake); ok && isServer {
-				m.serve(obligation{duty: serveConnection, node: step.Node}, step.Time)
+			} else if isServer {
+				m.observeAnswer(step, &e)
 			}
 		}
 	}
 	if isServer {
 		m.work += countWork(step, servers)
 		m.observeLeader(step, m.leaderOf(view, step.Node))
+	}
+}
+
+// handshake is an application's request for a connection that has not been accepted.
+type handshake struct {
+	server protocols.NodeID
+	start  time.Duration
+	// isRefused is true if the server has sent something else.
+	isRefused bool
+}
+
+// beginHandshake records an application's request for a connection. Its previous one has failed if it is still open,
+// unless the application has given up too soon.
+func (m *livenessMonitor) beginHandshake(application, server protocols.NodeID, now time.Duration) {
+	previous, isOpen := m.handshakes[application]
+	m.handshakes[application] = handshake{server: server, start: now}
+	hasFailed := previous.isRefused || now-previous.start >= latenciesPerRequest*m.timing.usualResponse
+	if isOpen && hasFailed && previous.start >= m.start && m.isWatched(previous.server) && m.hasHealthyLinks() {
+		m.fail(obligation{duty: serveConnection, node: previous.server}, previous.start, now)
+	}
+}
+
+// observeAnswer records a server's message to an application.
+func (m *livenessMonitor) observeAnswer(step *sim.Step, send *protocols.Send) {
+	_, isAccepted := send.Message.(protocols.Handshake)
+	if isAccepted {
+		m.serve(obligation{duty: serveConnection, node: step.Node}, step.Time)
+	}
+	switch h := m.handshakes[send.To]; {
+	case h.server != step.Node:
+	case isAccepted:
+		delete(m.handshakes, send.To)
+	default:
+		h.isRefused = true
+		m.handshakes[send.To] = h
 	}
 }
 

@@ -348,6 +348,7 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 	case PauseNode:
 		s.choose(Choice{Kind: Pause, Node: f.Node})
 	case ResumeNode:
+		s.beginStormPeriod(2 * s.Steps) // The node receives and answers at once what all earlier steps may have sent it.
 		s.choose(Choice{Kind: Resume, Node: f.Node})
 		s.requeueDeferred(f.Node)
 	case BreakStream:
