@@ -11,6 +11,8 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/raft"
+	"quorumlab/protocols/zab"
+	"quorumlab/protocols/zookeeper"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
@@ -323,5 +325,41 @@ func TestLivenessIsNeitherBlindNorUnfair(t *testing.T) {
 		if v := verdicts[slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == property.Liveness })]; v.Status != test.want {
 			t.Errorf("%s: it is %v: %s", name, v.Status, render.English(v.Detail))
 		}
+	}
+}
+
+// closedServer is a ZooKeeper server that ignores every request for a connection.
+type closedServer struct{ Inner protocols.Node }
+
+func (c *closedServer) Unwrap() protocols.Node { return c.Inner }
+
+func (c *closedServer) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	received, _ := event.(protocols.Received)
+	if _, isConnect := received.Message.(zookeeper.ConnectRequest); !isConnect {
+		c.Inner.Step(now, event, out)
+	}
+}
+
+func TestServerMustAcceptConnections(t *testing.T) {
+	p := zookeeper.Protocol("zookeeper-closed", zab.Protocol())
+	p.Types = p.Types.With(protocols.Types{"test.ClosedServer": (*closedServer)(nil)})
+	newServer := p.New
+	p.New = func(config protocols.Config) (protocols.Node, error) {
+		server, err := newServer(config)
+		return &closedServer{server}, err
+	}
+	lab, err := scenarios.NewLab(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("closed", strings.NewReader("{name: closed, protocol: zookeeper-closed, applications: {lock: [a]}, until: 60s, liveness: {within: 20s}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	isFound := func(v verdict.Verdict) bool {
+		return v.Status == verdict.Violated && v.Detail.Has("check.liveness.no-connection")
+	}
+	if verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1}); !slices.ContainsFunc(verdicts, isFound) {
+		t.Errorf("the verdicts are %+v", verdicts)
 	}
 }
