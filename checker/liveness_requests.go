@@ -299,7 +299,8 @@ func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
 		m.fail(m.obligationOf(a), a.start, now)
 		if isInCore {
 			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a.start, now)
-			if !a.isContended && m.isUndisturbed(a.start) {
+			// Reordering explains one timeout, but not a series.
+			if !a.isContended && m.isUndisturbed(a.start) && (a.refusal != "" || !m.hasGivenUpTooSoon(a, now, m.timing.reordering)) {
 				m.steady.owe(obligation{duty: explainFailure, node: a.node}, a.start, now)
 			}
 		}
@@ -340,7 +341,6 @@ func (m *livenessMonitor) mayReferToLeader(a *attempt) bool {
 
 // hasCause reports whether a correct node may fail an attempt while the core serves others.
 func (m *livenessMonitor) hasCause(a *attempt, now time.Duration) bool {
-	backlog := max(a.backlog, m.backlog(now))
 	switch {
 	case m.mayReferToLeader(a), a.isContended && m.isOptimisticWrite(a):
 		return true
@@ -351,9 +351,15 @@ func (m *livenessMonitor) hasCause(a *attempt, now time.Duration) bool {
 	case len(m.state.Health.FaultyMTUs) > 0:
 		return true // The node may need a large message from a leader that has not noticed its fault.
 	case a.refusal == "":
-		return now-a.start < backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(a.bytes) // The client gave up too soon.
+		return m.hasGivenUpTooSoon(a, now, 0)
 	}
-	return a.isContended || backlog > m.timing.timeout
+	return a.isContended || max(a.backlog, m.backlog(now)) > m.timing.timeout
+}
+
+// hasGivenUpTooSoon reports whether a client has waited for less than the load, the links and a further delay can take.
+func (m *livenessMonitor) hasGivenUpTooSoon(a *attempt, now, delay time.Duration) bool {
+	backlog := max(a.backlog, m.backlog(now))
+	return now-a.start < delay+backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(a.bytes)
 }
 
 // startOfOutage returns the time from which a failure of a request that began at the given time counts. One soon after a
