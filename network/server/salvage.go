@@ -33,7 +33,7 @@ func Salvage(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config
 	if s.machine != machineJournal {
 		return fmt.Errorf("the protocol %s has no backups, so its log cannot be salvaged", protocol.Name)
 	}
-	if _, err := s.checkDisk(parameters); err != nil && !errors.Is(err, wal.ErrLogMissing) {
+	if _, err := s.checkDisk(parameters); err != nil && !errors.Is(err, wal.ErrLogMissing) && !errors.Is(err, wal.ErrFolderOutdated) {
 		return failure(err)
 	}
 	typeCodec, err := s.newCodec()

@@ -59,8 +59,8 @@ func (s *Store) checkFoldersBelongTogether(lastLogDir string) error {
 	return err
 }
 
-// errFolderOutdated means that one of a store's two folders lacks what the other shows to have been written.
-var errFolderOutdated = errors.New("is an outdated copy, or has lost files")
+// ErrFolderOutdated means that one of a store's two folders lacks what the other shows to have been written.
+var ErrFolderOutdated = errors.New("is an outdated copy, or has lost files")
 
 // checkFoldersAreOfOneAge returns an error if a separate log ends before the sync marker says, or points to a snapshot
 // that is younger than the store's folder. Unreadable bytes are damage, and are left to recovery.
@@ -82,12 +82,12 @@ func (s *Store) checkFoldersAreOfOneAge() error {
 	const format = "%s %w\n  hint: mount its disk, or correct dataDir and dataLogDir (data and dataLog in YAML). If the right folder is lost for good: %s"
 	last := contents[0]
 	if !last.endsUnreadably() && last.frames[len(last.frames)-1].sequence < marker.sequence {
-		return fmt.Errorf(format, "the log in "+s.logDir(), errFolderOutdated, Advice)
+		return fmt.Errorf(format, "the log in "+s.logDir(), ErrFolderOutdated, Advice)
 	}
 	for _, f := range slices.Backward(last.frames) {
 		if pointer, err := decodePointer(f.payload); f.kind == kindSnapshot && err == nil {
 			if names, _ := s.fs.List(s.dir); pointer.file > marker.sequence && !slices.Contains(numbersAmong(names, snapshotName), pointer.file) {
-				return fmt.Errorf(format, "the folder", errFolderOutdated, Advice)
+				return fmt.Errorf(format, "the folder", ErrFolderOutdated, Advice)
 			}
 			break
 		}

@@ -32,7 +32,7 @@ func (s *Store) Salvage() ([]Reading, error) {
 	isLogMissing := errors.Is(err, ErrLogMissing)
 	if isLogMissing {
 		s.reportDamage(logLocationName, "names a folder without a log; if its disk is only unmounted, mount it and salvage again")
-	} else if errors.Is(err, errFolderOutdated) {
+	} else if errors.Is(err, ErrFolderOutdated) {
 		s.reportDamage(syncMarkerName, "is not of the log's age; if a disk is only unmounted, mount it and salvage again")
 	} else if err != nil {
 		return nil, err
