@@ -26,8 +26,7 @@
 //	sync-marker     says up to which frame the log was synced.
 //	label           identifies the node and its cluster. label-copy has the same content.
 //	location-of-log names the folder of the segments, if that is a different one.
-//	location-of-data
-//	                is in that folder, and names the store's.
+//	token-of-data   shows, with token-of-log in that folder, that the two were last opened together.
 //	accept-unproven-writes
 //	                is an operator's consent to frames of format 6 that a client may have forged.
 //	*.spare         are up to 128 MiB of obsolete segments that new ones will overwrite. They may

@@ -84,7 +84,7 @@ func (s *Store) checkLogLocation() error {
 		return fmt.Errorf("%w: it is in %s, not in %s\n  hint: undo the change of dataLogDir (dataLog in YAML), or move the log while the node is stopped: %s",
 			ErrLogMisplaced, s.dir, s.logDir(), move(s.dir))
 	case inPlace:
-		return s.checkFoldersBelongTogether(last)
+		return nil
 	case !separate:
 		return s.checkLogFolderIsFree()
 	case last == absolutePath(s.logDir()):
@@ -116,7 +116,7 @@ func (s *Store) recordLogLocation() error {
 	case s.options.LogDir == "":
 		return nil
 	}
-	if err := s.recordDataLocation(); err != nil || separate && last == absolutePath(s.logDir()) {
+	if err := s.renewTokens(); err != nil || separate && last == absolutePath(s.logDir()) {
 		return err
 	}
 	if err := s.replaceFile(logLocationName, []byte(absolutePath(s.logDir())+"\n")); err != nil {

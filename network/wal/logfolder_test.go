@@ -85,15 +85,10 @@ func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	extend("old-data", "old-log", 1)
 	extend("old-data", "old-log", 2) // The copies are now like a restored backup.
 	extend("data", "log", 1)
-	if err := os.WriteFile(root+"old-data/location-of-log", []byte(root+"log"), 0o600); err != nil { // As if the log had moved first.
-		t.Fatal(err)
-	}
 	for _, pair := range [][2]string{{"data", "old-log"}, {"old-data", "log"}, {"data", "other-log"}, {"other-data", "log"}, {"new", "data"}} {
-		store := wal.New(root+pair[0], options(pair[1]))
-		if _, err := store.Recover(func(uint64, error) {}); !errors.Is(err, wal.ErrLogMisplaced) {
-			t.Errorf("with the folders %q, Recover says %v", pair, err)
+		if _, err := wal.New(root+pair[0], options(pair[1])).Check(); !errors.Is(err, wal.ErrFolderOutdated) && !errors.Is(err, wal.ErrLogMisplaced) {
+			t.Errorf("with the folders %q, Check says %v", pair, err)
 		}
-		store.Close()
 	}
 	extend("data", "log", 2)
 	extend("other-data", "other-log", 1)
@@ -120,8 +115,8 @@ func TestOutdatedFolderIsRefusedWhileTheRightOneIsNotMounted(t *testing.T) {
 		paths := map[string]string{"data": root + "data", "log": root + "log"}
 		options := func() wal.Options { return wal.Options{Codec: recordCodec(t), Identity: "1", LogDir: paths["log"]} }
 		extendLog(t, paths["data"], options(), 0)
-		must(os.CopyFS(root+"outdated", os.DirFS(paths[folder])))
 		store, listener, _ := recoverStore(t, paths["data"], options())
+		must(os.CopyFS(root+"outdated", os.DirFS(paths[folder]))) // It has the latest token.
 		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{compactBefore(2)}})
 		must(errors.Join(listener.await(1), store.Close(), os.Rename(paths[folder], root+"right")))
 		must(os.CopyFS(paths[folder], os.DirFS(root+"outdated")))

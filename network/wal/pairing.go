@@ -1,7 +1,7 @@
 package wal
 
 import (
-	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,63 +9,79 @@ import (
 	"strings"
 )
 
-// A wrong path can combine one of a store's two folders with an outdated copy of the other, or with a folder
-// of another cluster that has the same name. Recovery would take that for damage and record it in both, so
-// that correcting the path would not help. Each folder therefore names the other. A new path is refused
-// if the former one still holds files of a store, and they differ. A disk that is not mounted hides the right
-// folder, and may bare an old copy at the same path, so the ages of the two folders are compared as well.
+// A wrong path, or a disk that is not mounted, can combine one of a store's two folders with an outdated copy of the
+// other, or with a folder of another cluster that has the same name. Recovery would take that for damage and record
+// it in both, so that correcting the mistake would not help. Each start therefore leaves a new random token in both
+// folders. A copy that was made since the last start has that token too, so the contents are compared as well.
 
-// dataLocationName is the name of the file in a separate folder of the log that names the store's folder.
-const dataLocationName = "location-of-data"
+// These are the files with the tokens, in the store's folder and in a separate folder of the log.
+const (
+	dataTokenName = "token-of-data"
+	logTokenName  = "token-of-log"
+)
 
 // inFolder returns an unopened store, for access to the files of the given folder.
 func (s *Store) inFolder(folder string) *Store { return New(folder, Options{FS: s.fs}) }
 
-// readDataLocation returns the folder with which the log was last used, or "" if that is unknown.
-func (s *Store) readDataLocation() (string, error) {
-	text, err := s.inFolder(s.logDir()).readFile(dataLocationName)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
+// readTokens returns the tokens in one of those files, or none if it is missing or damaged.
+func (s *Store) readTokens(name string) ([]string, error) {
+	content, err := s.readFile(name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
 	}
-	return strings.TrimSpace(string(text)), err
+	line, _, _ := strings.Cut(string(content), "\n")
+	if string(content) != line+labelTrailer([]byte(line)) {
+		return nil, nil
+	}
+	return strings.Fields(line), nil
 }
 
-// recordDataLocation makes the separate folder of the log name the store's folder.
-func (s *Store) recordDataLocation() error {
-	if last, err := s.readDataLocation(); err != nil || last == absolutePath(s.dir) {
+func (s *Store) writeTokens(name string, tokens ...string) error {
+	line := strings.Join(tokens, " ")
+	if err := s.replaceFile(name, []byte(line+labelTrailer([]byte(line)))); err != nil {
 		return err
 	}
-	if err := s.inFolder(s.logDir()).replaceFile(dataLocationName, []byte(absolutePath(s.dir)+"\n")); err != nil {
-		return err
-	}
-	return s.fs.SyncFolder(s.logDir())
+	return s.fs.SyncFolder(s.dir)
 }
 
-// checkFoldersBelongTogether returns an error if either folder was last used with other files that still exist.
-func (s *Store) checkFoldersBelongTogether(lastLogDir string) error {
-	const format = "%w: %s was last used with %s, whose files differ from those in %s\n" +
-		"  hint: correct dataDir and dataLogDir (data and dataLog in YAML). Only if they are right, delete %s"
-	lastDir, err := s.readDataLocation()
-	if s.areCopiesOfOnePair(lastDir, lastLogDir) {
-		return nil
+// renewTokens gives both folders a new token. The store's folder accepts the former one until the log has it.
+func (s *Store) renewTokens() error {
+	log, next := s.inFolder(s.logDir()), rand.Text()
+	former, err := log.readTokens(logTokenName)
+	if err != nil {
+		return err
 	}
-	if s.holdsOtherFiles(lastLogDir, s.logDir(), isSegmentName) {
-		return fmt.Errorf(format, ErrLogMisplaced, s.dir, lastLogDir, s.logDir(), s.path(logLocationName))
+	if err := s.writeTokens(dataTokenName, append(former, next)...); err != nil {
+		return err
 	}
-	showsAge := func(name string) bool { return name == labelName || name == syncMarkerName }
-	if s.holdsOtherFiles(lastDir, s.dir, showsAge) {
-		return fmt.Errorf(format, ErrLogMisplaced, s.logDir(), lastDir, s.dir, s.inFolder(s.logDir()).path(dataLocationName))
+	if err := log.writeTokens(logTokenName, next); err != nil {
+		return err
 	}
-	return err
+	return s.writeTokens(dataTokenName, next)
+}
+
+// checkTokens returns an error if the two folders were not last opened together.
+func (s *Store) checkTokens() error {
+	accepted, errData := s.readTokens(dataTokenName)
+	found, errLog := s.inFolder(s.logDir()).readTokens(logTokenName)
+	if len(accepted) == 0 || len(found) == 0 || slices.Contains(accepted, found[0]) {
+		return errors.Join(errData, errLog)
+	}
+	return fmt.Errorf("it was not last used with the log in %s; one of the two belongs to another node, %w\n"+
+		"  hint: mount their disks, or correct dataDir and dataLogDir (data and dataLog in YAML). Only if both are right, delete %s",
+		s.logDir(), ErrFolderOutdated, s.path(dataTokenName))
 }
 
 // ErrFolderOutdated means that one of a store's two folders lacks what the other shows to have been written.
 var ErrFolderOutdated = errors.New("is an outdated copy, or has lost files")
 
-// checkFoldersAreOfOneAge returns an error if a separate log ends before the sync marker says, or points to a snapshot
-// that is younger than the store's folder. Unreadable bytes are damage, and are left to recovery.
+// checkFoldersAreOfOneAge returns an error if a separate log has another token, ends before the sync marker says, or
+// points to a snapshot that is younger than the store's folder. Unreadable bytes are damage, and are left to recovery.
 func (s *Store) checkFoldersAreOfOneAge() error {
 	if _, wasSeparate, err := s.readLogLocation(); err != nil || !wasSeparate && s.options.LogDir == "" {
+		return err
+	}
+	if err := s.checkTokens(); err != nil {
 		return err
 	}
 	encoded, _ := s.readFile(syncMarkerName) // Recovery reports a marker that is lost.
@@ -93,33 +109,6 @@ func (s *Store) checkFoldersAreOfOneAge() error {
 		}
 	}
 	return nil
-}
-
-// areCopiesOfOnePair reports whether both folders are in new places, and their former ones belong together. That is so
-// if a backup of both is restored beside the originals.
-func (s *Store) areCopiesOfOnePair(lastDir, lastLogDir string) bool {
-	if lastDir == "" || lastLogDir == "" || lastDir == absolutePath(s.dir) || lastLogDir == absolutePath(s.logDir()) {
-		return false
-	}
-	partner, _ := s.inFolder(lastLogDir).readDataLocation() // If it cannot be read, the files are compared.
-	return partner == lastDir
-}
-
-// holdsOtherFiles reports whether the former folder has a selected file of which the current one has no exact
-// copy. What cannot be read there does not count, because a failing disk is a reason to move.
-func (s *Store) holdsOtherFiles(former, current string, isSelected func(name string) bool) bool {
-	if former == "" || former == absolutePath(current) {
-		return false
-	}
-	names, _ := s.fs.List(former)
-	return slices.ContainsFunc(names, func(name string) bool {
-		if !isSelected(name) || strings.Contains(name, ".") { // Spare and obsolete files need not be copied.
-			return false
-		}
-		original, err := s.inFolder(former).readFile(name)
-		copied, _ := s.inFolder(current).readFile(name)
-		return err == nil && !bytes.Equal(original, copied)
-	})
 }
 
 // checkLogFolderIsFree returns an error if a new log would begin in another store's folder, which could then not be opened.
