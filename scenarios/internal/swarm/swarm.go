@@ -446,6 +446,7 @@ func (s *swarm) drawDataLoss(node spec.Target, ifRecoverable bool, at time.Durat
 			f.Older = s.logUniform(time.Millisecond, at)
 		}
 		f.Lost = f.Older == 0
+		f.IfRecoverable = ifRecoverable || s.nodes == 1 // Only a peer can tell that a disk is new or old.
 		s.add(at, f)
 		return
 	default:
