@@ -217,7 +217,7 @@ func (c *Checker) onEvent(s *server) {
 			}
 			s.connections = append(s.connections, conn)
 			if m.NeedsLogin {
-				c.onUnauthenticatedConnect(s, conn)
+				c.onUnauthenticatedConnect(conn)
 			}
 		case zookeeper.CloseConnection:
 			s.removeConnection(e.From)

@@ -15,11 +15,9 @@ import (
 
 // costMeter counts the work of the committed log.
 type costMeter struct {
-	// budget is the configured budget of a request. If it is 0, the tree is not used.
+	// budget is the configured budget of a request, or 0 for none.
 	budget tree.Work
 	tree   *tree.Tree
-	// isInForce is true from the first batch with a budget on. No later one is exempt.
-	isInForce bool
 }
 
 // newCostMeter returns a meter that starts with the given tree, and changes it.
@@ -31,8 +29,7 @@ func newCostMeter(initial *tree.Tree, parameters map[string]string) costMeter {
 // bill is the cost of one batch.
 type bill struct {
 	// begun is the number of operations at the start of the batch that were not postponed.
-	begun int
-	// outcomes is empty before the first batch with a budget.
+	begun    int
 	outcomes tree.Outcomes
 	// spent is the work of the operations that have been checked.
 	spent tree.Work
@@ -41,11 +38,7 @@ type bill struct {
 // execute executes a batch, and returns its cost.
 func (m *costMeter) execute(batch *tree.BudgetedBatch) bill {
 	b := bill{begun: len(batch.Entries)}
-	if m.budget == 0 {
-		return b
-	}
-	m.isInForce = m.isInForce || batch.Budget > 0
-	if outcomes := m.tree.Execute(*batch, nil); m.isInForce && len(outcomes) > 0 {
+	if outcomes := m.tree.Execute(*batch, nil); len(outcomes) > 0 {
 		b.outcomes = outcomes
 		b.begun -= outcomes[len(outcomes)-1].Postponed
 	}
@@ -84,6 +77,10 @@ func (b *bill) refusedPart(zxid int64) int {
 func (t *transaction) executeWithinBudget(o *tree.Operation) tree.Result {
 	before := *t
 	result := t.execute(o)
+	if o.Op != tree.Reconfigure && t.exceedsTreeQuota() {
+		*t = before
+		return tree.Result{Op: o.Op, Code: tree.QuotaExceeded}
+	}
 	if t.refusedAt > 0 && o.Op != tree.Multi && result.Code == tree.OK && !isRead(o.Op) {
 		*t = before
 		return tree.Result{Op: o.Op, Code: tree.Throttled}
@@ -94,7 +91,7 @@ func (t *transaction) executeWithinBudget(o *tree.Operation) tree.Result {
 // checkCost checks the cost of an operation that t has executed.
 func (c *Checker) checkCost(b *bill, t *transaction, o *tree.Operation) {
 	outcome := b.outcome(t.zxid)
-	if outcome == nil {
+	if outcome == nil || c.meter.budget == 0 {
 		return
 	}
 	budget, spentBefore := c.meter.budget, b.spent

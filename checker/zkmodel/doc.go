@@ -2,7 +2,7 @@
 // sequential model of ZooKeeper. The model follows ZooKeeper's Programmer's Guide, the
 // request processors and the DataTree of ZooKeeper 3.9.5, and the differences that packages
 // zookeeper and tree document. It uses those packages' types, and none of their logic except the
-// count of work.
+// count of work and the size of a znode.
 //
 // The model executes the log in the order in which it is committed, and keeps the state after each
 // zxid. No search is needed, and no outcome is unknown: a request whose client has gone either

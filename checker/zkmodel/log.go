@@ -2,6 +2,7 @@ package zkmodel
 
 import (
 	"reflect"
+	"strconv"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -50,8 +51,6 @@ type logEntry struct {
 	time int64
 	// zxid is the zxid of the last operation up to and including this entry.
 	zxid int64
-	// hasBudget is true if this entry or an earlier one is a batch with a budget.
-	hasBudget bool
 }
 
 // outcome is what one operation did in the model.
@@ -124,8 +123,7 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 		}
 		if s.delivered == len(c.entries) {
 			c.executeBatch(&batch, s.node.Options.MaxBatchLength)
-			hasBudget := batch.Budget > 0 || c.hasBudget(s)
-			c.entries = append(c.entries, logEntry{slot: note.Slot, term: note.Term, time: batch.Time, zxid: c.lastZxid(), hasBudget: hasBudget})
+			c.entries = append(c.entries, logEntry{slot: note.Slot, term: note.Term, time: batch.Time, zxid: c.lastZxid()})
 			c.countBySlot[note.Slot] = len(c.entries)
 		}
 		if known := c.entries[s.delivered]; known.slot != note.Slot || known.term != note.Term || known.time != batch.Time {
@@ -144,7 +142,7 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 // executeBatch executes the operations of a newly committed log entry. Each gets the next zxid,
 // even if it fails, except for a duplicate, a deferred operation and one whose predecessor is missing.
 func (c *Checker) executeBatch(batch *tree.BudgetedBatch, maxLength int) {
-	if len(batch.Entries) == 0 && batch.Budget == 0 { // The first batch with a budget may be empty, but has a time.
+	if len(batch.Entries) == 0 {
 		return
 	}
 	if stamp := max(batch.Time, 0); stamp > c.time || stamp < c.time-clockSkewMax {
@@ -194,6 +192,9 @@ func (c *Checker) executeRequest(t *transaction, conn *connection, o *tree.Opera
 			if t.enforcesQuotas != (c.setup.Parameters["enforceQuota"] == "yes") {
 				c.violate(i18n.New("zkmodel.wrong-quota-setting", "Zxid", t.zxid))
 			}
+			if quota, _ := strconv.ParseInt(c.setup.Parameters["treeQuota"], 10, 64); quota > 0 {
+				t.bytesMax = max(quota, t.bytes())
+			}
 			r.zxid, r.result = t.zxid, t.executeWithinBudget(o)
 			return
 		case needsLog(asked.Op):
@@ -212,7 +213,7 @@ func (c *Checker) executeServiceOperation(t *transaction, o *tree.Operation, b *
 	case tree.CreateSession, tree.ReopenSession:
 		var code tree.Code
 		c.checkLoginPrecedes(o, t.zxid)
-		if o.Op == tree.CreateSession && o.Session > 0 && b.outcome(t.zxid) != nil { // A batch without a budget keeps no promise.
+		if o.Op == tree.CreateSession && o.Session > 0 {
 			opened, code = c.openPromisedSession(t, o, b)
 		} else {
 			opened, code = t.openSession(o, t.zxid)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // A quota on /a consists of two znodes with these names below /zookeeper/quota/a. The first holds
@@ -75,3 +77,17 @@ func (s *state) setUsage(usage znode, count, bytes int) {
 	usage.data, usage.isNull = fmt.Sprintf("count=%d,bytes=%d", count, bytes), false
 	s.put(usage)
 }
+
+// bytes returns the size of all znodes, as the quota on the whole tree counts it.
+func (s *state) bytes() (sum int64) {
+	for _, n := range s.znodes {
+		z := tree.Znode{Path: n.path, Data: n.data, Container: n.isContainer, TTL: n.ttl, Session: n.stat.EphemeralOwner}
+		if len(n.acl) != 1 || n.acl[0] != (tree.ACL{Permissions: tree.All, Identity: anyone}) {
+			z.ACL = n.acl
+		}
+		sum += z.QuotaBytes()
+	}
+	return sum
+}
+
+func (t *transaction) exceedsTreeQuota() bool { return t.bytesMax > 0 && t.bytes() > t.bytesMax }

@@ -86,6 +86,7 @@ func treeDifference(actual *tree.Tree, want *state) (d *difference) {
 			d = own.within("session " + zookeeper.SessionID(open.id).String() + " ")
 		}
 	}
+	d = cmp.Or(d, differ("Bytes", actual.Bytes, want.bytes()))
 	return cmp.Or(d, differ("sessions", len(actual.Sessions), len(want.sessions)), differ("ephemeral, container and TTL znodes", actual.Owned.Count, temporary))
 }
 

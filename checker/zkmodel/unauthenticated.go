@@ -10,13 +10,11 @@ import (
 )
 
 // An unauthenticated client has yet to log in. It is only promised a session, and gets nothing but
-// responses to pings. Two kinds of server treat it like any other client, and leave the login to the code
-// that serves sockets: one in read-only mode, and one that has not applied a batch with a budget.
+// responses to pings. A server in read-only mode treats it like any other client, and leaves the login to the code
+// that serves sockets.
 
 // pendingLogin is the part of a connection that matters only if its client has begun as an unauthenticated client.
 type pendingLogin struct {
-	// isPromiseDue is true if the server may not open the session before the login.
-	isPromiseDue bool
 	// committedZxid is the last zxid that was committed when the request for a session arrived.
 	committedZxid int64
 	// isRenewed is true if a leader has told the server that it has restarted the session's timeout.
@@ -43,14 +41,9 @@ func (c *Checker) isOwnerAt(conn *connection, zxid int64) bool {
 	return open != nil && open.password == conn.hello.Password
 }
 
-// hasBudget reports whether a server has applied a batch with a budget.
-func (c *Checker) hasBudget(s *server) bool {
-	return s.delivered > 0 && c.entries[s.delivered-1].hasBudget
-}
-
 // onUnauthenticatedConnect records an unauthenticated client's request for a session.
-func (c *Checker) onUnauthenticatedConnect(s *server, conn *connection) {
-	conn.pendingLogin = pendingLogin{isPromiseDue: c.hasBudget(s), committedZxid: c.lastZxid()}
+func (c *Checker) onUnauthenticatedConnect(conn *connection) {
+	conn.pendingLogin = pendingLogin{committedZxid: c.lastZxid()}
 	c.unauthenticated[conn.hello.Secret] = conn
 	if c.isOwnerAt(conn, c.lastZxid()) {
 		c.hear(conn.hello.Session)
@@ -94,7 +87,6 @@ func (c *Checker) answerUnauthenticated(s *server, conn *connection, chosenID in
 		c.promises[chosenID] = false
 	}
 	conn.promised = want.Session
-	conn.isPromiseDue = true
 	return want
 }
 
@@ -136,7 +128,7 @@ func (c *Checker) checkResponseBeforeLogin(s *server, conn *connection, got *zoo
 // who has yet to log in.
 func (c *Checker) checkLoginPrecedes(o *tree.Operation, zxid int64) {
 	conn := c.unauthenticated[o.Secret]
-	if conn != nil && conn.isPromiseDue && (conn.promised == 0 || !conn.hasLoggedIn()) {
+	if conn != nil && (conn.promised == 0 || !conn.hasLoggedIn()) {
 		c.violate(i18n.New("zkmodel.before-login", "Client", c.name(conn.client), "Request", describeOperation(o), "Zxid", zxid))
 	}
 }

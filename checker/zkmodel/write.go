@@ -20,6 +20,8 @@ type transaction struct {
 	// client is the requesting session, or nil for an operation of the service itself.
 	client         *session
 	enforcesQuotas bool
+	// bytesMax is the size to which the request may bring the tree, or 0 for any.
+	bytesMax int64
 	// changes lists what the operation has changed, in the order in which watches fire.
 	changes []tree.Change
 	// refusedAt is the number, from 1, of the request's part at which its budget is exceeded, or 0.
@@ -277,6 +279,9 @@ func (t *transaction) multi(o *tree.Operation) tree.Result {
 			results[i] = tree.Result{Op: part.Op, Code: attempt.check(&part)}
 		default:
 			results[i] = attempt.execute(&part)
+		}
+		if results[i].Code == tree.OK && attempt.exceedsTreeQuota() {
+			results[i] = tree.Result{Op: results[i].Op, Code: tree.QuotaExceeded}
 		}
 		if results[i].Code == tree.OK && i+1 == t.refusedAt {
 			results[i] = tree.Result{Op: results[i].Op, Code: tree.Throttled}

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // A Reloader provides the current content of a key store and a trust store, so that a certificate
@@ -23,6 +24,10 @@ type Reloader struct {
 	lastRead contents
 	// lastUsable is the last content in which both stores were usable.
 	lastUsable contents
+	// check is the argument of SetCheck, or nil.
+	check func(present, next *Credentials) error
+	// refusedAt is when it refused lastRead, or zero.
+	refusedAt time.Time
 }
 
 // NewReloader loads the stores. Its error is an *Error. Later changes are reported to log.
@@ -38,6 +43,28 @@ func NewReloader(files Files, log *slog.Logger) (*Reloader, error) {
 	r := &Reloader{files: files, log: log, lastRead: content, lastUsable: content}
 	r.credentials.Store(credentials)
 	return r, nil
+}
+
+// SetCheck makes new content unusable while check returns an error for it.
+func (r *Reloader) SetCheck(check func(present, next *Credentials) error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.check = check
+}
+
+// recheckInterval is the time after which refused content is checked again. A certificate may have become valid.
+const recheckInterval = time.Minute
+
+// decode returns the credentials in content, if they pass the check.
+func (r *Reloader) decode(content contents) (*Credentials, error) {
+	credentials, err := r.files.decode(content)
+	if err != nil || r.check == nil {
+		return credentials, err
+	}
+	if err = r.check(r.credentials.Load(), credentials); err != nil {
+		r.refusedAt = time.Now()
+	}
+	return credentials, err
 }
 
 // maxWaitingCallers is how many calls of Current may wait for the files. A flood of handshakes would otherwise
@@ -63,13 +90,14 @@ func (r *Reloader) reload() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	content, err := r.files.read()
-	if content == r.lastRead {
+	if content == r.lastRead && (r.refusedAt.IsZero() || time.Since(r.refusedAt) < recheckInterval) {
 		return
 	}
 	r.lastRead = content
+	r.refusedAt = time.Time{}
 	var credentials *Credentials
 	if err == nil {
-		credentials, err = r.files.decode(content)
+		credentials, err = r.decode(content)
 	}
 	if err == nil {
 		r.credentials.Store(credentials)
@@ -81,7 +109,7 @@ func (r *Reloader) reload() {
 	// An unusable key store must not keep an authority trusted that has been removed.
 	withFormerKey := r.lastUsable
 	withFormerKey.authority, withFormerKey.authorityPassword = content.authority, content.authorityPassword
-	if credentials, err = r.files.decode(withFormerKey); err == nil && !credentials.Trusted.Equal(r.credentials.Load().Trusted) {
+	if credentials, err = r.decode(withFormerKey); err == nil && !credentials.Trusted.Equal(r.credentials.Load().Trusted) {
 		r.credentials.Store(credentials)
 		r.log.Info("only the trust store was reloaded", "trust_store", r.files.Authority)
 	}

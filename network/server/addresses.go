@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 )
@@ -114,7 +115,7 @@ func (s *server) savePeers(peers map[protocols.NodeID]string) {
 		return
 	}
 	s.savedPeers = peers
-	if err := writeFileAtomically(s.files, s.peersFile(), func(w io.Writer) error { return json.NewEncoder(w).Encode(peers) }); err != nil {
+	if err := wal.WriteFileAtomically(s.files, s.peersFile(), func(w io.Writer) error { return json.NewEncoder(w).Encode(peers) }); err != nil {
 		s.savedPeers = nil
 		s.log.Warn("the addresses of the peers cannot be saved", "error", err)
 	}

@@ -10,9 +10,12 @@ import (
 	"path/filepath"
 	"time"
 
+	"quorumlab/network/server/internal/metric"
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/zkfolder"
 	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
-	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -23,22 +26,45 @@ type exporter struct {
 	snapshots, logs string
 	// record is the path of the file that holds foundFiles.
 	record string
+	// configured is the configuration with which the server has started.
+	configured *nodeconfig.Config
 }
 
 func (s *server) newExporter() exporter {
 	c := s.config
 	if c.ZooCfg != nil {
-		return exporter{s, c.ZooCfg.DataDir, c.ZooCfg.DataLogDir, s.foundFilesPath()}
+		return exporter{s, c.ZooCfg.DataDir, c.ZooCfg.DataLogDir, s.foundFilesPath(), c}
 	}
-	return exporter{s, c.Data, cmp.Or(c.DataLog, c.Data), s.foundFilesPath()}
+	return exporter{s, c.Data, cmp.Or(c.DataLog, c.Data), s.foundFilesPath(), c}
 }
 
-// zooKeeperSubfolder is where ZooKeeper keeps its files in dataDir and dataLogDir.
-const zooKeeperSubfolder = "version-2"
+// Check implements admin.Exporter. It reads the zoo.cfg again, as ZooKeeper will, so a correction needs no restart.
+func (e exporter) Check(t *tree.Tree, voters []protocols.NodeID) (folder string, err error) {
+	largest := 0
+	for znode := range t.Znodes() {
+		largest = max(largest, len(znode.Data))
+	}
+	c, err := e.configured.Reread()
+	if err == nil {
+		err = cmp.Or(c.CheckForZooKeeper(voters, t.HasTTLs(), largest), checkWritable(e.snapshots), checkWritable(e.logs))
+	}
+	_, available, errSpace := metric.DiskSpace(e.snapshots)
+	if needed := float64(t.Bytes); err == nil && errSpace == nil && available < needed && !e.hasExported(t.Zxid) {
+		err = fmt.Errorf("the export takes about %.0f MB, and the disk of %s has %.0f MB left", needed/1e6, e.snapshots, available/1e6)
+	}
+	return filepath.Join(e.snapshots, zkfolder.Subfolder), err
+}
 
-// Check returns the folder that Export would fill, and an error if it could not.
-func (e exporter) Check() (folder string, err error) {
-	return filepath.Join(e.snapshots, zooKeeperSubfolder), cmp.Or(checkWritable(e.snapshots), checkWritable(e.logs))
+// RefusesTTLs implements admin.Exporter.
+func (e exporter) RefusesTTLs() bool {
+	c, err := e.configured.Reread()
+	return err != nil || c.ZooCfg != nil && !c.ZooCfg.HasExtendedTypes
+}
+
+// hasExported reports whether ZooKeeper's folder has this server's export of the given zxid.
+func (e exporter) hasExported(zxid int64) bool {
+	_, err := os.Stat(filepath.Join(e.snapshots, zkfolder.Subfolder, zkfolder.SnapshotName(zxid)))
+	return err == nil && e.exportedZxid.Load() == zxid
 }
 
 // Export replaces ZooKeeper's folders by ones that hold t. It keeps the old ones under other names. Their logs
@@ -46,44 +72,38 @@ func (e exporter) Check() (folder string, err error) {
 func (e exporter) Export(t *tree.Tree) error {
 	e.exportMu.Lock()
 	defer e.exportMu.Unlock()
-	fresh := filepath.Join(e.snapshots, zooKeeperSubfolder+".new")
-	if err := cmp.Or(os.RemoveAll(fresh), e.files.MakeFolder(fresh)); err != nil {
-		return err
+	if e.hasExported(t.Zxid) {
+		return nil
 	}
-	writeEpoch := func(w io.Writer) error {
-		_, err := fmt.Fprint(w, t.Zxid>>32)
+	fresh, err := zkfolder.WriteFresh(e.files, e.snapshots, t)
+	if err != nil {
 		return err
-	}
-	for name, write := range map[string]func(io.Writer) error{
-		filepath.Join(fresh, fmt.Sprintf("snapshot.%x", t.Zxid)): func(w io.Writer) error { return datadir.WriteSnapshot(w, t) },
-		filepath.Join(fresh, "currentEpoch"):                     writeEpoch,
-		filepath.Join(fresh, "acceptedEpoch"):                    writeEpoch,
-	} {
-		if err := writeFileAtomically(e.files, name, write); err != nil {
-			return errors.Join(err, os.RemoveAll(fresh))
-		}
 	}
 	// This server may start again, to cancel the export, until ZooKeeper has added a file.
 	if err := (foundFiles{Newest: t.Zxid, AreExported: true}).save(e.files, e.record); err != nil {
 		return err
 	}
 	defer e.exportedZxid.Store(t.Zxid)
-	return e.install(fresh)
+	if err := e.install(fresh); err != nil {
+		return err
+	}
+	e.log.Info("the data has been exported for ZooKeeper", "folder", filepath.Join(e.snapshots, zkfolder.Subfolder), "zxid", fmt.Sprintf("%#x", t.Zxid))
+	return nil
 }
 
 // install moves ZooKeeper's present folders aside, and puts the folder fresh in the place of that for snapshots.
 func (e exporter) install(fresh string) error {
 	suffix := time.Now().UTC().Format(".before-20060102T150405.000")
 	for _, parent := range []string{e.snapshots, e.logs} { // The second is gone by then if it is the same.
-		folder := filepath.Join(parent, zooKeeperSubfolder)
+		folder := filepath.Join(parent, zkfolder.Subfolder)
 		if err := e.files.Rename(folder, folder+suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	if err := e.files.Rename(fresh, filepath.Join(e.snapshots, zooKeeperSubfolder)); err != nil {
+	if err := e.files.Rename(fresh, filepath.Join(e.snapshots, zkfolder.Subfolder)); err != nil {
 		return err
 	}
-	return cmp.Or(e.files.MakeFolder(filepath.Join(e.logs, zooKeeperSubfolder)), e.files.SyncFolder(e.logs), e.files.SyncFolder(e.snapshots))
+	return cmp.Or(e.files.MakeFolder(filepath.Join(e.logs, zkfolder.Subfolder)), e.files.SyncFolder(e.logs), e.files.SyncFolder(e.snapshots))
 }
 
 // observeExport withdraws this server's export once the tree has changed, as it can only after the export was canceled.
@@ -115,10 +135,10 @@ func (e exporter) withdraw(zxid int64) error {
 	if e.exportedZxid.Load() != 0 {
 		return nil
 	}
-	folder := filepath.Join(e.snapshots, zooKeeperSubfolder)
-	snapshot := filepath.Join(folder, fmt.Sprintf("snapshot.%x", zxid))
+	folder := filepath.Join(e.snapshots, zkfolder.Subfolder)
+	snapshot := filepath.Join(folder, zkfolder.SnapshotName(zxid))
 	if _, err := os.Stat(snapshot); !errors.Is(err, fs.ErrNotExist) { // Otherwise the export has failed, and these are ZooKeeper's own files.
-		err := writeFileAtomically(e.files, filepath.Join(e.logs, zooKeeperSubfolder, fmt.Sprintf("log.%x", zxid)), func(w io.Writer) error {
+		err := wal.WriteFileAtomically(e.files, filepath.Join(e.logs, zkfolder.Subfolder, fmt.Sprintf("log.%x", zxid)), func(w io.Writer) error {
 			_, err := io.WriteString(w, withdrawalNotice)
 			return err
 		})

@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"errors"
 	"io"
 	"log/slog"
 	"path/filepath"
@@ -122,24 +121,10 @@ func (s *server) saveDivergedData(node protocols.Node) {
 	go func() {
 		s.log.Error("this node's history diverges from the cluster's, because a node continued with an older copy of its disk: " +
 			"this node adopts the history of the others, and acknowledged writes may be lost")
-		if err := writeFileAtomically(s.files, file, write); err != nil {
+		if err := wal.WriteFileAtomically(s.files, file, write); err != nil {
 			s.log.Error("this node's old data cannot be saved", "error", err)
 			return
 		}
 		s.log.Warn("a backup of this node's old data was saved", "file", file)
 	}()
-}
-
-// writeFileAtomically creates the named file, and calls write to fill it. The file appears only
-// once it is complete and synced.
-func writeFileAtomically(files wal.FS, name string, write func(io.Writer) error) error {
-	file, err := files.Create(name + ".new")
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(write(io.NewOffsetWriter(file, 0)), file.Sync(), file.Close()); err != nil {
-		files.Remove(name + ".new")
-		return err
-	}
-	return errors.Join(files.Rename(name+".new", name), files.SyncFolder(filepath.Dir(name)))
 }

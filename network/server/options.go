@@ -20,6 +20,10 @@ func WithLogOutput(w io.Writer) Option { return func(s *server) { s.logOutput = 
 // of failing. Meanwhile it reads the data, and neither serves nor writes anything.
 func WithPreparation() Option { return func(s *server) { s.prepares = true } }
 
+// WithMemoryLimit sets the soft memory limit of the Go runtime to most of the memory of the cgroup or the machine,
+// unless the variable GOMEMLIMIT is set. With GOGC alone, the garbage of a start would get the process killed.
+func WithMemoryLimit() Option { return func(s *server) { s.limitsMemory = true } }
+
 // WithMutant runs the node with a known bug, to test whether the bug is detected.
 func WithMutant(mutant protocols.Mutant) Option { return func(s *server) { s.mutant = mutant } }
 

@@ -13,6 +13,7 @@ import (
 
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -82,7 +83,7 @@ func (s *server) replaceConfigFile(file nodeconfig.File, model string) error {
 	if target, err := filepath.EvalSymlinks(file.Name); err == nil {
 		file.Name = target
 	}
-	err = writeFileAtomically(s.files, file.Name, func(w io.Writer) error {
+	err = wal.WriteFileAtomically(s.files, file.Name, func(w io.Writer) error {
 		_, err := io.WriteString(w, file.Content)
 		return err
 	})
@@ -101,7 +102,7 @@ func (s *server) saveReconfiguredVoters(voters []protocols.NodeID) {
 			err = s.files.Remove(s.votersFile())
 		}
 	} else if voters != nil {
-		err = writeFileAtomically(s.files, s.votersFile(), func(w io.Writer) error { return json.NewEncoder(w).Encode(voters) })
+		err = wal.WriteFileAtomically(s.files, s.votersFile(), func(w io.Writer) error { return json.NewEncoder(w).Encode(voters) })
 	}
 	if err != nil {
 		s.log.Warn("the record of the voters cannot be updated", "error", err)

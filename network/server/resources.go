@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"log/slog"
 	"math"
+	"os"
+	"runtime/debug"
 	"strconv"
 	"time"
 
@@ -13,6 +15,10 @@ import (
 	"quorumlab/network/wal"
 )
 
+// treeShare is the ratio of a server's memory to the tree's quota. The rest is for older versions of the tree that
+// snapshots hold, for the log, for requests and watches, and for garbage.
+const treeShare = 8
+
 // memoryParameters returns the defaults of those parameters of ZooKeeper's service that follow the given bytes
 // of memory, which are 0 if they are unknown, or that follow another limit.
 func memoryParameters(config *nodeconfig.Config, memoryBytes uint64) map[string]string {
@@ -20,24 +26,39 @@ func memoryParameters(config *nodeconfig.Config, memoryBytes uint64) map[string]
 	values := map[string]string{"requestMemory": strconv.Itoa(max(requestMebibytesMin, config.DriverLimits().MaxRequestBytes>>20*2))}
 	if memoryBytes > 0 {
 		values["watchMemory"] = strconv.FormatUint(max(watchMebibytesMin, memoryBytes>>20/watchShare), 10)
+		values["treeQuota"] = strconv.FormatUint(memoryBytes/treeShare, 10)
 	}
 	return values
+}
+
+// limitMemory does what WithMemoryLimit says. The last fifth is for the program itself and for the kernel's buffers.
+func (s *server) limitMemory() {
+	if bytes := availableMemory() / 5 * 4; s.limitsMemory && bytes > 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(min(bytes, math.MaxInt64)))
+		s.log.Info("garbage is collected early enough to stay within the memory", "limit_mib", bytes>>20, "hint", "GOMEMLIMIT sets another limit")
+	}
 }
 
 // retention returns which old snapshots and logs the server keeps.
 func (s *server) retention() wal.Retention {
 	const snapshotsMin, bytesByDefault = 3, 256 << 20
 	c := s.config
-	r := wal.Retention{Snapshots: max(snapshotsMin, c.Autopurge.SnapRetainCount)}
+	r := wal.Retention{Snapshots: max(snapshotsMin, c.Autopurge.SnapRetainCount), Bytes: bytesByDefault}
+	if c.Autopurge.SnapRetainCount > 0 || c.Autopurge.PurgeInterval != nil {
+		// ZooKeeper's snapshots are further apart than this server's: by up to snapCount writes, or 6 GiB of its log.
+		const snapCountByDefault, logBytesMax = 100_000, 6 << 30
+		snapshots := int64(min(r.Snapshots, 1<<30))
+		r.Records = uint64(snapshots) * uint64(cmp.Or(c.Autopurge.SnapCount, snapCountByDefault))
+		r.RecordsBytesMax = snapshots * logBytesMax
+	}
 	switch hours := c.Autopurge.PurgeInterval; {
 	case hours == nil:
-		r.Bytes = bytesByDefault
 	case *hours == 0:
 		r.Snapshots = math.MaxInt
 	default:
 		r.Interval = time.Duration(min(int64(*hours), math.MaxInt64/int64(time.Hour))) * time.Hour
 	}
-	warnings := tcp.NewLimitedLog(s.log, slog.LevelWarn, "old snapshots and logs are purged early, because the disk is almost full", 1)
+	warnings := tcp.NewLimitedLog(s.log, slog.LevelWarn, "the disk is almost full, so fewer old snapshots and logs are kept", 1)
 	r.IsDiskShort = func(snapshotBytes int64) bool {
 		for _, folder := range []string{c.Data, cmp.Or(c.DataLog, c.Data)} {
 			if size, available, err := metric.DiskSpace(folder); err == nil && available < max(min(size/4, 8<<30), 2*float64(snapshotBytes)) {

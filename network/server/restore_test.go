@@ -211,7 +211,7 @@ func TestFileAppearsOnlyWhenCompleteAndSynced(t *testing.T) {
 				}
 				return do(steps[1])
 			})
-			err := writeFileAtomically(disk, name, func(io.Writer) error { return do(steps[0]) })
+			err := wal.WriteFileAtomically(disk, name, func(io.Writer) error { return do(steps[0]) })
 			if errors.Is(err, syscall.EIO) != (failing != "none") || err == nil && !slices.Equal(got, steps) {
 				c.Errorf("failing step %q: got %q and %v", failing, got, err)
 			}

@@ -36,10 +36,11 @@ import (
 // which line of the configuration file is concerned.
 //
 // Run is meant to be the main work of its process. It reloads the list of peers from the configuration
-// file on SIGHUP. It changes no setting of the Go runtime or of the kernel.
+// file on SIGHUP. Without WithMemoryLimit, it changes no setting of the Go runtime or of the kernel.
 func Run(ctx context.Context, protocol protocols.Protocol, config *nodeconfig.Config, options ...Option) error {
 	s := newServer(protocol, config, options)
 	s.diskMonitor = wal.NewMonitor(config.Log.FsyncWarning, s.log)
+	s.limitMemory()
 	return s.runUnlessDiskHangs(ctx)
 }
 
@@ -110,8 +111,10 @@ type server struct {
 	// awaitsRestore is true while clients are rejected because no backup has been restored yet.
 	awaitsRestore atomic.Bool
 	// prepares is set by WithPreparation, and preparation holds what has been read while ZooKeeper was running.
-	prepares    bool
-	preparation *datadir.Preparation
+	prepares bool
+	// limitsMemory is set by WithMemoryLimit.
+	limitsMemory bool
+	preparation  *datadir.Preparation
 	// unusedFiles is startPlan.foundFiles, until the node has joined an ensemble.
 	unusedFiles *foundFiles
 	// takeover is the node's copy of ZooKeeper's data, until a copy has been loaded.
@@ -211,6 +214,7 @@ func (s *server) run(ctx context.Context) error {
 	}
 	log.Info("serving", "protocol", config.Protocol, "clients", s.clientListener.Addr().String(), "peers", config.Listen.Peers, "data", config.Data)
 	go s.admin.CompareReplicas(ctx, time.Minute)
+	go s.admin.CompleteExports(ctx)
 	go s.admin.LimitSessions(ctx, config.ZooKeeper.Sessions)
 	for {
 		select {

@@ -73,7 +73,7 @@ type foundFiles struct {
 }
 
 func (f foundFiles) save(files wal.FS, path string) error {
-	return writeFileAtomically(files, path, func(w io.Writer) error { return json.NewEncoder(w).Encode(f) })
+	return wal.WriteFileAtomically(files, path, func(w io.Writer) error { return json.NewEncoder(w).Encode(f) })
 }
 
 // foundFilesPath returns the path of the file that holds foundFiles. It is missing if none were found.
@@ -86,7 +86,7 @@ func (s *server) zooKeeperFolders() (snapshots, logs string, err error) {
 	if c.ZooCfg != nil {
 		snapshots, logs = c.ZooCfg.DataDir, c.ZooCfg.DataLogDir
 	}
-	snapshots, logs = filepath.Join(snapshots, zooKeeperSubfolder), filepath.Join(logs, zooKeeperSubfolder)
+	snapshots, logs = filepath.Join(snapshots, zkfolder.Subfolder), filepath.Join(logs, zkfolder.Subfolder)
 	_, errSnapshots := os.ReadDir(snapshots)
 	_, errLogs := os.ReadDir(logs)
 	if errors.Is(errLogs, fs.ErrNotExist) { // The folder of the log is new, so ZooKeeper kept its log beside its snapshots.
@@ -126,8 +126,9 @@ func (s *server) planTakeover(plan *startPlan) error {
 	}
 	if plan.hasLog {
 		if found.Newest > before.Newest && !before.AreUnused {
-			return failure(c.ErrorAt("$.data", "to take ZooKeeper's present data over, delete "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" on all servers; "+
-				"to keep this server's data instead, move the folder version-2 away", "ZooKeeper has written to %s since this server first started", logs))
+			return failure(c.ErrorAt("$.data", "if ZooKeeper was started by mistake, stop it, and move its folders version-2 aside: it lacked all writes since the migration. "+
+				"Only if it was started on an export, move "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" aside on all servers instead. Keep both copies",
+				"ZooKeeper has written to %s since this server first started", logs))
 		}
 		if before.AreExported {
 			s.exportedZxid.Store(before.Newest)

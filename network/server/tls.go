@@ -8,10 +8,12 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 
 	"quorumlab/network/keystore"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
+	"quorumlab/protocols/zookeeper"
 )
 
 // The ports that can use TLS, as the metrics name them.
@@ -46,6 +48,9 @@ func (s *server) loadStores() error {
 		}
 		s.stores[use.port] = stores
 	}
+	if identity := s.peerIdentity(); identity != nil {
+		identity.GuardReloads(c.ID, c.Cluster, ownAddress(c))
+	}
 	if c.PeerTLS.Unified {
 		message := "the peer port also accepts connections without TLS"
 		if peers := c.ZooKeeper.SASL.Peers; peers == nil || !peers.RequiresLogin {
@@ -54,6 +59,17 @@ func (s *server) loadStores() error {
 		s.log.Warn(message, "hint", "turn port unification off when all servers dial with TLS")
 	}
 	return nil
+}
+
+// ownAddress returns the first host and port at which peers dial this node, as far as its own file tells.
+func ownAddress(c *nodeconfig.Config) string {
+	specs, _ := zookeeper.ParseSpecs(c.Servers()) // The parser has accepted them.
+	for _, spec := range specs {
+		if address := tcp.SplitAddresses(spec.Address)[0]; spec.ID == c.ID {
+			return address[:max(0, strings.LastIndexByte(address, ':'))] // The election port follows.
+		}
+	}
+	return ""
 }
 
 // peerIdentity returns the TLS settings for connections between nodes, or nil if they use no TLS.

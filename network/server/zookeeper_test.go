@@ -186,7 +186,7 @@ func TestOnlySrvrIsEnabledByDefault(t *testing.T) {
 	})
 }
 
-func TestLimitOnSessionsWaitsForAllPeers(t *testing.T) {
+func TestLimitOnSessionsNeedsOnlyAMajority(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		var servers []*testServer
 		for id := 1; id <= 3; id++ {
@@ -196,14 +196,8 @@ func TestLimitOnSessionsWaitsForAllPeers(t *testing.T) {
 			c.must(s.stop())
 			s.edit("cluster: test", "cluster: test\nzookeeper: {sessions: 7}")
 		}
-		log, err := os.Create(c.TempDir() + "/log")
-		c.must(err)
-		c.Cleanup(func() { log.Close() })
-		servers[0].start(WithLogOutput(log))
-		servers[1].start(WithLogOutput(log))
-		virtualtime.Sleep(15 * time.Second)
-		c.wantText(servers[0].read(log.Name()), "the configured limit on sessions takes effect only once all peers are up")
-		servers[0].want("GET /commands/mntr", `"global_sessions_limit":100000,`)
+		servers[0].start()
+		servers[1].start().want("GET /commands/mntr", `"global_sessions_limit":7,`)
 		servers[2].start().want("GET /commands/mntr", `"global_sessions_limit":7,`)
 	})
 }

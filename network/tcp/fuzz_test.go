@@ -18,7 +18,7 @@ func FuzzHandshake(f *testing.F) {
 	f.Add(network.AppendFrame(nil, welcome{1, 7}.encode()))
 	f.Add(network.AppendFrame(nil, (&refusal{refuseCluster, "another one", 9}).encode()))
 	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, true, 0}.encode(), "more"...)))
-	f.Add(network.AppendFrame(nil, probeReply{true, []protocols.NodeID{1, 3}, 9, trailingNodes{2}}.encode()))
+	f.Add(network.AppendFrame(nil, probeReply{true, []protocols.NodeID{1, 3}, 9, []protocols.NodeID{2}}.encode()))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, said []byte) {
 		reader := bytes.NewReader(said)

@@ -34,7 +34,7 @@ import (
 //	refusal      "QLAB" 3  code (8)  text  identity (64)
 //	probe        "QLAB" 4  the fields of a hello
 //	probe reply  "QLAB" 5  duplicate ID (8)  number of nodes (16)  each node (16)  identity (64)
-//	                       unless there is none: number of linked nodes (16)  each node (16)
+//	                       number of linked nodes (16)  each node (16)
 //
 // A later version may append fields to a frame, but must not change the existing ones. The identity
 // of the sender's cluster was appended in that way, and is bootstrap.Unstated if it is missing.
@@ -52,10 +52,11 @@ const (
 // A connection uses the highest version of the bytes on the wire that both its ends know.
 const (
 	// ProtocolVersion is the newest version. It must be raised when messages change in a way that older nodes would
-	// misunderstand; see Versions in package codec. Versions 7 and 8 have added commands, and parts of snapshots.
-	ProtocolVersion = 8
+	// misunderstand; see Versions in package codec.
+	ProtocolVersion = 9
 	// OldestProtocolVersion is that of the previous release, with which a cluster can be upgraded and downgraded.
-	OldestProtocolVersion = 6
+	// The first release speaks only its own.
+	OldestProtocolVersion = 9
 )
 
 // hello is the first frame that the dialer of a connection sends.
@@ -96,11 +97,8 @@ type probeReply struct {
 	// Identity is that of the answering node's cluster.
 	Identity bootstrap.Identity
 	// Linked lists the nodes of that cluster to which the answering node is connected.
-	Linked trailingNodes
+	Linked []protocols.NodeID
 }
-
-// trailingNodes is a list at the end of a frame. It is left out if it is empty, and by earlier versions.
-type trailingNodes []protocols.NodeID
 
 // refusal is the handshake frame with which a node rejects an incoming connection. It also serves
 // as an error.
@@ -195,10 +193,6 @@ func encodeHandshake(kind byte, fields []any) []byte {
 			put(uint8(length), []byte(*f)[:length])
 		case *[]protocols.NodeID:
 			put(uint16(len(*f)), *f)
-		case *trailingNodes:
-			if len(*f) > 0 {
-				put(uint16(len(*f)), *f)
-			}
 		default:
 			put(f)
 		}
@@ -232,13 +226,6 @@ func decodeFields(b []byte, fields []any) bool {
 		case *bootstrap.Identity:
 			if r.Len() > 0 {
 				get(f)
-			}
-		case *trailingNodes:
-			if r.Len() > 0 {
-				var count uint16
-				get(&count)
-				*f = make(trailingNodes, count)
-				get(*f)
 			}
 		default:
 			get(f)

@@ -113,7 +113,7 @@ func TestInvalidHandshakesAreRejected(t *testing.T) {
 func TestNewerHelloIsUnderstood(t *testing.T) {
 	l := newTestCluster(t, 2, protocols.Stream, nil)
 	conn := l.dial(2)
-	frame := helloFrame(1, 9, 1, 2, "test", "words")
+	frame := helloFrame(1, tcp.ProtocolVersion+1, 1, 2, "test", "words")
 	conn.Write(network.AppendFrame(nil, slices.Concat(frame[network.FrameHeader:], make([]byte, 8+96), []byte("more"))))
 	answer, err := network.ReadFrame(conn, nil, 1000)
 	if err != nil || !strings.HasPrefix(string(answer), welcomePrefix) {

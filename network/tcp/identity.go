@@ -84,7 +84,7 @@ func (p *peer) onDuplicateID(refused *refusal) error {
 }
 
 // dropIfForeign breaks the connection with the peer if that is of another cluster. The handshake cannot
-// prevent such a connection if one end runs an older version, or had no cluster at the time.
+// prevent such a connection if one end had no cluster at the time.
 func (p *peer) dropIfForeign() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -28,14 +28,6 @@ func withMember(t *testing.T, test func(f *fixture, ours bootstrap.Identity)) {
 	})
 }
 
-func TestFramesOfAnOlderVersionStateNoIdentity(t *testing.T) {
-	for _, frame := range [][]byte{hello{}.encode(), (&refusal{}).encode(), probeReply{}.encode()} {
-		if _, err := parseHandshake(frame[:len(frame)-8]); err != nil {
-			t.Errorf("%q: %v", frame, err)
-		}
-	}
-}
-
 func TestForeignNodeIsRefusedAndDisplacesNobody(t *testing.T) {
 	withMember(t, func(f *fixture, ours bootstrap.Identity) {
 		go io.Copy(io.Discard, f.greetFrom(ours, 3, firstProcess).confirm())
@@ -123,7 +115,7 @@ func TestEmptyNodeWaitsWhileItsEmptyPeerIsAnImpostor(t *testing.T) {
 			f.driver, err = Bootstrap(ctx, f.config, []protocols.NodeID{1, 2, 3}, f.newNode)
 			return err
 		})
-		replies := map[protocols.NodeID]probeReply{1: {Identity: bootstrap.Unformed}, 3: {Identity: theirs, Linked: trailingNodes{1}}}
+		replies := map[protocols.NodeID]probeReply{1: {Identity: bootstrap.Unformed}, 3: {Identity: theirs, Linked: []protocols.NodeID{1}}}
 		for range 3 * len(replies) {
 			dial := <-f.dials
 			h := readAs[hello](dial)

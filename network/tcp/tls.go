@@ -121,6 +121,32 @@ func (i *TLSIdentity) verifyPeer(conn net.Conn, id protocols.NodeID, cluster, ad
 	return err
 }
 
+// GuardReloads keeps i.Stores from changing to files with which the given node, at its address, would not accept itself.
+// Its peers usually have the same rules and trust store. A rule that the present files break too does not count.
+func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string) {
+	verify := func(c *keystore.Credentials) (errs [3]error) {
+		chain, _ := x509.ParseCertificates(slices.Concat(c.Certificate.Certificate...)) // Package keystore has parsed them.
+		if len(chain) == 0 {
+			return errs
+		}
+		errs[0] = i.verifyName(chain[0], id, cluster, address)
+		errs[1] = verifyChain(chain, c.Trusted, x509.ExtKeyUsageServerAuth)
+		if !i.ServerUsageSuffices {
+			errs[2] = verifyChain(chain, c.Trusted, x509.ExtKeyUsageClientAuth)
+		}
+		return errs
+	}
+	i.Stores.SetCheck(func(present, next *keystore.Credentials) error {
+		before := verify(present)
+		for rule, err := range verify(next) {
+			if err != nil && before[rule] == nil {
+				return fmt.Errorf("the peers would refuse this node: %w", err)
+			}
+		}
+		return nil
+	})
+}
+
 // verifyChain checks that a chain, which is not empty, leads to a trusted certificate and allows
 // usage. As in Java, a certificate that is itself in the trust store may have any usage.
 func verifyChain(chain []*x509.Certificate, trusted *x509.CertPool, usage x509.ExtKeyUsage) error {

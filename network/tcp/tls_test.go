@@ -197,3 +197,29 @@ func TestDialerChecksTheCertificate(t *testing.T) {
 		l.expectEvents(2)
 	}
 }
+
+func TestReloadKeepsWhatPeersAccept(t *testing.T) {
+	ours, files := authority(t, "test"), newTLSFiles(t)
+	files.write(t, ours, 1)
+	stores, err := keystore.NewReloader(keystore.Files{Certificate: files.certificate, Key: files.key, Authority: files.authority}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	(&tcp.TLSIdentity{Stores: stores}).GuardReloads(1, "test", "")
+	first, elsewhere := stores.Current(), newTLSFiles(t)
+	for mistake, commit := range map[string]func(){
+		"another node's certificate": func() { files.write(t, ours, 2) },
+		"an unknown authority":       func() { tlsFiles{files.certificate, files.key, elsewhere.authority}.write(t, authority(t, "test"), 1) },
+		"a wrong trust store": func() {
+			tlsFiles{elsewhere.certificate, elsewhere.key, files.authority}.write(t, authority(t, "test"), 1)
+		},
+	} {
+		files.write(t, ours, 1)
+		if commit(); stores.Current() != first {
+			t.Errorf("%s is accepted", mistake)
+		}
+	}
+	if files.write(t, ours, 1); stores.Current() == first {
+		t.Error("a renewal is refused")
+	}
+}

@@ -40,7 +40,7 @@ func (s *Store) holdsNoData(names []string) bool {
 			return false
 		}
 	}
-	segments, err := s.readSegments(segmentsAmong(names, ""), "", 0)
+	segments, err := s.readSegments(segmentsAmong(names, ""), "")
 	isData := func(f frame) bool { return f.kind != kindSegmentStart }
 	return err == nil && !slices.ContainsFunc(segments, func(content segmentContent) bool {
 		return content.endsUnreadably() || slices.ContainsFunc(content.frames, isData)

@@ -23,10 +23,15 @@ type Retention struct {
 	Snapshots int
 	// Bytes keeps further snapshots as long as all obsolete files together are no larger.
 	Bytes int64
+	// Records keeps further snapshots until about that many records follow the oldest, as long as all obsolete files
+	// together have at most RecordsBytesMax.
+	Records uint64
+	// RecordsBytesMax limits what is kept for Records.
+	RecordsBytesMax int64
 	// Interval is the least time between two purges, during which everything is kept. A purge happens only when the log is compacted.
 	Interval time.Duration
 	// IsDiskShort, if not nil, reports whether space is running out, given the size of a recent snapshot. The oldest files are
-	// then removed, whatever the other fields say.
+	// then removed until it is not, whatever the other fields say. It is called from several goroutines.
 	IsDiskShort func(snapshotBytes int64) bool
 }
 
@@ -40,6 +45,15 @@ type archive struct {
 
 // listArchive sets s.archive to the archived files among names.
 func (s *Store) listArchive(names []string) error {
+	a := s.archiveAmong(names)
+	if s.options.Retention.Snapshots == 0 {
+		return s.discardFiles(a.obsoleteFiles, archivedSuffix)
+	}
+	s.archive = a
+	return nil
+}
+
+func (s *Store) archiveAmong(names []string) archive {
 	a := archive{snapshotBytes: map[uint64]int64{}}
 	a.segments, a.snapshots = segmentsAmong(names, archivedSuffix), numbersAmong(names, snapshotName+archivedSuffix)
 	for i := range a.segments {
@@ -48,11 +62,7 @@ func (s *Store) listArchive(names []string) error {
 	for _, number := range a.snapshots {
 		a.snapshotBytes[number] = sizeOf(s.snapshotPath(number) + archivedSuffix)
 	}
-	if s.options.Retention.Snapshots == 0 {
-		return s.discardFiles(a.obsoleteFiles, archivedSuffix)
-	}
-	s.archive = a
-	return nil
+	return a
 }
 
 // sizeOf returns the size of a file of the operating system, or 0 if that is unknown.
@@ -95,27 +105,22 @@ func (s *Store) archiveFiles(obsolete obsoleteFiles) error {
 // collectExpiredFiles takes the files that are no longer retained off the archive's lists, and returns them.
 func (s *Store) collectExpiredFiles(now time.Time) (expired obsoleteFiles) {
 	a, r := &s.archive, &s.options.Retention
-	if len(a.segments)+len(a.snapshots) > 0 && r.IsDiskShort != nil && r.IsDiskShort(s.currentSnapshotBytes()) {
-		a.dropOldest(&expired) // The next call sees whether that was enough. It must remove more than it has added.
-		a.dropOldest(&expired)
-	}
 	if !a.purgedAt.IsZero() && now.Sub(a.purgedAt) < r.Interval {
 		return expired
 	}
 	a.purgedAt = now
-	for len(a.snapshots) >= r.Snapshots && a.bytes() > r.Bytes {
+	for len(a.snapshots) >= r.Snapshots && a.bytes() > r.Bytes && (a.framesAfterDrop() >= r.Records || a.bytes() > r.RecordsBytesMax) {
 		a.dropOldest(&expired)
 	}
 	return expired
 }
 
-// currentSnapshotBytes returns the size of the largest snapshot that is not obsolete, or 0.
-func (s *Store) currentSnapshotBytes() (bytes int64) {
-	names, _ := s.fs.List(s.dir) // Writes will fail too if this does.
-	for _, number := range numbersAmong(names, snapshotName) {
-		bytes = max(bytes, sizeOf(s.snapshotPath(number)))
+// framesAfterDrop returns a lower bound on the frames that follow the second oldest snapshot.
+func (a *archive) framesAfterDrop() uint64 {
+	if len(a.snapshots) < 2 {
+		return 0
 	}
-	return bytes
+	return a.snapshots[len(a.snapshots)-1] - a.snapshots[1]
 }
 
 func (a *archive) bytes() (bytes int64) {

@@ -12,8 +12,8 @@
 //   - Unreadable data is reported as damaged at every start until the node replaces or truncates it.
 //     The protocol decides whether to halt or to repair it (see protocols.Disk.Damaged).
 //   - Intact frames are kept whatever follows them, and no value of a client can pass for a frame.
-//   - After a disk error, such as EIO or a full disk, the store reports the error once and writes
-//     nothing more. A failed fsync is never retried, because its effect on the disk is unknown.
+//   - After a disk error, such as EIO or a disk that is full even without old files, the store reports the error
+//     once and writes nothing more. A failed fsync is never retried, because its effect on the disk is unknown.
 //   - A lock file keeps a second process out of the folder.
 //   - A [Monitor] knows how long the current fsync has been outstanding, and logs slow ones.
 //
@@ -27,8 +27,6 @@
 //	label           identifies the node and its cluster. label-copy has the same content.
 //	location-of-log names the folder of the segments, if that is a different one.
 //	token-of-data   shows, with token-of-log in that folder, that the two were last opened together.
-//	accept-unproven-writes
-//	                is an operator's consent to frames of format 6 that a client may have forged.
 //	*.spare         are up to 128 MiB of obsolete segments that new ones will overwrite. They may
 //	                be deleted. A running store removes them, and the stale rest of reused files,
 //	                within two minutes.
@@ -56,9 +54,7 @@
 //
 // # Versions
 //
-// The folder states its [FormatVersion], and a program that cannot read it refuses it. A folder of
-// format 6 is converted when it is opened: the label changes, and the log continues in a new segment
-// (format6.go). No part of
+// The folder states its [FormatVersion], and a program that cannot read it refuses it. No part of
 // the format depends on a Go identifier: frames have a fixed binary layout, and records carry the
 // stable names from protocols.Types. Within one version, a record may have more or fewer fields than
 // the program knows (see package codec). A record of an unknown type is never skipped; the store
@@ -79,8 +75,4 @@
 //
 // If the sync marker is lost, and the log ends with unreadable bytes or before the newest snapshot, a promise
 // may be lost too. The records and the snapshots are kept, and the metadata is reported as damaged.
-//
-// Segments of format 6 have no key, so they are never searched: what follows a damaged header there,
-// other than the first, is reported as damaged. If the earlier program has crashed, and a client may have
-// forged the frames beyond its sync marker, their records are reported as damaged too (unproven.go).
 package wal

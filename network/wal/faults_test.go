@@ -91,7 +91,6 @@ var folderStates = map[string]func(*fixture){
 	}),
 	"damage that only a torn write proves":   damageBeforeTornWrite(0),
 	"damage that only a torn segment proves": damageBeforeTornWrite(wal.PageBytes),
-	"format 6":                               func(f *fixture) { f.writeFiles(format6Folder(f)) },
 	"a moved log": usedFolder(func(f *fixture) {
 		for _, path := range paths(f.memory, "log-") {
 			f.must(f.files.Rename(path, "/node/"+filepath.Base(path)))

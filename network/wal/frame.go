@@ -65,8 +65,6 @@ type frame struct {
 	damaged bool
 	// offset is where recovery has found the frame in its segment's file.
 	offset int
-	// isUnproven is true if a client may have forged the frame (unproven.go).
-	isUnproven bool
 }
 
 // bounds describe the indices of a log: first is that of its first record, and next is the index
@@ -183,11 +181,17 @@ func checkSegmentStart(payload []byte, wantIdentity string) error {
 	return checkIdentity(binary.BigEndian.Uint64(payload), string(payload[8:]), wantIdentity)
 }
 
+// newFormatError returns the error for files of another version of the format.
+func newFormatError(version uint64) error {
+	return fmt.Errorf("the folder has format %d, but this program reads format %d\n  hint: run the version of quorumlab that wrote it; "+
+		"to change to this version, take a backup with that one and restore it into a new cluster", version, FormatVersion)
+}
+
 // checkIdentity returns an error unless this program reads the given version of the format, and identity,
 // the text that names a file's cluster and node, is wantIdentity.
 func checkIdentity(version uint64, identity, wantIdentity string) error {
-	if version != FormatVersion && version != keylessFormat {
-		return fmt.Errorf("the folder has format %d, but this program reads format %d\n  hint: run the version of quorumlab that wrote it; to change to this version, take a backup with that one and restore it into a new cluster", version, FormatVersion)
+	if version != FormatVersion {
+		return newFormatError(version)
 	}
 	if identity != wantIdentity {
 		return fmt.Errorf("the folder belongs to %q, and not to %q\n  hint: move each folder to the node that it belongs to, or correct the cluster, id, protocol or data in the configuration."+

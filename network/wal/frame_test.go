@@ -14,13 +14,9 @@ func FuzzParse(f *testing.F) {
 	}
 	intact := frame{kind: kindRecord, sequence: 7, syncedSequence: 3, bounds: bounds{2, 5}, payload: []byte("payload")}
 	f.Add(encodeFrame(intact, key), uint64(4))
-	f.Add(encodeFormat6Frame(intact, 4), uint64(4))
 	f.Add(snapshotPointer{file: 1, bytes: 2, sum: 3}.encode(), uint64(0))
 	f.Add(syncMarker{12, 9, bounds{1, 4}}.encode(), uint64(0))
 	f.Fuzz(func(t *testing.T, b []byte, segment uint64) {
-		if got, size := parseFormat6Frame(b, segment); size > 0 && !got.damaged && !bytes.Equal(encodeFormat6Frame(got, segment), b[:size]) {
-			t.Errorf("%x is taken for %+v", b[:size], got)
-		}
 		if got, size := parseFrame(b, segment, key); size > 0 && !got.damaged && !bytes.Equal(encodeFrame(got, key), b[:size]) {
 			t.Errorf("%x is taken for %+v", b[:size], got)
 		}

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"math"
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"quorumlab/protocols"
 )
@@ -79,6 +79,32 @@ func ReadHistory(dir string, options Options) (generations []Generation, identit
 	return index.retained(names), s.options.Identity, nil
 }
 
+// OldestHistory returns when the first of the generations in a store's folders began, or the zero time if there is
+// none. It reads only the names and times of the files, so it sees neither gaps nor damage.
+func OldestHistory(dir, logDir string) time.Time {
+	s := New(dir, Options{LogDir: logDir})
+	names, _ := s.listFolders()
+	segments := slices.Concat(numbersAmong(names, segmentName), numbersAmong(names, segmentName+archivedSuffix))
+	var candidates []string
+	if slices.Contains(segments, 1) { // The lock was created with the empty log, and is never written.
+		candidates = append(candidates, s.path(lockName))
+	}
+	for _, number := range numbersAmong(names, snapshotName+archivedSuffix) {
+		if len(segments) > 0 && slices.Min(segments) <= number {
+			candidates = append(candidates, s.snapshotPath(number)+archivedSuffix)
+		}
+	}
+	for _, number := range numbersAmong(names, snapshotName) {
+		candidates = append(candidates, s.snapshotPath(number))
+	}
+	for _, path := range candidates {
+		if info, err := os.Stat(path); err == nil {
+			return info.ModTime()
+		}
+	}
+	return time.Time{}
+}
+
 // adoptLabel makes the store expect the identity that its folder has.
 func (s *Store) adoptLabel() error {
 	err := errors.New("this is not the data folder of a server: it has no file " + labelName)
@@ -112,16 +138,12 @@ type historyIndex struct {
 // readFrames returns the frames of a segment. It returns none if the file is gone, or has format 6.
 func (s *Store) readFrames(number uint64) ([]frame, error) {
 	content, err := s.readFile(fmt.Sprintf(segmentName, number))
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || number < s.firstKeyedSegment {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	segment := segment{first: number}
-	parsed, err := s.parseSegment(&segment, content, math.MaxUint64)
-	if segment.key == nil {
-		return nil, err
-	}
+	parsed, err := parseSegment(&segment{first: number}, content)
 	return parsed.frames, err
 }
 

@@ -44,11 +44,13 @@ func TestHistoryHasWhatIsRetained(t *testing.T) {
 		retention   wal.Retention
 		generations int
 	}{
-		"nothing":      {wal.Retention{}, 1},
-		"by number":    {wal.Retention{Snapshots: 3}, 3},
-		"by size":      {wal.Retention{Snapshots: 3, Bytes: 1 << 20}, 6},
-		"everything":   {wal.Retention{Snapshots: math.MaxInt}, 6},
-		"a short disk": {wal.Retention{Snapshots: math.MaxInt, IsDiskShort: func(snapshotBytes int64) bool { return snapshotBytes > 0 }}, 1},
+		"nothing":          {wal.Retention{}, 1},
+		"by number":        {wal.Retention{Snapshots: 3}, 3},
+		"by size":          {wal.Retention{Snapshots: 3, Bytes: 1 << 20}, 6},
+		"by records":       {wal.Retention{Snapshots: 2, Records: 10, RecordsBytesMax: 1 << 20}, 3},
+		"too many records": {wal.Retention{Snapshots: 2, Records: 1000, RecordsBytesMax: 1}, 2},
+		"everything":       {wal.Retention{Snapshots: math.MaxInt}, 6},
+		"a short disk":     {wal.Retention{Snapshots: math.MaxInt, IsDiskShort: func(snapshotBytes int64) bool { return snapshotBytes > 0 }}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := writeGenerations(t, c.retention)

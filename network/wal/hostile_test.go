@@ -119,7 +119,7 @@ func (f *fixture) writeHostileValue(isReused bool) (w hostileWrite) {
 	if isReused {
 		segment, sequence, first = 10, 14, 4
 	}
-	value := withChecksumOfZeros(wal.Imitations(segment, sequence, first, first+1, f.encode(Entry{Text: "forged"}), other))
+	value := withChecksumOfZeros(wal.Imitations(sequence, first, first+1, f.encode(Entry{Text: "forged"}), other))
 	w.acknowledged, w.hostile = Entry{Text: "acknowledged"}, Entry{Text: string(value)}
 	if isReused {
 		stale := protocols.Append{Record: Entry{Text: strings.Repeat(string(value), 20)}}

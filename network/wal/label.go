@@ -7,14 +7,13 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
-	"math"
 
 	"quorumlab/protocols"
 )
 
 // A label file has four parts: a line with the format version and Options.Identity, the 8 bytes of
 // Store.firstKeyedSegment, the canonical bytes of protocols.Disk.Label, and a line with the checksum of
-// all that. Format 6 lacks the second part, and its checksum covers only the third. A new store writes a
+// all that. A new store writes a
 // label file with an empty label before its first segment, so a log without a label file is always
 // a sign of damage or of a wrong folder.
 
@@ -46,10 +45,6 @@ func (s *Store) loadLabel() (label protocols.Record, payload []byte, err error) 
 func (s *Store) findLabel() (payload []byte, err error) {
 	payload, err = s.readLabelFile(labelName)
 	if err == nil {
-		// An earlier program falls back on the copy, so it may have gone on after an interrupted conversion.
-		if content, _ := s.readFile(labelCopyName); bytes.HasPrefix(content, fmt.Appendf(nil, "%d ", keylessFormat)) {
-			s.firstKeyedSegment = math.MaxUint64
-		}
 		return payload, nil
 	}
 	if payload, copyErr := s.readLabelFile(labelCopyName); copyErr == nil {
@@ -84,10 +79,7 @@ func (s *Store) readLabelFile(name string) ([]byte, error) {
 	payload := rest[:len(rest)-trailerBytes]
 	trailer := string(rest[len(payload):])
 	isIntact := scanned == 1
-	switch version {
-	case keylessFormat:
-		isIntact = trailer == labelTrailer(payload)
-	case FormatVersion:
+	if version == FormatVersion {
 		isIntact = len(payload) >= 8 && trailer == labelTrailer(content[:len(content)-trailerBytes])
 	}
 	if !isIntact {
@@ -96,9 +88,6 @@ func (s *Store) readLabelFile(name string) ([]byte, error) {
 	_, identity, _ := bytes.Cut(header, []byte(" "))
 	if err := checkIdentity(version, string(identity), s.options.Identity); err != nil {
 		return nil, err
-	}
-	if version == keylessFormat {
-		return payload, nil
 	}
 	s.firstKeyedSegment = binary.BigEndian.Uint64(payload)
 	return payload[8:], nil

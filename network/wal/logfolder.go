@@ -144,7 +144,7 @@ func (s *Store) Check() (hasLog bool, err error) {
 		return false, nil
 	}
 	if _, err = s.findLabel(); err == nil && hasLog {
-		err = s.checkFoldersAreOfOneAge()
+		err = cmp.Or(s.checkSegmentFormat(), s.checkFoldersAreOfOneAge())
 	}
 	return hasLog, s.wrapError(err)
 }

@@ -91,7 +91,7 @@ func (s *Store) checkFoldersAreOfOneAge() error {
 	if err != nil || !isIntact || len(segments) == 0 {
 		return err
 	}
-	contents, err := s.readSegments(segments[len(segments)-1:], "", marker.sequence)
+	contents, err := s.readSegments(segments[len(segments)-1:], "")
 	if err != nil {
 		return err
 	}

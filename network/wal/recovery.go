@@ -52,12 +52,6 @@ type replayState struct {
 	// damagedSegments holds the numbers of the log's segment files from which frames are missing
 	// although they had been synced.
 	damagedSegments []uint64
-	// unproven is the range of the records that a client may have forged.
-	unproven bounds
-	// firstUnprovenSequence is the number of the frame with the first of them, or 0 unless the log ends with them.
-	firstUnprovenSequence uint64
-	// lastProvenKeyless is the number of the last frame of format 6 that is believed, or 0.
-	lastProvenKeyless uint64
 }
 
 // load recovers the node's data from the folder and prepares the store for writing.
@@ -69,7 +63,10 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err != nil {
 		return protocols.Disk{}, err
 	}
-	if err := s.listFiles(); err != nil {
+	if err := s.checkSegmentFormat(); err != nil {
+		return protocols.Disk{}, err
+	}
+	if err := errors.Join(s.freeSpace(), s.listFiles()); err != nil {
 		return protocols.Disk{}, err
 	}
 	marker, markerValid, err := s.openSyncMarker()
@@ -100,12 +97,17 @@ func (s *Store) load() (protocols.Disk, error) {
 	s.sequence, s.syncedSequence, s.bounds = state.sequence, state.sequence, state.bounds
 	s.writes = state.writes
 	s.meta, s.snapshot, s.metaDamaged, s.snapshotDamaged = state.meta, state.snapshot, disk.MetaDamaged, disk.SnapshotDamaged
-	if err := s.convertFolder(encodedLabel, state); err != nil {
+	if err := s.removeUnfinishedSnapshots(); err != nil {
 		return disk, err
 	}
+	if len(s.segments) == 0 {
+		s.firstKeyedSegment = 1
+		if err := s.writeLabelFiles(encodedLabel); err != nil {
+			return disk, err
+		}
+	}
 	err = s.resumeWriting(state, markerValid, disk.Damaged)
-	s.withholdRecords(&disk, state.unproven) // The log must not record this damage, which an operator can undo.
-	s.removeMu.Lock()                        // Wait for the removal: a leftover snapshot file may have the name of the next one.
+	s.removeMu.Lock() // Wait for the removal: a leftover snapshot file may have the name of the next one.
 	defer s.removeMu.Unlock()
 	return disk, errors.Join(err, s.currentFailure())
 }
@@ -260,14 +262,11 @@ func (s *Store) reportDamage(name, problem string) {
 // markerValid is false, the two cases cannot be told apart, so everything unreadable counts as damage.
 // The intact frames before it are kept in either case.
 func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayState, error) {
-	all, err := s.readSegments(s.segments, "", marker.sequence)
-	if err == nil {
-		err = s.refuseIrreplaceableFrames(all)
-	}
+	all, err := s.readSegments(s.segments, "")
 	if err != nil {
 		return nil, err
 	}
-	state := &replayState{lastProvenKeyless: lastProvenKeylessFrame(all)}
+	state := &replayState{}
 	syncedSequence := lastSyncedSequence(all, marker, markerValid)
 	hasTornEnd := false
 	for i, content := range all {
@@ -303,7 +302,7 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 			state.writes = 1
 		}
 	}
-	if markerValid && state.ownerKnown && state.hasNewDamage && state.sequence > marker.sequence && state.firstUnprovenSequence == 0 {
+	if markerValid && state.ownerKnown && state.hasNewDamage && state.sequence > marker.sequence {
 		// The frames of a torn write are about to be removed, and may be the only proof that damaged ones were synced.
 		_, err := s.markerFile.WriteAt(syncMarker{state.sequence, state.writes, state.bounds}.encode(), 0)
 		if err := errors.Join(err, s.markerFile.Sync()); err != nil {
@@ -410,7 +409,6 @@ func (s *Store) replaySegment(state *replayState, index int, frames []frame, syn
 func (r *replayState) applyFrame(f *frame) {
 	r.sequence, r.writes, r.hasNewDamage, r.lastKind = f.sequence, f.writes, r.hasNewDamage || f.damaged, f.kind
 	r.resizeLog(f.bounds)
-	r.trackUnproven(f)
 	switch f.kind {
 	case kindSegmentStart:
 		r.isMetaOlder = r.meta != nil || r.metaDamaged
@@ -530,6 +528,7 @@ func (s *Store) decodeDisk(state *replayState, snapshotSuffix string) (disk prot
 		} else if disk.Log[i], err = s.options.Codec.DecodeCompatible(b); err != nil {
 			return disk, newDecodeError(fmt.Sprintf("record %d of the log", index), err)
 		}
+		state.log[i] = nil // A long log must not be in memory twice.
 	}
 	if state.snapshot == nil {
 		return disk, nil

@@ -63,13 +63,12 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 		return nil, err
 	}
 	state := &salvageState{}
-	// The marker describes the segments that were written after the others had been set aside.
-	if err := s.salvageSegments(state, names, damagedSuffix, 0); err != nil {
+	if err := s.salvageSegments(state, names, damagedSuffix); err != nil {
 		return nil, err
 	}
-	content, _ := s.readFile(syncMarkerName) // Without a marker, less of format 6 is read.
+	content, _ := s.readFile(syncMarkerName) // Without a marker, the end of the log is unknown.
 	marker, isMarkerValid := decodeSyncMarker(content)
-	if err := s.salvageSegments(state, names, "", marker.sequence); err != nil {
+	if err := s.salvageSegments(state, names, ""); err != nil {
 		return nil, err
 	}
 	// A marker without records belongs to the log that follows one that was set aside, or a snapshot from a peer.
@@ -107,7 +106,6 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 	if err != nil {
 		return nil, err
 	}
-	s.withholdRecords(&disk, state.unproven)
 	lacksSnapshot := disk.SnapshotDamaged || disk.Snapshot == nil && (disk.First > 1 || state.hasLostPointer)
 	mayLackSnapshot := disk.Snapshot == nil && state.mayLackPointer && hasSnapshots(names)
 	if !lacksSnapshot && !mayLackSnapshot && (disk.Snapshot != nil || len(disk.Log) > 0) {
@@ -160,21 +158,15 @@ func (s *Store) readUnverifiedSnapshots(names []string, after uint64) (snapshots
 }
 
 // salvageSegments applies the readable frames of those segments among names that have the given suffix.
-// The last of them is known to have been synced up to the frame syncedSequence.
-func (s *Store) salvageSegments(state *salvageState, names []string, suffix string, syncedSequence uint64) error {
+func (s *Store) salvageSegments(state *salvageState, names []string, suffix string) error {
 	segments := segmentsAmong(names, suffix)
-	all, err := s.readSegments(segments, suffix, syncedSequence)
+	all, err := s.readSegments(segments, suffix)
 	if err != nil {
 		return err
 	}
 	for i, content := range all {
 		if !isWhole(content, segments[i].first) {
 			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, "has unreadable parts, or ends with an interrupted write")
-		}
-		if at := slices.IndexFunc(content.frames, isIrreplaceable); at >= 0 {
-			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, unprovenProblem+"; they are left out")
-			content.frames = content.frames[:at]
-			state.hasLostMeta = true
 		}
 		// The empty log that follows one that was set aside must not replace it.
 		if !slices.ContainsFunc(content.frames, hasData) {

@@ -225,14 +225,19 @@ func TestSalvageNeedsNoSnapshotThatNeverExisted(t *testing.T) {
 
 func TestSalvageBelievesNoImitation(t *testing.T) {
 	withFixture(t, func(f *fixture) {
-		files, _ := tornFormat6Folder(f)
-		log := files[format6Last]
-		f.writeFiles(files.with(format6Last, log[:len(log)-1]))
+		const segment = "/log/log-0000000000000001"
+		f.options.SegmentBytes = 0
+		imitations := wal.Imitations(3, 1, 2, f.encode(Entry{Text: "forged"}), make([]byte, 100))
+		f.open()
+		f.persist(appendRecord(1), protocols.Append{Record: Entry{Text: string(imitations) + "end"}})
+		f.close()
+		files := f.readFiles()
+		f.writeFiles(files.with(segment, files[segment][:bytes.LastIndex(files[segment], []byte("end"))]))
 		f.setAside()
 		var reported []string
 		f.options.OnDamage = func(file, _ string) { reported = append(reported, file) }
 		disk, err := f.salvage()
-		if f.must(err); !slices.Equal(disk.Log, format6Records) || !slices.Equal(slices.Compact(reported), []string{format6Last + ".damaged"}) {
+		if f.must(err); !slices.Equal(disk.Log, []protocols.Record{Entry{Number: 1}}) || !slices.Equal(slices.Compact(reported), []string{segment + ".damaged"}) {
 			f.t.Errorf("the log is %v, and reported are %q", disk.Log, reported)
 		}
 	})

@@ -24,7 +24,7 @@ type segment struct {
 	abandonedAt int
 	// isReused is true if the file has held an earlier segment, whose rest follows the frames.
 	isReused bool
-	// key is nil if the segment has format 6, or if its key is unreadable.
+	// key is nil if it is unreadable, or if the file has not been read.
 	key *segmentKey
 }
 
@@ -33,8 +33,6 @@ type segmentContent struct {
 	frames []frame
 	// torn is true if the file has no frame, or if unreadable bytes follow the last one.
 	torn bool
-	// keylessFile is the whole file if the segment has no key, and otherwise nil.
-	keylessFile []byte
 }
 
 // endsUnreadably reports whether the segment is torn, or its last frame damaged. In either case, what has
@@ -47,14 +45,13 @@ func (c segmentContent) endsUnreadably() bool {
 func (s *Store) segmentPath(first uint64) string { return s.path(fmt.Sprintf(segmentName, first)) }
 
 // readSegments reads a series of segments, and completes their descriptions. suffix follows the name of
-// each file. The last segment is known to have been synced up to the frame syncedSequence.
-func (s *Store) readSegments(segments []segment, suffix string, syncedSequence uint64) ([]segmentContent, error) {
+// each file.
+func (s *Store) readSegments(segments []segment, suffix string) ([]segmentContent, error) {
 	all := make([]segmentContent, len(segments))
 	for i := range segments {
-		synced, last := syncedSequence, uint64(math.MaxUint64)
+		last := uint64(math.MaxUint64)
 		if i+1 < len(segments) {
 			last = segments[i+1].first - 1
-			synced = last
 		}
 		file, err := s.fs.Open(s.segmentPath(segments[i].first) + suffix)
 		if err != nil {
@@ -66,7 +63,7 @@ func (s *Store) readSegments(segments []segment, suffix string, syncedSequence u
 		if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 			return nil, err
 		}
-		if all[i], err = s.parseSegment(&segments[i], b, synced); err != nil {
+		if all[i], err = parseSegment(&segments[i], b); err != nil {
 			return nil, err
 		}
 		// Frames whose numbers the next segment has used again are leftovers of a crash.
@@ -75,21 +72,18 @@ func (s *Store) readSegments(segments []segment, suffix string, syncedSequence u
 			all[i].frames = all[i].frames[:at]
 		}
 	}
-	return all, s.markUnprovenFrames(all, syncedSequence)
+	return all, nil
 }
 
-// parseSegment returns the content of a segment of either format, whose file holds b.
-//
-// No client's data is ever at the start of a file, so the start decides the format. In format 6 such data
-// may be where the copy of the key is now. The copy is therefore used only if the label rules that out.
-func (s *Store) parseSegment(segment *segment, b []byte, syncedSequence uint64) (content segmentContent, err error) {
+// parseSegment returns the content of a segment whose file holds b. Without a key, no frame can be read.
+func parseSegment(segment *segment, b []byte) (content segmentContent, err error) {
 	segment.fileBytes = len(b)
 	record, hasKey := parseKeyRecord(b, 0, segment.first)
-	if !hasKey && segment.first >= s.firstKeyedSegment {
+	if !hasKey {
 		record, hasKey = parseKeyRecord(b, pageBytes, segment.first)
 	}
 	if !hasKey {
-		return s.followFormat6Frames(segment, b, syncedSequence), nil
+		return segmentContent{torn: true}, nil
 	}
 	segment.isReused = record.isReused
 	if segment.key, err = newKey(record.secret); err != nil {
@@ -98,7 +92,7 @@ func (s *Store) parseSegment(segment *segment, b []byte, syncedSequence uint64) 
 	return searchFrames(segment, b), nil
 }
 
-// searchFrames returns all frames of a segment that has a key, wherever they are in its file b.
+// searchFrames returns all frames of a segment, wherever they are in its file b.
 func searchFrames(segment *segment, b []byte) (content segmentContent) {
 	segment.usedBytes = min(preambleBytes, len(b))
 	written := len(bytes.TrimRight(b, "\x00"))
@@ -122,3 +116,13 @@ func searchFrames(segment *segment, b []byte) (content segmentContent) {
 }
 
 func isZero(b []byte) bool { return len(bytes.TrimRight(b, "\x00")) == 0 }
+
+// checkSegmentFormat returns an error if the log begins with a segment of format 6, which would pass for damage.
+// The label must have been read.
+func (s *Store) checkSegmentFormat() error {
+	names, err := s.listFolders()
+	if segments := segmentsAmong(names, ""); len(segments) > 0 && segments[0].first < s.firstKeyedSegment {
+		return newFormatError(6)
+	}
+	return err
+}

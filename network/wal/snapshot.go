@@ -139,7 +139,7 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 	}
 	start := time.Now()
 	err = s.options.Codec.AppendPieces(job.Snapshot, snapshotPieceBytes, func(piece []byte) error {
-		_, err := file.WriteAt(piece, int64(p.bytes))
+		err := s.writeAt(file, piece, int64(p.bytes))
 		p.bytes += uint64(len(piece))
 		p.sum = crc32.Update(p.sum, castagnoli, piece)
 		if err != nil || p.bytes%snapshotSyncBytes != 0 {

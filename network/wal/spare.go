@@ -34,7 +34,7 @@ const (
 // Recovery would mistake such a gap for damage. suffix follows the file's name.
 func (s *Store) retireSegment(obsolete segment, suffix string) error {
 	path := s.segmentPath(obsolete.first)
-	// A file of format 6 may hold a client's data where recovery looks for the copy of the key.
+	// A file that this process has not read may come from another copy of the log.
 	if obsolete.key == nil || !s.wantsSpare(obsolete.fileBytes) {
 		return errors.Join(s.fs.Remove(path+suffix), s.fs.SyncFolder(s.logDir()))
 	}
@@ -189,13 +189,12 @@ func (s *Store) purge(stale staleFiles) error {
 	return s.removeFiles(stale.unneeded)
 }
 
-// removeSpares removes the spare files among the given names, which an earlier process has left. They
+// removeSpares removes the spare files among the given names. Those of an earlier process
 // are not reused, because they might come from another copy of the log, with the same segment numbers.
-// Format 6 also kept a spare snapshot.
 func (s *Store) removeSpares(names []string) error {
 	for _, name := range names {
-		if (isSegmentName(name) || strings.HasPrefix(name, "snapshot-")) && strings.HasSuffix(name, spareSuffix) {
-			if err := s.fs.Remove(s.path(name)); err != nil {
+		if isSegmentName(name) && strings.HasSuffix(name, spareSuffix) {
+			if err := s.removeIfPresent(s.path(name)); err != nil {
 				return err
 			}
 		}

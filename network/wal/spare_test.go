@@ -207,9 +207,8 @@ func TestRestartRemovesSpareFiles(t *testing.T) {
 			f.t.Fatalf("the files are %q, want a segment and a spare", paths(f.memory, "log-"))
 		}
 		spare := slices.Min(paths(f.memory, "log-"))
-		f.createEmpty("/node/snapshot-0000000000000001.spare") // Format 6 kept such a file.
 		f.open()
-		if files := paths(f.memory, ""); slices.Contains(files, spare) || len(paths(f.memory, "snapshot-")) != 1 {
+		if files := paths(f.memory, ""); slices.Contains(files, spare) {
 			f.t.Errorf("there is still a spare among %q", files)
 		}
 	})

@@ -72,7 +72,7 @@ type Store struct {
 	// segments lists the files (segments) of the write-ahead log in order. Each is a sequence of
 	// checksummed entries called frames. The last one is open as segmentFile.
 	segments []segment
-	// firstKeyedSegment is a number from which on no segment has format 6, and no frame of that format is believed.
+	// firstKeyedSegment is 1, unless the folder was converted from format 6. The segments before it cannot be read.
 	firstKeyedSegment uint64
 	// snapshots lists the numbers of the existing snapshot files.
 	snapshots   []uint64
@@ -106,6 +106,8 @@ type Store struct {
 	snapshotJob *snapshotJob
 	// nextSnapshot is the redundant snapshot that waits for snapshotJob, or nil.
 	nextSnapshot *protocols.SaveSnapshot
+	// hasGrown is true if a segment has been filled since the free space was last checked.
+	hasGrown bool
 	// removeMu is held while obsolete files are being removed.
 	removeMu sync.Mutex
 	// archive lists the obsolete files that are kept. After Recover, removeMu guards it.
@@ -148,7 +150,7 @@ func New(dir string, options Options) *Store {
 		options.LogDir = ""
 	}
 	options.SegmentBytes = cmp.Or(options.SegmentBytes, defaultSegmentBytes)
-	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{}), firstKeyedSegment: math.MaxUint64}
+	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{})}
 	s.wake.L = &s.mu
 	if options.Monitor != nil {
 		s.fs = monitoredFS{FS: s.fs, monitor: options.Monitor}
@@ -203,7 +205,7 @@ func (s *Store) replaceFile(name string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = file.WriteAt(text, 0)
+	err = s.writeAt(file, text, 0)
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return err
 	}

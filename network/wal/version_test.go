@@ -92,3 +92,15 @@ func TestKeptFolderIsRead(t *testing.T) {
 		t.Error(difference(want, got))
 	}
 }
+
+// An earlier build has converted the second folder, which has a new label and still its first segment.
+func TestFormat6IsRefused(t *testing.T) {
+	for _, kept := range []string{"testdata/format-6", "testdata/format-6-converted"} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, os.DirFS(kept)); err != nil {
+			t.Fatal(err)
+		}
+		_, err := wal.New(dir, wal.Options{Codec: recordCodec(t), Identity: "local node 1, raft"}).Check()
+		checkError(t, err, "has format 6", "take a backup")
+	}
+}

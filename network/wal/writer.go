@@ -107,6 +107,7 @@ func (s *Store) writeBatch(batch []protocols.Persist, snapshotDone bool) error {
 	}
 	started := time.Now()
 	if s.openSegment().usedBytes-preambleBytes >= s.options.SegmentBytes {
+		s.hasGrown = s.options.Retention.IsDiskShort != nil
 		if err := s.startSegment(); err != nil {
 			return err
 		}
@@ -220,7 +221,7 @@ func (s *Store) flush() error {
 		s.buffer = append(s.buffer, make([]byte, min(at, maxPreallocateBytes))...)
 	}
 	open.fileBytes = max(open.fileBytes, at+len(s.buffer))
-	_, err := s.segmentFile.WriteAt(s.buffer, int64(at))
+	err := s.writeAt(s.segmentFile, s.buffer, int64(at))
 	s.buffer = s.buffer[:0]
 	return err
 }
@@ -301,10 +302,11 @@ func (s *Store) removeObsoleteFiles() {
 		return // A removal is in flight. The next sync removes the rest.
 	}
 	obsolete := s.collectObsoleteFiles()
-	if len(obsolete.segments)+len(obsolete.snapshots) == 0 {
+	if len(obsolete.segments)+len(obsolete.snapshots) == 0 && !s.hasGrown {
 		s.removeMu.Unlock()
 		return
 	}
+	s.hasGrown = false
 	go func() {
 		defer s.removeMu.Unlock()
 		if err := s.removeFiles(obsolete); err != nil {
@@ -348,7 +350,7 @@ func (s *Store) removeFiles(obsolete obsoleteFiles) error {
 	if err := s.archiveFiles(obsolete); err != nil {
 		return err
 	}
-	return s.discardFiles(s.collectExpiredFiles(time.Now()), archivedSuffix)
+	return errors.Join(s.discardFiles(s.collectExpiredFiles(time.Now()), archivedSuffix), s.freeSpace())
 }
 
 // discardFiles retires the given segments, and removes the given snapshots. suffix follows the name of each file.

@@ -14,7 +14,7 @@ import (
 // proposedLengths returns the number of operations in each batch that waits to be committed.
 func (b *fixture) proposedLengths() (lengths []int) {
 	for _, command := range b.log.Held {
-		lengths = append(lengths, len(command.(tree.Batch).Entries))
+		lengths = append(lengths, len(command.(tree.BudgetedBatch).Entries))
 	}
 	return lengths
 }

@@ -13,82 +13,16 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// TestBudgetAwaitsAllServers checks that no entry has a budget while a server might not know budgets, and
-// that every entry has one afterwards, even at a leader that has only a snapshot and hears from nobody.
-func TestBudgetAwaitsAllServers(t *testing.T) {
-	start := func() *fixture {
-		b := newFixture(t)
-		b.server.Servers, b.server.Options.Budget = []protocols.NodeID{1, 2, 3}, tree.DefaultBudget
-		b.server.Members = b.server.Servers
-		return b
-	}
-	expect := func(b *fixture, when string, want bool) {
-		t.Helper()
-		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
-		b.step(protocols.Received{From: 5, Message: ConnectRequest{Secret: when}})
-		if _, got := b.log.Held[0].(tree.BudgetedBatch); got != want {
-			t.Errorf("%s, the leader proposes a %T", when, b.log.Held[0])
-		}
-		b.commit()
-	}
-	b := start()
-	b.step(protocols.Received{From: 2, Message: AcceptsBudget{}})
-	expect(b, "without a report of server 3", false)
-	b.step(protocols.Disconnected{Peer: 2})
-	b.step(protocols.Received{From: 3, Message: AcceptsBudget{}})
-	expect(b, "after a restart of server 2", false)
-	b.step(protocols.Received{From: 2, Message: AcceptsBudget{}})
-	expect(b, "with all reports", true)
-
-	next, replica := start(), b.log.Replica
-	snapshot, err := replica.JoinSnapshot(replica.SplitSnapshot(replica.Snapshot(), 1000))
-	if err != nil {
-		t.Fatal(err)
-	}
-	next.log.Replica.Tree.Restore(snapshot)
-	expect(next, "after a snapshot", true)
-
-	follower := start()
-	follower.log.Led = 2
-	follower.step(protocols.Persisted{})
-	if message := follower.next(2); message != (AcceptsBudget{}) {
-		t.Errorf("a follower tells its new leader %+v", message)
-	}
-}
-
-// TestBudgetDoesNotLapse lets a leader propose a request before it has applied the first batch with a budget.
-func TestBudgetDoesNotLapse(t *testing.T) {
+func TestBudgetAwaitsNoOtherServer(t *testing.T) {
 	b := newFixture(t)
-	b.connect(5, "a")
+	b.server.Servers = []protocols.NodeID{1, 2, 3}
+	b.server.Members = b.server.Servers
 	b.server.Options.Budget = 1000
+	b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/a"}, false)
-	b.log.Replica.Apply(tree.BudgetedBatch{Budget: 1000})
 	b.commit()
 	if answer := b.next(5).(Response); answer.Result.Code != tree.Throttled {
 		t.Errorf("the request has the code %d", answer.Result.Code)
-	}
-}
-
-func TestBudgetAwaitsNoServerThatHasLeft(t *testing.T) {
-	observer := ServerSpec{ID: 2, Address: "b:1:2", Observer: true}
-	for name, test := range map[string]struct {
-		specs                  []ServerSpec
-		isConnected, hasBudget bool
-	}{
-		"has left":                 {hasBudget: true},
-		"is a configured observer": {specs: []ServerSpec{{ID: 1, Address: "a:1:2"}, observer}},
-		"is connected":             {isConnected: true},
-	} {
-		b := newFixture(t)
-		b.server.Servers, b.server.Members = []protocols.NodeID{1, 2}, []protocols.NodeID{1}
-		b.server.Options.Budget, b.server.Options.Specs = tree.DefaultBudget, test.specs
-		if test.isConnected {
-			b.step(protocols.Received{From: 2, Message: TouchSessions{}})
-		}
-		b.passTicks(1)
-		if got := b.server.Status().HasBudget; got != test.hasBudget {
-			t.Errorf("if a server without a report %s, HasBudget is %v", name, got)
-		}
 	}
 }
 
@@ -234,7 +168,7 @@ func TestExpiriesTakeTurns(t *testing.T) {
 		b.call(10, tree.Operation{Op: tree.SetData, Path: fmt.Sprint("/", i), Data: strings.Repeat("x", 1<<20), Version: -1}, false)
 	}
 	b.commit()
-	b.server.Options.Budget, b.server.IsBudgetAgreed = 1_000_000, true
+	b.server.Options.Budget = 1_000_000
 	tick := func() {
 		b.now += 3 * time.Second
 		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})

@@ -118,7 +118,7 @@ const (
 
 // compareCopies returns the relation of two copies, which is the same in both directions.
 func compareCopies(a, b TakeoverOffer) copyRelation {
-	if len(a.States) == 0 || len(b.States) == 0 { // The offer is from an earlier version.
+	if len(a.States) == 0 || len(b.States) == 0 {
 		return copiesApart
 	}
 	if a.Zxid > b.Zxid {

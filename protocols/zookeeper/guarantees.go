@@ -34,6 +34,7 @@ func sweepValues(replicator protocols.Protocol) map[string]string {
 		"operationsPerEntry": "1 2 1000",
 		// The small budgets refuse or defer some of the fuzzers' requests, and postpone most.
 		"requestBudget": "0 20 200 200000",
+		"treeQuota":     "0 0 2500 100000",
 		"ttl":           "10 20",
 		"hold":          "1 5 25",
 		// All clients reconnect in each epoch, which takes many zxids.
@@ -114,7 +115,7 @@ func messages() []protocols.Message {
 		ReconfigRejected{},
 		StaticConfig{},
 		TakeoverOffer{},
-		AcceptsBudget{},
+		ReportQuota{},
 		RenewSession{},
 		SessionRenewed{},
 	}

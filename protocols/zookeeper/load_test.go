@@ -36,7 +36,7 @@ func TestBackloggedClientKeepsItsSession(t *testing.T) {
 }
 
 func TestExpiryInStepsIsReportedOnce(t *testing.T) {
-	b := newBudgetFixture(t)
+	b := newFixture(t)
 	session := b.connect(5, "a").Session
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x", Flags: tree.Ephemeral}, false)
 	b.commit()

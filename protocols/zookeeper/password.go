@@ -9,7 +9,7 @@ import (
 
 // A migrated session gets a random password in place of ZooKeeper's (see tree.DerivedPassword). Clients adopt the
 // password in every ConnectResponse. One that has got the derived password again must therefore reconnect: it
-// was answered before its login, or while servers of an earlier version were in the ensemble.
+// was answered before its login.
 
 // PasswordStage says which password the client of a migrated session has been sent.
 type PasswordStage uint8
@@ -41,7 +41,7 @@ func (s *Server) needsNewPassword(now time.Duration, c *Connection) bool {
 	if s.tree().ExportStage != tree.NotExporting {
 		return s.tree().Sessions[c.Session].FormerPassword != "" && now-c.ConnectedAt > exportReconnectTicks*s.Options.Tick
 	}
-	return c.PasswordStage == PasswordDerived && c.Session != 0 && s.tree().HasBudget()
+	return c.PasswordStage == PasswordDerived && c.Session != 0
 }
 
 // confirmPassword retires the derived password of a connection's session, if the message shows that the

@@ -45,7 +45,7 @@ func TestDerivedPasswordIsRetiredOnceTheClientHasAnother(t *testing.T) {
 		"reconnection": func(b *fixture) { b.wantResumption(7, "c", "a", "a") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBudgetFixture(t).withMigratedSession()
+			b := newFixture(t).withMigratedSession()
 			b.wantResumption(5, "a", derived, "a")
 			b.call(5, tree.Operation{Op: tree.Sync, Path: "/"}, false) // This was sent ahead, and the response is lost.
 			b.commit()
@@ -62,20 +62,8 @@ func TestDerivedPasswordIsRetiredOnceTheClientHasAnother(t *testing.T) {
 	}
 }
 
-func TestDerivedPasswordStaysUntilAllServersAreUpgraded(t *testing.T) {
-	b := newFixture(t).withMigratedSession()
-	b.wantResumption(5, "a", derived, derived)
-	b.passTicks(1)
-	if len(b.got[5]) > 0 {
-		t.Errorf("the client gets %+v", b.got[5])
-	}
-	b.log.Replica.Apply(tree.BudgetedBatch{Budget: tree.DefaultBudget})
-	b.wantNewPassword(5)
-	b.wantResumption(6, "b", derived, "b")
-}
-
 func TestDerivedPasswordIsReplacedAfterTheLogin(t *testing.T) {
-	b := newBudgetFixture(t).withMigratedSession()
+	b := newFixture(t).withMigratedSession()
 	logIn := func(client protocols.NodeID, secret, want string) {
 		b.connectUnauthenticated(client, secret, migrated, derived)
 		b.passTicks(2)
@@ -96,7 +84,7 @@ func TestDerivedPasswordIsReplacedAfterTheLogin(t *testing.T) {
 }
 
 func TestReadOnlyServerThatMissedANewPasswordEndsNoSession(t *testing.T) {
-	b := newBudgetFixture(t).withMigratedSession()
+	b := newFixture(t).withMigratedSession()
 	b.server.Options.ReadOnly = true
 	b.passTicks(1)
 	b.server.Replicator = &fakeFollower{fakeLog: b.log}
@@ -104,5 +92,16 @@ func TestReadOnlyServerThatMissedANewPasswordEndsNoSession(t *testing.T) {
 	b.step(protocols.Received{From: 5, Message: ConnectRequest{Secret: "b", ReadOnly: true, Session: migrated, Password: "a"}})
 	if got := b.next(5); !b.server.ReadOnly || got != (CloseConnection{Secret: "b", Reason: ReasonNoLeader}) {
 		t.Errorf("read-only: %t; the client gets %+v", b.server.ReadOnly, got)
+	}
+}
+
+func TestOldLogKeepsTheDerivedPassword(t *testing.T) {
+	r := newFixture(t).withMigratedSession().log.Replica
+	for id, session := range r.Sessions {
+		reopen := tree.Operation{Op: tree.ReopenSession, Session: id, Attachment: session.Attachment, Password: derived, Secret: "new"}
+		r.Apply(tree.Batch{InheritsBudget: true, Entries: []tree.Entry{{Operation: reopen}}})
+		if got := r.Sessions[id]; got.Attachment == session.Attachment || got.Password != derived {
+			t.Errorf("the session is %+v", got)
+		}
 	}
 }

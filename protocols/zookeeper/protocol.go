@@ -30,7 +30,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Links = protocols.Stream // Clients rely on ordered connections.
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
 	p.Parameters = parametersWith(replicator)
-	p.ServerDefaults = map[string]string{"requestBudget": fmt.Sprint(tree.DefaultBudget / budgetUnit)}
+	p.ServerDefaults = map[string]string{"requestBudget": fmt.Sprint(tree.DefaultBudget / budgetUnit), "treeQuota": fmt.Sprint(1 << 30)}
 	maps.Copy(p.ServerDefaults, replicator.ServerDefaults)
 	p.Types = replicator.Types.With(tree.Types()).With(serviceTypes())
 	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
@@ -116,7 +116,7 @@ func serviceTypes() protocols.Types {
 		"zookeeper.StaticConfig":     StaticConfig{},
 		"zookeeper.Resize":           Resize{},
 		"zookeeper.TakeoverOffer":    TakeoverOffer{},
-		"zookeeper.AcceptsBudget":    AcceptsBudget{},
+		"zookeeper.ReportQuota":      ReportQuota{},
 		"zookeeper.RenewSession":     RenewSession{},
 		"zookeeper.SessionRenewed":   SessionRenewed{},
 		"tree.ChangeKind":            tree.ChangeKind(0),
@@ -181,6 +181,7 @@ func parameters() []protocols.Parameter {
 		{Name: "addServers", Default: "no", Choices: []string{"no", "yes"}, Help: "whether servers that are not configured may connect, and clients may make them members"},
 		{Name: "minVoters", Default: "2", Choices: []string{"1", "2"}, Help: "the lowest number of voters that a client may leave"},
 		{Name: "resize", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the members change when enough servers list other participants in the parameter servers"},
+		{Name: "treeQuota", Default: "0", Help: "the size of the tree, in bytes, beyond which clients cannot enlarge it; 0 for no limit; a real server takes an eighth of its memory"},
 		{Name: "watchMemory", Default: "512", Help: "the memory of a server's watches, in MiB, above which it disconnects the clients with the most; a real server takes a quarter of its own"},
 		{Name: "requestMemory", Default: "128", Help: "the memory of a server's waiting requests, in MiB, above which it disconnects the clients with the most"},
 		{Name: "copyZxid", Help: "the last zxid in this server's copy of Apache ZooKeeper's data, or empty if it has none; a real server sets it by itself"},
@@ -227,8 +228,9 @@ func parseOptions(config protocols.Config) (Options, error) {
 	}
 	mebibytes := func(name string) int { return int(min(r.Between(name, 1, 1<<30)<<20, math.MaxInt/2)) }
 	watchBytes, requestBytes := mebibytes("watchMemory"), mebibytes("requestMemory")
+	treeQuota := int64(r.Between("treeQuota", 0, math.MaxInt64))
 	return Options{
-		WatchBytesMax: watchBytes, RequestBytesMax: requestBytes,
+		WatchBytesMax: watchBytes, RequestBytesMax: requestBytes, TreeQuota: treeQuota,
 		AddsServers: addsServers, MinVoters: int(minVoters), Budget: budget,
 		Resizes: resizes, ResizeTicks: resizeTicks, Offer: offer,
 		Specs: specs, ReconfigEnabled: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",

@@ -124,7 +124,7 @@ func (s *Server) updateQueue(now time.Duration, outcomes tree.Outcomes) {
 		}
 	}
 	isBacklogged := len(applied) > 0 && len(s.Queue) > s.Options.MaxBatchLength
-	if s.tree().HasBudget() && (isUnfinished || isExpensive || isBacklogged) {
+	if s.Options.Budget > 0 && (isUnfinished || isExpensive || isBacklogged) {
 		s.schedule(needs)
 	}
 }

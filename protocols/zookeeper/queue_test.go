@@ -21,7 +21,7 @@ func newContendedFixture(t *testing.T, last protocols.NodeID) *fixture {
 	for id := protocols.NodeID(5); id <= last; id++ {
 		b.connect(id, fmt.Sprint(id))
 	}
-	b.server.Options.Budget, b.server.IsBudgetAgreed = 4_000_000, true
+	b.server.Options.Budget = 4_000_000
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/large", Data: strings.Repeat("x", 500_000)}, false)
 	b.commit()
 	b.next(5)

@@ -245,7 +245,7 @@ func TestQuotasAreEnforcedIfEnabled(t *testing.T) {
 		b := newFixture(t)
 		b.server.Options.EnforceQuota = hold
 		b.step(protocols.Received{From: 5, Message: ConnectRequest{Timeout: 2000, Secret: "a"}})
-		if batch := b.log.Held[0].(tree.Batch); batch.EnforceQuotas != hold {
+		if batch := b.log.Held[0].(tree.BudgetedBatch); batch.EnforceQuotas != hold {
 			t.Errorf("with enforceQuota %v the log says %v", hold, batch.EnforceQuotas)
 		}
 	}

@@ -78,7 +78,7 @@ func TestManySessionsExpireTogether(t *testing.T) {
 	b.tickOnly()
 	b.tickOnly()
 	for _, command := range b.log.Held {
-		if length := len(command.(tree.Batch).Entries); length > b.server.Options.MaxBatchLength {
+		if length := len(command.(tree.BudgetedBatch).Entries); length > b.server.Options.MaxBatchLength {
 			t.Errorf("a batch has %d entries", length)
 		}
 	}

@@ -108,12 +108,10 @@ type Server struct {
 	TickZxid int64
 	// Expiring holds the sessions whose expiry the leader has decided on, until they end or are reopened.
 	Expiring map[int64]bool
-	// BudgetReports says for each connected server whether it has reported that it accepts a tree.BudgetedBatch.
-	BudgetReports map[protocols.NodeID]bool
-	// IsBudgetAgreed is true once all servers have said so at the same time.
-	IsBudgetAgreed bool
-	// TicksWithoutBudget counts the ticks with a leader before the tree has a budget, up to upgradeTicks.
-	TicksWithoutBudget int
+	// Quotas holds the latest ReportQuota of each other server.
+	Quotas map[protocols.NodeID]int64
+	// TicksSinceQuotaReport counts up to quotaReportTicks.
+	TicksSinceQuotaReport int
 	// HasDueReads holds the connections with reads that are due, but would have made a step too long.
 	HasDueReads map[protocols.NodeID]bool
 	// NextDueReader is the first of them for which the last tick had no work left, or 0.
@@ -166,6 +164,8 @@ type Options struct {
 	MinVoters int
 	// Budget limits the cost of each replicated request, unless it is 0.
 	Budget tree.Work
+	// TreeQuota is the largest tree.Tree.Bytes for which this server has memory, or 0 for no limit.
+	TreeQuota int64
 	// WatchBytesMax limits the memory of all watches at this server.
 	WatchBytesMax int
 	// RequestBytesMax limits the memory of the requests that this server has yet to execute. The code that serves
@@ -253,6 +253,8 @@ type Replica struct {
 	Step ReplicatorStep
 	// ExtraBytes is the next result of TakeExtraBytes.
 	ExtraBytes int
+	// ProcedureIdleTicks counts, at the leader, the ticks since the last command of a tree.Procedure.
+	ProcedureIdleTicks int
 }
 
 // ReplicatorStep says which outcomes a server needs from one step of its consensus node. A server that
@@ -297,10 +299,15 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 		r.keep(outcomes, work)
 		return nil
 	}
-	if graft, ok := command.(tree.Graft); ok {
-		outcome, result := r.Graft(graft)
-		r.keep(append(r.Outcomes, outcome), outcome.Work)
-		return result
+	switch c := command.(type) {
+	case tree.AdvanceGraft:
+		r.ProcedureIdleTicks = 0
+		if outcome, _ := r.AdvanceGraft(c); outcome.Zxid != 0 {
+			r.keep(append(r.Outcomes, outcome), outcome.Work)
+		}
+		return r.Staged.GraftStatus
+	case tree.Load, tree.StageGraft, tree.Export:
+		r.ProcedureIdleTicks = 0
 	}
 	loadBefore, stageBefore := r.LoadStatus, r.ExportStage
 	result := r.Tree.Apply(command)

@@ -43,8 +43,10 @@ type Status struct {
 	SessionsMax int
 	// DataBytes is the approximate size of all znodes.
 	DataBytes int64
-	// HasBudget is true if the cost of writes is limited. It is false until all servers accept that.
-	HasBudget bool
+	// TreeBytes is their size as the quota counts it.
+	TreeBytes int64
+	// TreeQuota is the limit of TreeBytes that this server would set as the leader, or 0 for none.
+	TreeQuota int64
 	// HasCaughtUp is false while the tree may lack writes that were committed before this server started.
 	HasCaughtUp bool
 }
@@ -60,8 +62,9 @@ func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
 		Role: s.Role(), Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
-		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp && s.IsConfirmed,
+		DataBytes: int64(t.Nodes.Size()), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp && s.IsConfirmed,
 		WatchBytes: s.Watches.totalBytes(), WatchBytesMax: s.Options.WatchBytesMax, SessionsMax: t.SessionLimit(),
+		TreeBytes: t.Bytes, TreeQuota: s.treeQuota(),
 	}
 	for _, id := range ordered.Keys(s.Watches.ByConnection) {
 		if count := len(s.Watches.ByConnection[id]); count > 0 {

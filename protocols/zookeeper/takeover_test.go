@@ -91,7 +91,7 @@ func TestCopiesAreCompared(t *testing.T) {
 	}{
 		"a hole":                             {[]TakeoverOffer{holed, sound, sound}, 2},
 		"a hole in the last":                 {[]TakeoverOffer{sound, sound, holed}, 1},
-		"offers of an earlier version":       {[]TakeoverOffer{sound, {HasData: true, Zxid: sound.Zxid}, {HasData: true, Zxid: sound.Zxid}}, refused},
+		"offers without states":              {[]TakeoverOffer{sound, {HasData: true, Zxid: sound.Zxid}, {HasData: true, Zxid: sound.Zxid}}, refused},
 		"a hole in a snapshot":               {[]TakeoverOffer{holed.since(second), sound, sound}, 2},
 		"a lost epoch":                       {[]TakeoverOffer{copyOf(0, 3), sound, copyOf(10, 1)}, 2},
 		"the same hole twice":                {[]TakeoverOffer{holed, holed, sound}, refused},
@@ -205,10 +205,6 @@ func TestCopyDoesNotOverwriteWhatClientsHaveDoneToAnEmptyTree(t *testing.T) {
 		if status := b.log.Replica.Apply(load).(tree.LoadStatus); (status.Refusal != 0) != load.Last {
 			t.Errorf("load %d has the result %+v", i, status)
 		}
-	}
-	b.server.tree().Budget = 0
-	if !b.log.Replica.Apply(takeover).(tree.LoadStatus).Done {
-		t.Error("a replica of the version without budgets would have loaded the copy")
 	}
 }
 

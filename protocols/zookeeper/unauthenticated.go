@@ -60,11 +60,6 @@ func (s *Server) admitUnauthenticated(now time.Duration, client protocols.NodeID
 		if s.LeaderConfirmedAt > c.ConnectedAt { // Until then, this server's tree may be behind.
 			s.refuseResumption(client, isOpen, out)
 		}
-	case s.expectsBudget(c.ConnectedAt) && !isResuming: // The unauthenticated client waits. The owner of a session has no time for that.
-	case !s.tree().HasBudget(): // A server of an earlier version would break a promise.
-		c.Stage = Replicating
-		s.Connections[client] = c
-		s.enqueueConnect(connect, known.Attachment)
 	case isResuming && !c.IsRenewed && s.Leader == s.Self:
 		s.onRenewSession(now, s.Self, RenewSession{Session: connect.Session, Secret: c.Secret}, out)
 	case isResuming && !c.IsRenewed && s.Leader != 0:
@@ -177,7 +172,7 @@ func (s *Server) finishPromised(client protocols.NodeID, r *tree.Result, out *pr
 	switch c := s.Connections[client]; {
 	case r.Code == tree.SessionMoved:
 		s.enqueuePromised(&c, r.Attachment)
-	case r.Session != c.promisedSession(): // The operation has failed, or the leader runs an old build.
+	case r.Session != c.promisedSession(): // The operation has failed.
 		s.closeConnection(client, refusalReason(r.Code), out)
 	default:
 		delete(s.ConnectionBySecret, c.Secret)

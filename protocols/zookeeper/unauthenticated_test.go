@@ -9,15 +9,6 @@ import (
 
 var annsLogin = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl", ID: "ann"}}}
 
-// newBudgetFixture returns a single server whose budget is in force.
-func newBudgetFixture(t *testing.T) *fixture {
-	b := newFixture(t)
-	b.server.Options.Budget = tree.DefaultBudget
-	b.passTicks(1)
-	b.commit()
-	return b
-}
-
 // connectUnauthenticated sends an unauthenticated client's ConnectRequest.
 func (b *fixture) connectUnauthenticated(client protocols.NodeID, secret string, session int64, password string) {
 	b.step(protocols.Received{From: client, Message: ConnectRequest{Timeout: 2000, Secret: secret, Session: session, Password: password, NeedsLogin: true}})
@@ -35,7 +26,7 @@ func (b *fixture) passTicks(count int, events ...protocols.Event) {
 }
 
 func TestPromisedSessionIsOpenedOnce(t *testing.T) {
-	b := newBudgetFixture(t)
+	b := newFixture(t)
 	b.connectUnauthenticated(5, "a", 0, "")
 	promised := b.next(5).(ConnectResponse)
 	if len(b.log.Held) > 0 {
@@ -59,7 +50,7 @@ func TestPromisedSessionIsOpenedOnce(t *testing.T) {
 }
 
 func TestClosedPromisedSessionStaysClosed(t *testing.T) {
-	b := newBudgetFixture(t)
+	b := newFixture(t)
 	b.connectUnauthenticated(5, "a", 0, "")
 	b.call(5, annsLogin, false)
 	opening := b.log.Held[0]
@@ -78,7 +69,7 @@ func TestClosedPromisedSessionStaysClosed(t *testing.T) {
 }
 
 func TestRequestBeforeThePromiseIsRefused(t *testing.T) {
-	b := newBudgetFixture(t)
+	b := newFixture(t)
 	session := b.connect(5, "a")
 	b.connectUnauthenticated(6, "b", session.Session, session.Password)
 	b.call(6, tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.OpenACL()}, false)
@@ -89,22 +80,8 @@ func TestRequestBeforeThePromiseIsRefused(t *testing.T) {
 	}
 }
 
-// An old leader puts a forwarded operation into a plain batch, where every build must ignore the promise.
-func TestOldLeaderBreaksThePromise(t *testing.T) {
-	b := newBudgetFixture(t)
-	b.connectUnauthenticated(5, "a", 0, "")
-	b.next(5)
-	b.call(5, annsLogin, false)
-	b.log.Held[0] = b.log.Held[0].(tree.BudgetedBatch).Batch
-	b.commit()
-	_, isClosed := b.next(5).(CloseConnection)
-	if _, hasZxidAsID := b.log.Replica.Sessions[1]; !isClosed || !hasZxidAsID {
-		t.Errorf("closed: %v, sessions: %+v", isClosed, b.log.Replica.Sessions)
-	}
-}
-
 func TestLaggingServerDoesNotReportExpiry(t *testing.T) {
-	b := newBudgetFixture(t)
+	b := newFixture(t)
 	b.connectUnauthenticated(5, "b", 1, "a")
 	b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession, Secret: "a", Timeout: 2000}}}})
 	b.passTicks(4)
@@ -113,19 +90,9 @@ func TestLaggingServerDoesNotReportExpiry(t *testing.T) {
 	}
 }
 
-// A server with an empty disk may know its leader long before it has the entry with the first budget.
-func TestLaggingServerReplicatesNothingBeforeALogin(t *testing.T) {
-	b := newFixture(t)
-	b.server.Options.Budget, b.server.TicksWithoutBudget = tree.DefaultBudget, upgradeTicks
-	b.connectUnauthenticated(5, "a", 0, "")
-	if len(b.log.Held) > 0 {
-		t.Errorf("the log gets %+v", b.log.Held)
-	}
-}
-
 // The client would believe that it still holds its locks.
 func TestExpiringSessionIsNotPromised(t *testing.T) {
-	b := newBudgetFixture(t)
+	b := newFixture(t)
 	session := b.connect(5, "a")
 	b.step(protocols.Disconnected{Peer: 5})
 	for len(b.log.Held) == 0 {
@@ -142,7 +109,7 @@ func TestExpiringSessionIsNotPromised(t *testing.T) {
 
 // The client would trust its session for longer than the leader keeps it.
 func TestPromiseDoesNotLengthenTheTimeout(t *testing.T) {
-	b := newBudgetFixture(t)
+	b := newFixture(t)
 	b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession, Secret: "a", Timeout: 1500}}}})
 	b.connectUnauthenticated(5, "b", 1, "a")
 	b.passTicks(4)
@@ -152,7 +119,7 @@ func TestPromiseDoesNotLengthenTheTimeout(t *testing.T) {
 }
 
 func TestSessionLivesDuringASlowLogin(t *testing.T) {
-	b := newBudgetFixture(t)
+	b := newFixture(t)
 	session := b.connect(5, "a")
 	b.step(protocols.Disconnected{Peer: 5})
 	b.connectUnauthenticated(6, "b", session.Session, session.Password)
@@ -160,27 +127,5 @@ func TestSessionLivesDuringASlowLogin(t *testing.T) {
 	b.passTicks(40, protocols.Received{From: 6, Message: Request{Operation: tree.Operation{Op: Ping}}})
 	if len(b.log.Held) > 0 {
 		t.Errorf("the log gets %+v", b.log.Held)
-	}
-}
-
-func TestNothingIsPromisedBesideAnOldServer(t *testing.T) {
-	for name, test := range map[string]struct {
-		message    protocols.Message
-		isPromised bool
-	}{
-		"old": {TouchSessions{}, false},
-		"new": {AcceptsBudget{}, true},
-	} {
-		b := newFixture(t)
-		b.server.Servers, b.server.Options.Budget = []protocols.NodeID{1, 2}, tree.DefaultBudget
-		b.server.Members = b.server.Servers
-		b.connectUnauthenticated(5, "a", 0, "")
-		for range upgradeTicks + 1 {
-			b.passTicks(1, protocols.Received{From: 2, Message: test.message})
-			b.commit()
-		}
-		if got := b.next(5).(ConnectResponse); got.Session == 0 || (got.Session == promisedID("a")) != test.isPromised {
-			t.Errorf("if the other server is %s, an unauthenticated client gets %+v", name, got)
-		}
 	}
 }

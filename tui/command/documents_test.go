@@ -241,6 +241,7 @@ func (r *repository) checkBlock(t *testing.T, block fencedBlock) {
 	t.Chdir(t.TempDir())
 	switch {
 	case block.kind == "text", block.kind == "shell":
+	case block.kind == "properties", block.kind == "jaas": // TestRunbooks starts servers with these.
 	case block.directive == "from":
 		r.checkExcerpt(t, block)
 	case block.kind == "go":

@@ -107,7 +107,7 @@ network/wasi: protocols/external/... network/unixprocess github.com/tetratelabs/
 network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
 network/server/internal/kerberos: network/tcp github.com/jcmturner/gokrb5/v8
-network/server/zkfolder: protocols/zookeeper/... network/privatefile network/server/adminapi golang.org/x/sys/unix
+network/server/zkfolder: protocols/zookeeper/... network/privatefile network/wal network/server/adminapi golang.org/x/sys/unix
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...

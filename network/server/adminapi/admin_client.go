@@ -139,9 +139,13 @@ func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZ
 	return result, err
 }
 
-// RestoreSubtree writes the znodes at and below root from a backup into a cluster that may be in use.
-func RestoreSubtree(ctx context.Context, addresses []string, backup io.ReaderAt, root string) (result RestoreResult, err error) {
+// RestoreSubtree writes the znodes at and below root from a backup into a cluster that may be in use. A dry
+// run only says what that would change.
+func RestoreSubtree(ctx context.Context, addresses []string, backup io.ReaderAt, root string, isDryRun bool) (result RestoreResult, err error) {
 	path := "/backup?timeout=1m&subtree=" + url.QueryEscape(root)
+	if isDryRun {
+		path += "&dry-run"
+	}
 	err = request{method: http.MethodPut, path: path, body: backup, response: &result}.sendToAny(ctx, addresses)
 	return result, err
 }

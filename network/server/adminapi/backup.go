@@ -24,6 +24,8 @@ type BackupHeader struct {
 	Schema int `json:"schema"`
 	// Cluster is the name of the cluster from which the backup was taken.
 	Cluster string `json:"cluster"`
+	// Identity is that cluster's Status.Identity, or "" if the backup is not from a running node.
+	Identity string `json:"identity,omitempty"`
 	// Protocol is the name of that cluster's protocol.
 	Protocol string `json:"protocol"`
 	// Node is the node that wrote the backup.

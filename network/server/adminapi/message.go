@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // The limits on a key-value command that is sent over HTTP.
@@ -262,6 +264,10 @@ type Status struct {
 	Connected []protocols.NodeID `json:"connected"`
 	// DiskStall describes an fsync that has been outstanding for too long. It is "" if there is none.
 	DiskStall string `json:"diskStall,omitempty"`
+	// Procedure is the job of an operator that is in progress, if there is one.
+	Procedure tree.Procedure `json:"procedure,omitempty"`
+	// HistorySince is the earliest moment for which the node keeps its znodes, so that later writes can be undone.
+	HistorySince time.Time `json:"historySince,omitzero"`
 }
 
 // Members is the body of PUT /members, the request to change the cluster's voting members.
@@ -313,11 +319,15 @@ type RestoreResult struct {
 	// Written is the number of keys or znodes that this request wrote. It is less than Count if the
 	// request resumed an interrupted restore.
 	Written int `json:"written"`
-	// Changed is how many of those written were znodes of a subtree that existed with other data or another ACL.
+	// Changed is how many of those written were znodes of a subtree that existed with other data, ACL or kind.
 	Changed int `json:"changed,omitempty"`
 	// Skipped is the number of znodes of a subtree that could not be restored, because an ephemeral znode
-	// is in the way or a client has deleted their parent meanwhile.
+	// is in the way.
 	Skipped int `json:"skipped,omitempty"`
+	// Kept is, in a dry run, the number of znodes in the subtree that the backup lacks, apart from ephemeral ones. They stay.
+	Kept int `json:"kept,omitempty"`
+	// Changes lists the first changes of a dry run, or else the first znodes that were skipped.
+	Changes []tree.GraftChange `json:"changes,omitempty"`
 }
 
 // ExportStage is the body of PUT /export, and its response.

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. They expect the servers of one ensemble in the scrape job "zookeeper", at
-# the admin port or at metricsProvider.httpPort. ../monitoring.md describes the metrics.
+# the admin port or at metricsProvider.httpPort. ../monitoring.md describes the metrics. The annotation runbook is a path in the repository.
 groups:
   - name: zookeeper
     rules:
@@ -10,13 +10,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped."
           description: Read the server's log. If it has exited, the last lines say why.
+          runbook: network/server/runbooks/server-down.md
       - alert: ZooKeeperNoLeader
-        expr: max by (job) (quorumlab_leading{job="zookeeper"}) == 0
+        expr: absent(quorumlab_leading{job="zookeeper"} == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: The ensemble has no leader, so no client can write.
-          description: Start a majority of the servers, and check that they reach each other. GET /readyz says why a server does not serve. If most disks are lost, follow "Restore" in the operator's guide.
+          description: Start a majority of the servers, and check that they reach each other. GET /readyz says why a server does not serve.
+          runbook: network/server/runbooks/no-leader.md
       - alert: ZooKeeperFollowerMissing
         expr: synced_followers{job="zookeeper"} < quorum_size - 1
         for: 5m
@@ -24,24 +26,28 @@ groups:
         annotations:
           summary: A voting server is not synchronized with the leader.
           description: The ensemble survives fewer failures than it should. Restart no other server until this one is back.
+          runbook: network/server/runbooks/server-down.md
       - alert: ZooKeeperFrequentElections
         expr: increase(quorumlab_elections_won_total{job="zookeeper"}[15m]) > 2
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} was elected several times in 15 minutes."
           description: Each election disconnects all clients. The log gives the reason; look for slow disks and lost packets.
+          runbook: network/server/runbooks/no-leader.md
       - alert: ZooKeeperDigestMismatch
         expr: digest_mismatches_count{job="zookeeper"} > 0
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.instance }} differs from the leader's."
           description: Keep a copy of every server's data folder, and run quorumlab cluster compare.
+          runbook: network/server/runbooks/replicas-differ.md
       - alert: ZooKeeperDiskStalled
         expr: quorumlab_fsync_stalled{job="zookeeper"} == 1
         labels: {severity: critical}
         annotations:
           summary: "An fsync of {{ $labels.instance }} does not return."
           description: The server neither leads nor votes until it does. Check the device with dmesg and iostat -x.
+          runbook: network/server/runbooks/no-leader.md
       - alert: ZooKeeperSlowFsync
         expr: rate(fsynctime_sum{job="zookeeper"}[5m]) / rate(fsynctime_count[5m]) > 100
         for: 10m
@@ -49,6 +55,7 @@ groups:
         annotations:
           summary: "The fsyncs of {{ $labels.instance }} take more than 100 ms on average."
           description: Every write waits for the fsyncs of a majority. Give the log a disk of its own with dataLogDir.
+          runbook: network/server/runbooks/no-leader.md
       - alert: ZooKeeperDiskAlmostFull
         expr: quorumlab_disk_available_bytes{job="zookeeper"} / quorumlab_disk_size_bytes < 0.1
         for: 5m
@@ -56,6 +63,7 @@ groups:
         annotations:
           summary: "Less than 10% of the {{ $labels.folder }} disk of {{ $labels.instance }} is free."
           description: The server stops when a write fails. Enlarge the disk. In the data folder, delete only files that end in .old or .spare.
+          runbook: network/server/runbooks/full-disk.md
       - alert: ZooKeeperSlowWrites
         expr: updatelatency{job="zookeeper", quantile="0.99"} > 1000
         for: 15m
@@ -63,6 +71,7 @@ groups:
         annotations:
           summary: "1% of the writes at {{ $labels.instance }} take more than a second."
           description: Look at fsynctime, at outstanding_requests, and at the load of the processors.
+          runbook: network/server/runbooks/no-leader.md
       - alert: ZooKeeperFewFileDescriptors
         expr: open_file_descriptor_count{job="zookeeper"} / max_file_descriptor_count > 0.7
         for: 10m
@@ -70,6 +79,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses more than 70% of its file descriptors."
           description: It will soon refuse clients. Raise the limit with LimitNOFILE or ulimit -n.
+          runbook: network/server/runbooks/size.md
       - alert: ZooKeeperManyWatches
         expr: watch_bytes{job="zookeeper"} / watch_bytes_limit > 0.8
         for: 5m
@@ -77,6 +87,7 @@ groups:
         annotations:
           summary: "The watches at {{ $labels.instance }} take more than 80% of the memory for them."
           description: It will soon disconnect the clients with the most. Give it more memory, or raise quorumlab.parameters.watchMemory.
+          runbook: network/server/runbooks/size.md
       - alert: ZooKeeperManySessions
         expr: global_sessions{job="zookeeper"} / global_sessions_limit > 0.8
         for: 5m
@@ -84,13 +95,15 @@ groups:
         annotations:
           summary: More than 80% of the sessions that the ensemble allows are open.
           description: It will soon refuse new ones. Look for a client that leaks sessions, or raise quorumlab.zookeeper.sessions on all servers.
+          runbook: network/server/runbooks/size.md
       - alert: ZooKeeperMemoryAlmostFull
-        expr: process_resident_memory_bytes{job="zookeeper"} / on (job, instance) quorumlab_memory_limit_bytes > 0.85
+        expr: process_resident_memory_bytes{job="zookeeper"} / on (job, instance) quorumlab_memory_limit_bytes > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} uses more than 85% of its memory."
-          description: The kernel will kill it at the limit. Give it more memory, or lower GOGC. quorumlab data list --largest 10 shows which subtrees are large.
+          summary: "{{ $labels.instance }} uses more than 90% of its memory."
+          description: The kernel will kill it at the limit. Give it more memory. quorumlab data list --largest 10 shows which subtrees are large.
+          runbook: network/server/runbooks/size.md
       - alert: ZooKeeperConnectionsRejected
         expr: increase(connection_rejected{job="zookeeper"}[5m]) > 0
         for: 10m
@@ -98,16 +111,34 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps refusing connections."
           description: The log names the client and the limit. Look for a client that leaks connections, or raise maxClientCnxns.
+          runbook: network/server/runbooks/size.md
       - alert: ZooKeeperCertificateExpires
         expr: quorumlab_certificate_expiry_timestamp_seconds{job="zookeeper"} - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "A certificate in the chain of {{ $labels.instance }} for its {{ $labels.port }} port expires within 14 days."
           description: It may be the server's own, or that of an authority above it. Replace its file. The server notices that without a restart.
-      - alert: ZooKeeperUpgradeUnfinished
-        expr: request_budget_in_force{job="zookeeper"} == 0
-        for: 1h
+          runbook: network/server/runbooks/secure.md
+      - alert: ZooKeeperTreeNearQuota
+        expr: tree_bytes{job="zookeeper"} / tree_bytes_limit > 0.7
         labels: {severity: warning}
         annotations:
-          summary: The cost of writes is not limited, and unauthenticated clients get sessions before their login.
-          description: The leader has yet to hear from every server in this version, observers included. Upgrade and start them, or remove them from the files.
+          summary: The tree takes more than 70% of its quota.
+          description: At the quota, clients can create no more znodes, not even for locks.
+          runbook: network/server/runbooks/tree-quota.md
+      - alert: ZooKeeperProcedureUnfinished
+        expr: quorumlab_procedure_in_progress{job="zookeeper"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.procedure }} at {{ $labels.instance }} has been in progress for five minutes."
+          description: An ensemble that is being restored, or has been exported, serves no clients.
+          runbook: network/server/runbooks/procedures.md
+      - alert: ZooKeeperAwaitsRestore
+        expr: quorumlab_awaits_restore{job="zookeeper"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} accepts no clients until it has data."
+          description: Restore a backup, or complete the migration from ZooKeeper.
+          runbook: network/server/runbooks/lost-majority.md

@@ -1,7 +1,6 @@
 package ensemble
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,18 +24,24 @@ type ExportOptions struct {
 
 // Exported is the result of an export.
 type Exported struct {
-	// Files says what each server has written.
+	// Addresses holds the admin addresses of the servers that have written it.
+	Addresses []string
+	// Missing holds the voters that have not, which are a minority.
+	Missing []protocols.NodeID
+	// Files says what each of Addresses has written.
 	Files []adminapi.ExportFiles
 	// Unprepared is the number of sessions that may be lost, because the export was forced.
 	Unprepared int
 }
 
 // Export freezes the cluster of the given admin addresses, and has each server write its data where Apache ZooKeeper
-// will look for it. The addresses must include all voters. It may be called again after a failure.
+// will look for it. A majority of the voters must answer. It may be called again after a failure.
 func Export(ctx context.Context, addresses []string, options ExportOptions) (result Exported, err error) {
-	_, errs := adminapi.CheckExports(ctx, addresses)
-	if err := cmp.Or(Failed(joinErrors(addresses, errs)), checkAllVotersAreNamed(ctx, addresses)); err != nil {
+	if addresses, _, err = findMajority(ctx, addresses); err != nil {
 		return result, err
+	}
+	if _, errs := adminapi.CheckExports(ctx, addresses); errors.Join(errs...) != nil {
+		return result, Failed(joinErrors(addresses, errs))
 	}
 	if result.Unprepared, err = freeze(ctx, addresses, options); err != nil {
 		// The request may have been interrupted, and the clients must get their service and their passwords back.
@@ -47,42 +52,54 @@ func Export(ctx context.Context, addresses []string, options ExportOptions) (res
 		}
 		return result, Failed(fmt.Errorf("the export has been canceled: %w", err))
 	}
-	result.Files, errs = adminapi.WriteExports(ctx, addresses)
 	// The members may have changed while the clients reconnected.
-	if err := cmp.Or(joinErrors(addresses, errs), checkAllVotersAreNamed(ctx, addresses)); err != nil {
+	if result.Addresses, result.Missing, err = findMajority(ctx, addresses); err == nil {
+		var errs []error
+		result.Files, errs = adminapi.WriteExports(ctx, result.Addresses)
+		err = joinErrors(result.Addresses, errs)
+	}
+	if err != nil {
 		return result, Failed(fmt.Errorf("%w\n  hint: do not start ZooKeeper. The cluster accepts no clients now: run this command again, or run it with --cancel", err))
 	}
 	return result, nil
+}
+
+// findMajority returns the addresses of the leader and of the servers that it reaches, and the voters that are not among
+// them. Those must be a minority: every quorum of ZooKeeper then has an export, whose zxid wins the election.
+func findMajority(ctx context.Context, addresses []string) (found []string, missing []protocols.NodeID, err error) {
+	var servers Ensemble
+	for _, address := range addresses {
+		servers = append(servers, Server{Admin: address})
+	}
+	status := servers.Status(ctx)
+	if !status.Up {
+		return nil, nil, Inconclusive(status.Nodes[0].Err)
+	}
+	voters, leader := status.MembersAndLeader()
+	if leader == nil {
+		return nil, nil, Inconclusive(errors.New("none of these servers leads\n  hint: name all servers; without a majority, use quorumlab data export"))
+	}
+	missing = slices.Clone(voters)
+	for _, node := range status.Nodes {
+		switch {
+		case node.Report == nil:
+		case node.Report.Identity != leader.Report.Identity:
+			return nil, nil, Failed(fmt.Errorf("%s belongs to another ensemble than the leader", node.Admin))
+		case node.ID == leader.ID || slices.Contains(leader.Report.Connected, node.ID):
+			found = append(found, node.Admin)
+			missing = slices.DeleteFunc(missing, func(id protocols.NodeID) bool { return id == node.ID })
+		}
+	}
+	if 2*len(missing) >= len(voters) {
+		return nil, nil, fmt.Errorf("the voters %s are not among the servers that answer\n  hint: name all servers, also the observers", FormatNodes(missing))
+	}
+	return found, missing, nil
 }
 
 // CancelExport lets a cluster serve again, and gives its clients random passwords. ZooKeeper must not have been started.
 func CancelExport(ctx context.Context, addresses []string) error {
 	_, err := adminapi.SetExportStage(ctx, addresses, adminapi.ExportStage{Stage: adminapi.NotExporting})
 	return err
-}
-
-// checkAllVotersAreNamed returns an error unless all voters are among the addresses. Those without an
-// export could otherwise elect a ZooKeeper server without the data.
-func checkAllVotersAreNamed(ctx context.Context, addresses []string) error {
-	var servers Ensemble
-	for _, address := range addresses {
-		servers = append(servers, Server{Admin: address})
-	}
-	status := servers.Status(ctx)
-	members, leader := status.MembersAndLeader()
-	if leader == nil {
-		return Inconclusive(errors.New("none of these servers leads\n  hint: name all servers; `quorumlab cluster status` shows whether there is a leader"))
-	}
-	for _, node := range status.Nodes {
-		if node.Report == nil || node.Report.Identity != leader.Report.Identity {
-			return Failed(fmt.Errorf("%s does not answer, or belongs to another ensemble than the leader", node.Admin))
-		}
-		members = slices.DeleteFunc(members, func(id protocols.NodeID) bool { return id == node.ID })
-	}
-	if len(members) > 0 {
-		return fmt.Errorf("the voters %s are not among the servers\n  hint: name all servers, also the observers", FormatNodes(members))
-	}
-	return nil
 }
 
 // freezeInterval is the pause between two attempts to freeze the tree.
@@ -104,7 +121,7 @@ func freeze(ctx context.Context, addresses []string, options ExportOptions) (unp
 		reached, err = adminapi.SetExportStage(ctx, addresses, adminapi.ExportStage{Stage: adminapi.Frozen, Force: isLate && options.Force})
 	}
 	if err == nil && reached.Stage != adminapi.Frozen {
-		err = errors.New("the cluster has refused it: a restore is in progress, a server has yet to be upgraded, or somebody has canceled it")
+		err = errors.New("the cluster has refused it: a restore is in progress, a znode has just got a time to live, or somebody has canceled it")
 	}
 	return reached.Unprepared, err
 }

@@ -84,8 +84,10 @@ type Autopurge struct {
 	// SnapRetainCount is the number of snapshots that a purge leaves, with their logs. As in ZooKeeper, it is at least 3.
 	SnapRetainCount int `yaml:"snapRetainCount,omitempty"`
 	// PurgeInterval is the time between two purges, in hours. If it is 0, there is none. If it is nil, old files are
-	// purged at once, but only those beyond the newest 256 MiB.
+	// purged at once. The newest 256 MiB stay in any case.
 	PurgeInterval *int `yaml:"purgeInterval,omitempty"`
+	// SnapCount is the number of writes for which each of those snapshots stands, as a zoo.cfg gives it, or 0.
+	SnapCount int `yaml:"-"`
 }
 
 // Listen holds the addresses at which a node listens, as host:port.
@@ -362,7 +364,7 @@ func (c *Config) validateOptional() error {
 	case !IsZooKeeper(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != "" || z.SuperSubject != ""):
 		return c.ErrorAt("$.protocol", "remove these settings; http.login protects the clients' address of other protocols",
 			"awaitRestore, http.rootACL, and zookeeper's requireAuth, tls, audit, superDigest and superSubject need the protocol zookeeper")
-	case !IsZooKeeper(c.Protocol) && (c.Autopurge != Autopurge{} || z.Sessions != 0):
+	case !IsZooKeeper(c.Protocol) && (c.Autopurge.SnapRetainCount != 0 || c.Autopurge.PurgeInterval != nil || z.Sessions != 0):
 		return c.ErrorAt("$.protocol", "remove these settings", "autopurge and zookeeper.sessions need the protocol zookeeper")
 	case c.Autopurge.SnapRetainCount < 0 || c.Autopurge.PurgeInterval != nil && *c.Autopurge.PurgeInterval < 0:
 		return c.ErrorAt("$.autopurge", "autopurge: {snapRetainCount: 3, purgeInterval: 1}", "the numbers of autopurge cannot be negative")

@@ -19,8 +19,9 @@ var settingsTable = []settingGroup{
 	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the ensemble takes that over with its sessions, and leaves ZooKeeper's files as they are."),
 	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),
 	honoured(dataLocation, "datadir.autocreate", "If false, dataDir and dataLogDir must exist."),
-	honoured(noConcern, "autopurge.snapRetainCount autopurge.purgeInterval", "Old snapshots and logs are kept, for quorumlab data. With the next snapshot, and at most every purgeInterval hours, all but the newest "+
-		"snapRetainCount snapshots (at least 3) are removed; with 0, none is. Without purgeInterval they are removed at once, but the newest 256 MiB stay in any case. "+
+	honoured(noConcern, "autopurge.snapRetainCount autopurge.purgeInterval snapCount", "Old snapshots and logs are kept, for quorumlab data. With the next snapshot, and at most every purgeInterval hours, all but the newest "+
+		"snapRetainCount snapshots (at least 3) are removed; with 0, none is. Without purgeInterval they are removed at once. The newest 256 MiB stay in any case, "+
+		"and with either autopurge setting so do snapRetainCount times snapCount writes. snapCount has no other effect. "+
 		"Unlike in ZooKeeper, the oldest always go when less than a quarter of the disk and less than 8 GiB are free, or less than two snapshots need."),
 	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port is not used."),
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
@@ -138,7 +139,7 @@ var settingsTable = []settingGroup{
 	unsupported(noConcern, "admin.commandURL", "The commands are always below /commands.", "/commands"),
 	unsupported(noConcern, "admin.rateLimiterIntervalInMS", "Backups and restores are not limited in rate.", "0"),
 
-	harmless("preAllocSize snapCount commitLogCount snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor "+
+	harmless("preAllocSize commitLogCount snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor "+
 		"snapshot.compression.method snapshot.trust.empty serializeLastProcessedZxid.enabled flushDelay maxWriteQueuePollTime maxBatchSize "+
 		"jute.maxbuffer.extrasize emulate353TTLNodes digest.enabled closeSessionTxn.enabled",
 		"They tune ZooKeeper's files. The server batches writes, takes snapshots and compares replicas by itself."),

@@ -33,6 +33,12 @@ type ZooCfg struct {
 	Settings []Setting
 	// DynamicFile is the value of dynamicConfigFile, or "".
 	DynamicFile string
+	// HasExtendedTypes is true if ZooKeeper would understand times to live (extendedTypesEnabled).
+	HasExtendedTypes bool
+	// maxBuffer is the jute.maxbuffer that ZooKeeper would have, in bytes.
+	maxBuffer int
+	// missingLines holds each line that ZooKeeper would need, with the consequence of its absence.
+	missingLines []string
 	// origins maps the YAML path of a setting, such as $.listen.clients, to the zoo.cfg line or JVM
 	// flag that gave the setting its value.
 	origins map[string]property
@@ -124,7 +130,9 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.readQuorumTLS()
 	r.readAdminTLS()
 	if len(r.problems) == 0 {
-		return c, c.validate()
+		err := c.validate() // This reads the JAAS file.
+		r.readZooKeeperNeeds()
+		return c, err
 	}
 	slices.SortStableFunc(r.problems, func(a, b *Problem) int { return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line)) })
 	var all []error

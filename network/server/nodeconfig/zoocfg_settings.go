@@ -38,6 +38,7 @@ func (p *zooCfgParser) readFolders() {
 		c.DataLog = filepath.Join(z.DataLogDir, OwnFolder)
 	}
 	c.Autopurge.SnapRetainCount = p.number("autopurge.snapRetainCount", 0, 0)
+	c.Autopurge.SnapCount = p.number("snapCount", 0, 0)
 	if p.text("autopurge.purgeInterval") != "" {
 		c.Autopurge.PurgeInterval = new(max(0, p.number("autopurge.purgeInterval", 0, -1)))
 	}

@@ -16,6 +16,8 @@ type Change struct {
 	Kind string `json:"kind"`
 	// Path is the znode's path.
 	Path string `json:"path"`
+	// IsEphemeral is true if a client has created or deleted a znode that is known to be ephemeral.
+	IsEphemeral bool `json:"ephemeral,omitempty"`
 	// Cause is "" for a client's request. Otherwise it is "session closed", "session expired", "container or TTL", "reconfig" or "restore".
 	Cause string `json:"cause,omitempty"`
 	// Session is the session that has asked for the change or has ended, or 0.
@@ -35,8 +37,12 @@ var causes = map[tree.Op]string{
 func (r *replay) executeAndReport(batch tree.BudgetedBatch) {
 	// A client may log in, write and leave within one batch, so the tree has its identities neither before nor after that.
 	identities := map[int64][]tree.Identity{}
+	r.deletedEphemerals = map[string]bool{}
 	for i := range batch.Entries {
 		e := &batch.Entries[i]
+		if e.Operation.Op == tree.Delete {
+			r.deletedEphemerals[e.Operation.Path] = r.isEphemeral(e.Operation.Path)
+		}
 		id := cmp.Or(e.Session, e.Operation.Session)
 		identities[id] = r.tree.Sessions[id].Identities
 	}
@@ -68,9 +74,15 @@ func (r *replay) report(outcome *tree.Outcome, millis int64, cause string, ident
 		if kind := changeKinds[applied.Kind]; kind != "" && r.onChange != nil {
 			change := newChange(outcome, millis, kind, applied.Path, identities)
 			change.Cause = cause
+			change.IsEphemeral = applied.Kind == tree.Created && r.isEphemeral(change.Path) || applied.Kind == tree.Deleted && r.deletedEphemerals[change.Path]
 			r.onChange(change)
 		}
 	}
+}
+
+func (r *replay) isEphemeral(path string) bool {
+	z, _ := r.tree.Znode(path)
+	return z.Session != 0
 }
 
 func newChange(outcome *tree.Outcome, millis int64, kind, path string, identities []tree.Identity) Change {

@@ -103,6 +103,7 @@ func (f *Folder) StateAt(point Point) (State, error) {
 		}
 		header := f.header
 		header.Epoch, header.Revision, header.Time = uint64(r.last.Epoch()), uint64(r.tree.Zxid), time.UnixMilli(r.tree.Time).UTC()
+		header.Damaged = r.tree.Zxid == 0 // This may be a new disk, which has yet to get the data.
 		header.PartlyRestored = r.tree.LoadStatus.InProgress()
 		return State{Tree: r.tree, Header: header, IsBeforeGap: nextErr != nil || next != nil && !r.hasLogged(next.last)}, nil
 	}

@@ -28,6 +28,8 @@ type replay struct {
 	// isUndated is true between a restore or a migration, whose time the log lacks, and the next operation.
 	isUndated bool
 	onChange  func(Change)
+	// deletedEphemerals says which of the paths that the current batch deletes were ephemeral before it.
+	deletedEphemerals map[string]bool
 }
 
 func newReplay(generation wal.Generation) (*replay, error) {
@@ -104,10 +106,17 @@ func (r *replay) Apply(command protocols.Command) protocols.Result {
 		r.executeBatch(batch)
 		return nil
 	}
-	if graft, isGraft := command.(tree.Graft); isGraft {
-		if r.hasArrived = r.until.precedes(0, graft.Time); !r.hasArrived {
-			outcome, _ := r.tree.Graft(graft)
-			r.report(&outcome, graft.Time, "restore", nil)
+	switch c := command.(type) {
+	case tree.Graft:
+		if r.hasArrived = r.until.precedes(0, c.Time); !r.hasArrived {
+			outcome, _ := r.tree.Graft(c)
+			r.report(&outcome, c.Time, "restore", nil)
+		}
+		return nil
+	case tree.AdvanceGraft:
+		if r.hasArrived = r.until.precedes(0, c.Time); !r.hasArrived {
+			outcome, _ := r.tree.AdvanceGraft(c)
+			r.report(&outcome, c.Time, "restore", nil)
 		}
 		return nil
 	}

@@ -107,7 +107,7 @@ func readDataFolders(dataDir, logDir string) (*datadir.Data, error) {
 // openDataFolder returns the folder that holds a ZooKeeper server's files: dir/version-2 if that
 // exists, and otherwise dir itself. It refuses one that another user may have planted.
 func openDataFolder(dir string) (string, error) {
-	where := filepath.Join(dir, "version-2")
+	where := filepath.Join(dir, Subfolder)
 	if _, err := os.Stat(where); errors.Is(err, os.ErrNotExist) {
 		where = dir
 	}

@@ -1,4 +1,4 @@
-// Package zkfolder reads the folders of an Apache ZooKeeper server, and finds out whether the server may still change them.
+// Package zkfolder reads and writes the folders of an Apache ZooKeeper server, and finds out whether the server may still change them.
 //
 // ZooKeeper takes no lock, so there are only signs. On Linux, a server that is visible in /proc is found by
 // its configuration file, and one in another container by the log that it has open. Anywhere, a [Guard]

@@ -61,13 +61,16 @@ func changeWork(path string) Work {
 	return Work(strings.Count(path, "/")) * Work(20+len(path)/16)
 }
 
-// BudgetedBatch is a Batch whose cost is limited. It is a command of its own so that a server that knows
-// no budgets stops at it, instead of executing what the others refuse.
+// BudgetedBatch is a Batch whose cost is limited. Servers propose no other, but a log of format 7 may hold
+// a plain Batch.
 type BudgetedBatch struct {
 	Batch
 	// Budget limits the work of each request. One that needs more fails with Throttled and changes
 	// nothing. 0 means no limit.
 	Budget Work
+	// TreeQuota limits Tree.Bytes. A request that would enlarge the tree beyond it fails with QuotaExceeded.
+	// 0 means no limit.
+	TreeQuota int64
 }
 
 // BatchOf returns the batch that a command is, and reports whether it is one. A plain Batch has no budget of its own.
@@ -78,9 +81,6 @@ func BatchOf(command protocols.Command) (BudgetedBatch, bool) {
 	batch, ok := command.(BudgetedBatch)
 	return batch, ok
 }
-
-// HasBudget reports whether a BudgetedBatch has been executed, so that all servers are known to accept one.
-func (t *Tree) HasBudget() bool { return t.Budget > 0 }
 
 // BatchShare returns the work after which a batch with this budget begins no further request. The rest
 // is postponed, so no request fails for what others have cost.

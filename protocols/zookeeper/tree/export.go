@@ -22,6 +22,8 @@ type Export struct {
 	Stage ExportStage
 	// Force freezes the tree even if some clients may lack their new passwords, and so would lose their sessions.
 	Force bool
+	// RefusesTTLs cancels the export instead of freezing a tree in which a znode has a time to live.
+	RefusesTTLs bool
 }
 
 // ExportStatus is the result of an Export.
@@ -40,7 +42,9 @@ func (t *Tree) IsFrozen() bool { return t.ExportStage == Frozen }
 // export executes an Export.
 func (t *Tree) export(e Export) ExportStatus {
 	switch {
-	case t.LoadStatus.InProgress(), !t.HasBudget():
+	case t.LoadStatus.InProgress(), t.Procedure() == Undoing:
+	case e.Stage == Frozen && t.ExportStage == Preparing && e.RefusesTTLs && t.HasTTLs():
+		return t.export(Export{Stage: NotExporting})
 	case e.Stage == NotExporting && t.ExportStage != NotExporting:
 		t.ExportStage = NotExporting
 		t.swapPasswords(func(_ int64, s Session) (string, bool) { return s.FormerPassword, s.FormerPassword != "" })

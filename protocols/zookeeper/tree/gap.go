@@ -36,7 +36,7 @@ type replay struct {
 	endedAttachments map[int64]uint64
 	// hasSucceeded has a key for each write after the first gap.
 	hasSucceeded map[requestID]bool
-	// orphans counts the znodes of a load whose parents or sessions were in a gap.
+	// orphans counts the znodes of a load whose parents or sessions were in a gap, and those of a graft that has one.
 	orphans int
 }
 
@@ -58,6 +58,10 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 			r.execute(batch)
 		} else if part, floor, isLoad := loadOf(command); isLoad && r.firstNumbers != nil {
 			r.continueLoad(part, floor)
+		} else if part, isStaged := command.(StageGraft); isStaged {
+			if status := t.stageGraft(part); r.firstNumbers != nil && (status.ID != part.ID || status.Parts < part.Part) {
+				r.orphans += len(part.Nodes)
+			}
 		} else {
 			t.Apply(command)
 		}
@@ -138,6 +142,7 @@ func (r *replay) continueLoad(part Load, floor int64) {
 // endLoad completes a load whose last parts are lost. The tree would otherwise refuse all later writes.
 func (r *replay) endLoad() {
 	r.LoadStatus.Done = true
+	r.countBytes()
 	for z := range r.Znodes() {
 		r.Zxid = max(r.Zxid, z.Czxid, z.Mzxid, z.Pzxid)
 	}
@@ -192,7 +197,7 @@ func (r *replay) execute(batch BudgetedBatch) {
 		case r.firstNumbers == nil:
 		case e.Session != 0:
 			r.prepareRequest(e)
-		case o.Op == CreateSession && (o.Session == 0 || batch.Budget == 0 && !(batch.InheritsBudget && r.HasBudget())):
+		case o.Op == CreateSession && o.Session == 0:
 			*o = Operation{} // This only takes a zxid.
 		}
 	}

@@ -1,9 +1,13 @@
 package tree
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
-// Graft is the command that puts znodes from a backup back into a tree that is in use. It creates those that are
-// missing, gives the others their former data and ACL, and deletes none. It ignores ACLs and the limits of quotas.
+// A Graft puts znodes from a backup back into a tree that is in use, as one operation. It creates those that are
+// missing, gives the others their former data, ACL and kind, and deletes none. It ignores ACLs and the limits of quotas.
+// Servers propose it only by way of AdvanceGraft, but it is a command in logs of format 7.
 //
 // A znode that it creates has its former versions and times, and its sequential children continue their numbers.
 // Its Mzxid and Pzxid are new, because a client that restores its watches must notice the change. A time to live
@@ -11,10 +15,12 @@ import "slices"
 type Graft struct {
 	// Root is the path of the subtree. Znodes above it are created if they are missing. Otherwise they keep their data and ACL.
 	Root string
-	// Nodes holds the znodes, each after its parent. Those in /zookeeper are ignored.
+	// Nodes holds the znodes, each after its parent. Of those in /zookeeper, only quotas count.
 	Nodes []Znode
 	// Time is when the command was submitted, in Unix milliseconds. It does not advance the tree's time.
 	Time int64
+	// RestoresKinds is false in those logs, where an existing znode stays a container, say.
+	RestoresKinds bool
 }
 
 // Size returns the approximate size of the znodes in bytes.
@@ -32,7 +38,7 @@ func (z *Znode) Size() int { return len(z.Path) + len(z.Data) + aclSize(z.ACL) }
 type GraftResult struct {
 	// Created counts the znodes that were missing.
 	Created int
-	// Changed counts those that had other data or another ACL.
+	// Changed counts those that had other data, another ACL or another kind.
 	Changed int
 	// Skipped counts those that are invalid, whose parent is missing, or where an ephemeral znode is in the way.
 	Skipped int
@@ -40,59 +46,124 @@ type GraftResult struct {
 	IsRefused bool
 }
 
-// Graft executes a Graft as one operation, and returns its changes for the watchers.
-func (t *Tree) Graft(g Graft) (Outcome, GraftResult) {
-	var result GraftResult
-	if result.IsRefused = t.LoadStatus.InProgress() || t.IsFrozen(); result.IsRefused {
-		return Outcome{}, result
+// GraftChange says what a graft does to one znode.
+type GraftChange struct {
+	// Path is the znode's path.
+	Path string `json:"path"`
+	// Action is GraftCreates, GraftReverts or GraftSkips.
+	Action string `json:"action"`
+	// Fields names what is reverted: data, acl or kind. The kind includes a time to live.
+	Fields []string `json:"fields,omitempty"`
+}
+
+// These are the values of GraftChange.Action.
+const (
+	GraftCreates = "create"
+	GraftReverts = "revert"
+	GraftSkips   = "skip"
+)
+
+// count adds changes to the result.
+func (r *GraftResult) count(changes []GraftChange) {
+	for _, change := range changes {
+		switch change.Action {
+		case GraftCreates:
+			r.Created++
+		case GraftReverts:
+			r.Changed++
+		default:
+			r.Skipped++
+		}
 	}
+}
+
+// Graft executes a Graft, and returns its changes for the watchers.
+func (t *Tree) Graft(g Graft) (Outcome, GraftResult) {
+	if t.LoadStatus.InProgress() || t.IsFrozen() {
+		return Outcome{}, GraftResult{IsRefused: true}
+	}
+	var result GraftResult
+	outcome, changes := t.graft(g)
+	result.count(changes)
+	return outcome, result
+}
+
+func (t *Tree) graft(g Graft) (outcome Outcome, changes []GraftChange) {
 	t.Zxid++
 	c := txn{Tree: t}
 	for i := range g.Nodes {
-		z := &g.Nodes[i]
-		if !ValidPath(z.Path) || z.TTL < 0 || z.TTL > maxTTL {
-			result.Skipped++
-			continue
-		}
-		n, exists := c.node(z.Path)
-		switch {
-		case isWithin(z.Path, "/zookeeper"):
-		case exists && !IsInSubtree(z.Path, g.Root):
-			if !n.isEphemeral() && n.Creates < z.Creates { // Its next sequential child might have the name of a restored one.
-				n.Creates = z.Creates
-				c.put(z.Path, n)
-			}
-		case n.isEphemeral():
-			result.Skipped++
-		case exists:
-			if c.revert(z, n, g.Time) {
-				result.Changed++
-			}
-		case c.recreate(z, g.Time):
-			result.Created++
-		default:
-			result.Skipped++
+		if action, fields := c.graftZnode(&g, &g.Nodes[i]); action != "" {
+			changes = append(changes, GraftChange{Path: g.Nodes[i].Path, Action: action, Fields: fields})
 		}
 	}
 	c.commit()
-	return Outcome{Zxid: t.Zxid, Changes: slices.Clip(c.changes), Work: c.work}, result
+	return Outcome{Zxid: t.Zxid, Changes: slices.Clip(c.changes), Work: c.work}, changes
 }
 
-// IsInSubtree reports whether a path is root or is below it.
-func IsInSubtree(path, root string) bool { return root == "/" || isWithin(path, root) }
+// graftZnode restores one znode, and returns the fields of its GraftChange. action is "" if there is none.
+func (c *txn) graftZnode(g *Graft, z *Znode) (action string, fields []string) {
+	if !z.isValid() {
+		return GraftSkips, nil
+	}
+	n, exists := c.node(z.Path)
+	isQuota := isWithin(z.Path, quotaRoot)
+	switch {
+	case isWithin(z.Path, "/zookeeper") && !isQuota:
+	case exists && !IsRestoredWith(z.Path, g.Root):
+		if !n.isEphemeral() && n.Creates < z.Creates { // Its next sequential child might have the name of a restored one.
+			n.Creates = z.Creates
+			c.put(z.Path, n)
+		}
+	case n.isEphemeral():
+		return GraftSkips, nil
+	case exists && isQuota && strings.HasSuffix(z.Path, statsNode): // The usage is that of today.
+		c.recountUsage(z.Path[len(quotaRoot) : len(z.Path)-len(statsNode)])
+	case exists:
+		if fields = c.revert(g, z, n); fields != nil {
+			return GraftReverts, fields
+		}
+	case c.recreate(z, g.Time):
+		return GraftCreates, nil
+	default:
+		return GraftSkips, nil
+	}
+	return "", nil
+}
 
-// revert gives the existing znode n the data and the ACL of z, and reports whether they differed.
-func (c *txn) revert(z *Znode, n node, now int64) (differs bool) {
-	before := n
+// IsRestoredWith reports whether a graft of the subtree at root restores the znode at a path: that is in the subtree
+// and outside /zookeeper, or belongs to a quota within the subtree.
+func IsRestoredWith(path, root string) bool {
+	if isWithin(path, "/zookeeper") {
+		return path != quotaRoot && isWithin(path, strings.TrimSuffix(quotaRoot+root, "/"))
+	}
+	return IsInSubtree(path, root)
+}
+
+// IsNeededFor reports whether a graft of the subtree at root restores the znode at a path, or may have to create
+// it as an ancestor.
+func IsNeededFor(path, root string) bool {
+	return IsRestoredWith(path, root) || IsInSubtree(root, path) || IsInSubtree(quotaRoot+root, path)
+}
+
+// revert makes the existing znode n like z, and returns the GraftChange.Fields that differed.
+func (c *txn) revert(g *Graft, z *Znode, n node) (fields []string) {
+	before, former := n, nodeOf(z)
 	n.Creates = max(n.Creates, z.Creates) // The znode may have been deleted and created again.
-	if acl := packACL(z.ACL); acl != n.ACL {
-		n.ACL, differs = acl, true
+	if z.Data != n.Data || z.NoData != n.NoData {
+		fields = append(fields, "data")
+		n.Data, n.NoData = z.Data, z.NoData
+		n.Version++
+		n.Mzxid, n.Mtime = c.Zxid, max(c.Time, g.Time)
+	}
+	if former.ACL != n.ACL {
+		fields = append(fields, "acl")
+		n.ACL = former.ACL
 		n.Aversion++
 	}
-	if z.Data != n.Data || z.NoData != n.NoData {
-		n.Data, n.NoData, differs = z.Data, z.NoData, true
-		n.Version++
-		n.Mzxid, n.Mtime = c.Zxid, max(c.Time, now)
+	if former.Owner != n.Owner && g.RestoresKinds && !isBuiltin(z.Path) {
+		fields = append(fields, "kind")
+		n.Owner = former.Owner
+		n.Mtime = max(c.Time, g.Time)
 	}
 	if n != before {
 		c.put(z.Path, n)
@@ -101,8 +172,11 @@ func (c *txn) revert(z *Znode, n node, now int64) (differs bool) {
 		c.addUsage(z.Path, 0, len(n.Data)-len(before.Data))
 		c.recordChange(DataChanged, z.Path, n.ACL)
 	}
-	return differs
+	return fields
 }
+
+// IsInSubtree reports whether a path is root or is below it.
+func IsInSubtree(path, root string) bool { return root == "/" || isWithin(path, root) }
 
 // recreate creates the missing znode z, and reports whether its parent can have it.
 func (c *txn) recreate(z *Znode, now int64) bool {

@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -32,11 +33,11 @@ func TestGraftRestoresOnlyItsSubtree(t *testing.T) {
 		ann.do(Operation{Op: CloseSession})
 		before := slices.Collect(tree.Znodes())
 
-		_, result := tree.Graft(Graft{Root: root, Nodes: backup})
+		result := graftInSteps(tree, root, backup, func() {})
 		invariants(t, tree)
 		for _, want := range backup {
 			got, exists := tree.Znode(want.Path)
-			if !exists || got.Creates < want.Creates || IsInSubtree(want.Path, root) && (got.Data != want.Data || !slices.Equal(got.ACL, want.ACL)) {
+			if !exists || got.Creates < want.Creates || IsInSubtree(want.Path, root) && (got.Data != want.Data || got.Container != want.Container || got.TTL != want.TTL || !slices.Equal(got.ACL, want.ACL)) {
 				t.Fatalf("%+v has been restored as %+v, with %+v", want, got, result)
 			}
 		}
@@ -82,5 +83,50 @@ func TestGraftedTimeToLiveBeginsAnew(t *testing.T) {
 	tree.Graft(Graft{Root: "/a", Nodes: []Znode{{Path: "/a", TTL: 1000, Mtime: 5}}, Time: 9000})
 	if z, _ := tree.Znode("/a"); z.Mtime != 9000 || z.TTL != 1000 {
 		t.Errorf("the znode is %+v", z)
+	}
+}
+
+// graftInSteps stages the subtree of a backup, and applies it. It calls between before each step.
+func graftInSteps(tree *Tree, root string, backup []Znode, between func()) GraftResult {
+	needed := slices.DeleteFunc(slices.Clone(backup), func(z Znode) bool { return !IsNeededFor(z.Path, root) })
+	status := tree.Apply(StageGraft{ID: tree.Staged.ID + 1, Root: root, Part: 1, Last: true, Nodes: needed}).(GraftStatus)
+	for status.Phase == GraftApplying {
+		between()
+		status = tree.Apply(AdvanceGraft{}).(GraftStatus)
+	}
+	return status.Result
+}
+
+func TestGraftSurvivesSnapshotsAndDeletedContainers(t *testing.T) {
+	tree := New()
+	backup := []Znode{{Path: "/a"}, {Path: "/a/container", Container: true, Creates: 1}, {Path: "/a/container/child"}}
+	for i := range GraftZnodesMax {
+		backup = append(backup, Znode{Path: fmt.Sprint("/a/sibling", i)})
+	}
+	result := graftInSteps(tree, "/a", backup, func() {
+		executeAsServer(tree, Operation{Op: DeleteContainer, Path: "/a/container"})
+		tree.Apply(Withdraw{})
+		joined, err := tree.JoinSnapshot(tree.SplitSnapshot(tree.Snapshot(), 1000))
+		if err != nil || tree.ValidateSnapshot(joined) != nil {
+			t.Fatal("the snapshot is invalid", err)
+		}
+		tree.Restore(joined)
+	})
+	if result != (GraftResult{Created: len(backup) + 1}) || tree.Nodes.Count != builtinCount+len(backup) {
+		t.Errorf("the tree has %d znodes after %+v", tree.Nodes.Count, result)
+	}
+}
+
+func TestGraftRestoresKindsAndQuotas(t *testing.T) {
+	tree := New()
+	tree.Graft(Graft{Root: "/a", Nodes: []Znode{{Path: "/a"}, {Path: "/a/b", Container: true}, {Path: "/a/b/lease"}, {Path: "/a/b/new"}}})
+	const quota = quotaRoot + "/a/b"
+	backup := []Znode{{Path: "/a/b"}, {Path: "/a/b/lease", TTL: 5}, {Path: quotaRoot + "/a"}, {Path: quota}}
+	backup = append(backup, Znode{Path: quota + limitsNode, Data: "count=9"}, Znode{Path: quota + statsNode, Data: "count=2,bytes=0"})
+	for _, want := range []GraftResult{{Created: 4, Changed: 2}, {}} {
+		got := graftInSteps(tree, "/a/b", backup, func() {})
+		if usage, _ := tree.Znode(quota + statsNode); got != want || usage.Data != "count=3,bytes=0" || tree.Owned.Count != 1 || !tree.HasTTLs() {
+			t.Errorf("got %+v, want %+v; the usage is %q, and %d znodes may expire", got, want, usage.Data, tree.Owned.Count)
+		}
 	}
 }

@@ -81,8 +81,7 @@ type Load struct {
 	Sessions []LoadedSession
 }
 
-// Restore is the command that loads the last part of a backup, and says where the zxids continue. It is
-// no field of Load, because a server of an older version would ignore that and assign other zxids.
+// Restore is the command that loads the last part of a backup, and says where the zxids continue.
 type Restore struct {
 	Load
 	// Floor is a zxid, at most MaxLoadedZxid, above which all later zxids and session IDs will be.
@@ -193,7 +192,7 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 	case same && l.Part <= t.LoadStatus.Parts:
 		return t.LoadStatus
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
-	case t.Budget > 0 && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver(): // Servers without a budget lack this rule.
+	case t.Budget > 0 && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver(): // Logs of format 7 lack this rule before the first budget.
 		return refused(OtherData, "the cluster has already been written to")
 	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == builtinCount):
 		t.clear()
@@ -217,6 +216,7 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 	if !l.Last {
 		return t.LoadStatus
 	}
+	t.countBytes()
 	t.Zxid = max(t.Zxid, l.Zxid, floor)
 	if floor == 0 { // Rounding up would give two restores with different floors the same zxids.
 		t.Zxid = (t.Zxid/zxidsPerCluster + 1) * zxidsPerCluster
@@ -254,7 +254,7 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64, mayReplace func(path stri
 	}
 	for i := range nodes {
 		z := &nodes[i]
-		if !ValidPath(z.Path) || z.TTL < 0 || z.TTL > maxTTL || max(z.Czxid, z.Mzxid, z.Pzxid) > maxZxid {
+		if !z.isValid() || max(z.Czxid, z.Mzxid, z.Pzxid) > maxZxid {
 			return fmt.Errorf("the znode %q has an invalid path, TTL or zxid", z.Path)
 		}
 		if _, isOpen := t.Sessions[z.Session]; z.Session != 0 && !isOpen {
@@ -416,8 +416,7 @@ func (s *Snapshot) Entries() iter.Seq2[string, string] {
 		if !yield("numbers", fmt.Sprintf("%d %d {%s %d %t }", s.Zxid, s.Time, s.LoadStatus.Backup, s.LoadStatus.Parts, s.LoadStatus.Done)) {
 			return
 		}
-		// No server of a version without these fields takes part once there is a budget.
-		if s.Budget > 0 && !yield("promises", fmt.Sprint(s.PromiseEnds)) {
+		if !yield("promises", fmt.Sprint(s.PromiseEnds)) {
 			return
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.Sessions)) {

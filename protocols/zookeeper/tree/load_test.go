@@ -117,12 +117,10 @@ func TestMark(t *testing.T) {
 	if !slices.Contains(entries(before), earlierVersion) {
 		t.Errorf("a server of an earlier version would report a difference: %q", entries(before))
 	}
-	budgeted := before
-	budgeted.Budget = DefaultBudget
-	promised := budgeted
+	promised := before
 	promised.PromiseEnds = map[int64]int64{1: 2}
-	if slices.Equal(entries(budgeted), entries(before)) || slices.Equal(entries(promised), entries(budgeted)) {
-		t.Error("the entries lack the budget or the ends of promised sessions")
+	if slices.Equal(entries(promised), entries(before)) {
+		t.Error("the entries lack the ends of promised sessions")
 	}
 	for range maxMarkAge {
 		ann.do(at(Sync, "/"))

@@ -152,31 +152,13 @@ func (c *ReplayCache) sweep(validFrom uint64) {
 func (c *ReplayCache) clone() ReplayCache { return ReplayCache{c.Entries.Copy(), c.Recorded, c.Cursor} }
 
 // split moves the entries into chunks of about the given size in bytes. An empty cache has none.
-func (c *ReplayCache) split(size int) (parts []protocols.Record) {
-	if c.Entries.Count == 0 {
-		return nil
-	}
-	for _, part := range c.Entries.Split(max(size-partHeaderBytes, minPayloadBytes)) {
-		parts = append(parts, ReplayCachePart{part})
-	}
-	c.Entries.Groups = nil
-	return parts
+func (c *ReplayCache) split(size int) []protocols.Record {
+	return splitMap(&c.Entries, size, func(part pages.Part) protocols.Record { return ReplayCachePart{part} })
 }
 
 // join is the inverse of split. It returns the parts that do not belong to the cache.
 func (c *ReplayCache) join(parts []protocols.Record) (others []protocols.Record, err error) {
-	var own []pages.Part
-	for _, record := range parts {
-		if part, isOwn := record.(ReplayCachePart); isOwn {
-			own = append(own, part.Entries)
-		} else {
-			others = append(others, record)
-		}
-	}
-	if len(own) > 0 {
-		c.Entries.Groups, err = pages.Join(own)
-	}
-	return others, err
+	return joinMap(&c.Entries, parts, func(part ReplayCachePart) pages.Part { return part.Entries })
 }
 
 func (c *ReplayCache) validate() error {

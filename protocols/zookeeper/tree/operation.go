@@ -294,8 +294,7 @@ type Batch struct {
 	// EnforceQuotas is true if writes beyond the hard limit of a quota fail. It is in the log
 	// because servers may be configured differently.
 	EnforceQuotas bool
-	// InheritsBudget is true if the batch is limited by Tree.Budget. A new leader that has yet to apply its log
-	// does not know whether there is one. The version without budgets leaves this false.
+	// InheritsBudget is true if the batch is limited by Tree.Budget. No server sets it, but logs of format 7 have it.
 	InheritsBudget bool
 }
 

@@ -7,7 +7,7 @@ import (
 
 // A session that was migrated from Apache ZooKeeper has a password that anybody can derive from its ID. It
 // gets a random one when it is first reopened. The response may be lost, so both are valid until the client
-// is known to have the new one. A version without budgets knows nothing of this, so it begins with HasBudget.
+// is known to have the new one.
 
 // DerivedPassword returns the password that ZooKeeper gives a session. ZooKeeper does not store it, but takes
 // 16 bytes from a java.util.Random whose seed is the session's ID and a constant.
@@ -33,7 +33,7 @@ func (s Session) Accepts(password string) bool {
 // stays: a delayed operation must not replace what the client has received since.
 func (c *txn) updatePassword(s *Session, o Operation) {
 	switch {
-	case c.HasBudget() && c.ExportStage == NotExporting && s.Password == DerivedPassword(o.Session):
+	case !c.keepsPasswords && c.ExportStage == NotExporting && s.Password == DerivedPassword(o.Session):
 		s.FormerPassword = s.Password
 		s.Password = o.Secret
 	case s.Password == o.Password:

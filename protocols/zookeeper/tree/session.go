@@ -55,11 +55,10 @@ func sessionResult(id int64, s Session) Result {
 }
 
 // createSession opens a ZooKeeper client session. The session's ID is the zxid of the operation o,
-// and is therefore unique. In a batch with a budget, o.Session may instead name the ID that a server has
+// and is therefore unique. o.Session may instead name the ID that a server has
 // promised to its client, and o.Attachment then holds a zxid up to which that session has not been opened.
-// Other batches ignore both fields, as the version without budgets does.
 func (c *txn) createSession(o Operation) Result {
-	if c.budget > 0 && o.Session > 0 {
+	if o.Session > 0 {
 		return c.createPromisedSession(o)
 	}
 	return c.openSession(c.Zxid, o)
@@ -81,7 +80,7 @@ func (c *txn) createPromisedSession(o Operation) Result {
 // removeSession forgets a session, and records its end if it may have been promised.
 func (t *Tree) removeSession(id int64) {
 	delete(t.Sessions, id)
-	if id < MinPromisedID || !t.HasBudget() {
+	if id < MinPromisedID {
 		return
 	}
 	if t.PromiseEnds == nil {
@@ -223,6 +222,7 @@ func (c *txn) closeSession(session int64) {
 		n := unpack(packed)
 		c.work += n.detachACL()
 		c.work += ephemeralWork + Work(n.ACL.Length)*entryWork
+		c.growth -= n.quotaBytes(len(path))
 		c.unlink(path, n)
 		changeQuota(c.quotaPath(path))
 		freed.nodes--

@@ -31,6 +31,8 @@ type Snapshot struct {
 	Budget Work
 	// PromiseEnds is Tree.PromiseEnds.
 	PromiseEnds map[int64]int64
+	// Bytes is Tree.Bytes, or 0 if it must be counted.
+	Bytes int64
 }
 
 // SnapshotPart is one chunk of a Snapshot that is split for transfer or storage. It holds some of
@@ -57,10 +59,11 @@ type SnapshotPart struct {
 	Budget Work
 	// PromiseEnds is a subset of Snapshot.PromiseEnds.
 	PromiseEnds map[int64]int64
+	// Bytes is Tree.Bytes, or 0 if it must be counted.
+	Bytes int64
 }
 
-// ExtendedSnapshot is the snapshot of a tree whose ExportStage, SessionsMax or Logins is set. A server with version 6 of the
-// wire format would ignore new fields of a Snapshot, and diverge. It stops at this type instead.
+// ExtendedSnapshot is the snapshot of a tree whose ExportStage, SessionsMax, Logins or Staged is set.
 type ExtendedSnapshot struct {
 	// Base holds the znodes and sessions. In the last part of a split snapshot it has only its Zxid.
 	Base Snapshot
@@ -70,15 +73,19 @@ type ExtendedSnapshot struct {
 	SessionsMax int
 	// Logins is Tree.Logins. In the last part of a split snapshot it lacks the entries themselves.
 	Logins ReplayCache
+	// Staged is Tree.Staged. In that part it lacks the znodes.
+	Staged StagedGraft
 }
 
 // Size returns the approximate size in bytes of the snapshot's znodes, sessions and logins.
-func (s ExtendedSnapshot) Size() int { return s.Base.Size() + s.Logins.Entries.Size() }
+func (s ExtendedSnapshot) Size() int {
+	return s.Base.Size() + s.Logins.Entries.Size() + s.Staged.Nodes.Size()
+}
 
 // Snapshot returns the tree's state as a Snapshot, or if need be as an ExtendedSnapshot.
 func (t *Tree) Snapshot() protocols.Record {
-	if t.ExportStage != NotExporting || t.SessionsMax != 0 || t.Logins.Entries.Count > 0 {
-		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax, t.Logins.clone()}
+	if t.ExportStage != NotExporting || t.SessionsMax != 0 || t.Logins.Entries.Count > 0 || t.Staged.Phase != 0 {
+		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax, t.Logins.clone(), t.Staged.clone()}
 	}
 	return t.BaseSnapshot()
 }
@@ -87,7 +94,7 @@ func (t *Tree) Snapshot() protocols.Record {
 func (t *Tree) BaseSnapshot() Snapshot {
 	return Snapshot{
 		Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(),
-		LoadStatus: t.LoadStatus, Budget: t.Budget, PromiseEnds: maps.Clone(t.PromiseEnds),
+		LoadStatus: t.LoadStatus, Budget: t.Budget, PromiseEnds: maps.Clone(t.PromiseEnds), Bytes: t.Bytes,
 	}
 }
 
@@ -98,6 +105,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 		t.Restore(extended.Base)
 		t.ExportStage, t.SessionsMax = extended.ExportStage, extended.SessionsMax
 		t.Logins = extended.Logins.clone()
+		t.Staged = extended.Staged.clone()
 		return
 	}
 	if snapshot == nil {
@@ -111,6 +119,10 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	maps.Copy(sessions, s.Sessions)
 	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus, Budget: s.Budget}
 	t.PromiseEnds = maps.Clone(s.PromiseEnds)
+	t.Bytes = s.Bytes
+	if t.Bytes == 0 {
+		t.countBytes()
+	}
 	for key := range t.Owned.All() {
 		t.Ephemerals.count(1, key)
 	}
@@ -118,7 +130,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 
 // partHeaderBytes is the maximum encoded size of one chunk of a snapshot, not counting the sessions
 // and znodes in it.
-const partHeaderBytes = 80 + maxBackupNameBytes + 20
+const partHeaderBytes = 80 + maxBackupNameBytes + 30
 
 // minPayloadBytes is the least room for sessions or znodes in one chunk of a snapshot. Without it, a
 // chunk size that the header uses up would give each byte of the tree a chunk of its own.
@@ -131,13 +143,14 @@ const promiseEndBytes = 20
 // a large tree can be sent in several messages.
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	if extended, ok := snapshot.(ExtendedSnapshot); ok {
-		parts := append(t.SplitSnapshot(extended.Base, size), extended.Logins.split(size)...)
+		parts := slices.Concat(t.SplitSnapshot(extended.Base, size), extended.Logins.split(size), extended.Staged.split(size))
 		extended.Base = Snapshot{Zxid: extended.Base.Zxid}
 		return append(parts, extended)
 	}
 	full := snapshot.(Snapshot)
 	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}
 	head.Budget = full.Budget
+	head.Bytes = full.Bytes
 	payload := max(size-partHeaderBytes, minPayloadBytes)
 	var parts []protocols.Record
 	part := head
@@ -186,11 +199,40 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 	}
 	if extended, ok := parts[len(parts)-1].(ExtendedSnapshot); ok {
 		others, errLogins := extended.Logins.join(parts[:len(parts)-1])
+		others, errStaged := extended.Staged.join(others)
 		base, err := joinParts(others)
 		extended.Base = base
-		return extended, errors.Join(err, errLogins)
+		return extended, errors.Join(err, errLogins, errStaged)
 	}
 	return joinParts(parts)
+}
+
+// splitMap moves the entries of m into chunks of about the given size in bytes. An empty map has none.
+func splitMap(m *pages.Map, size int, wrap func(pages.Part) protocols.Record) (parts []protocols.Record) {
+	if m.Count == 0 {
+		return nil
+	}
+	for _, part := range m.Split(max(size-partHeaderBytes, minPayloadBytes)) {
+		parts = append(parts, wrap(part))
+	}
+	m.Groups = nil
+	return parts
+}
+
+// joinMap is the inverse of splitMap, for chunks of the type P. It returns the others.
+func joinMap[P any](m *pages.Map, parts []protocols.Record, unwrap func(P) pages.Part) (others []protocols.Record, err error) {
+	var own []pages.Part
+	for _, record := range parts {
+		if part, isOwn := record.(P); isOwn {
+			own = append(own, unwrap(part))
+		} else {
+			others = append(others, record)
+		}
+	}
+	if len(own) > 0 {
+		m.Groups, err = pages.Join(own)
+	}
+	return others, err
 }
 
 func joinParts(parts []protocols.Record) (Snapshot, error) {
@@ -203,6 +245,7 @@ func joinParts(parts []protocols.Record) (Snapshot, error) {
 		}
 		full.Zxid, full.Time, full.Nodes.Count, full.Owned.Count = part.Zxid, part.Time, part.NodeCount, part.OwnedCount
 		full.LoadStatus, full.Budget = part.LoadStatus, part.Budget
+		full.Bytes = part.Bytes
 		maps.Copy(full.Sessions, part.Sessions)
 		if full.PromiseEnds == nil {
 			full.PromiseEnds = maps.Clone(part.PromiseEnds)
@@ -220,15 +263,16 @@ func joinParts(parts []protocols.Record) (Snapshot, error) {
 // ValidateSnapshot returns an error if the packed znodes or their index cannot be decoded. It implements
 // kv.SnapshotValidator.
 func (t *Tree) ValidateSnapshot(snapshot protocols.Record) error {
+	isZnode := func(_ []byte, packed string) bool { return canUnpack(packed) }
 	if extended, ok := snapshot.(ExtendedSnapshot); ok {
-		return errors.Join(t.ValidateSnapshot(extended.Base), extended.Logins.validate())
+		return errors.Join(t.ValidateSnapshot(extended.Base), extended.Logins.validate(), extended.Staged.Nodes.Validate(isZnode))
 	}
 	s, ok := snapshot.(Snapshot)
 	if !ok {
 		return fmt.Errorf("tree: the snapshot is a %T", snapshot)
 	}
 	return errors.Join(
-		s.Nodes.Validate(func(_ []byte, packed string) bool { return canUnpack(packed) }),
+		s.Nodes.Validate(isZnode),
 		s.Owned.Validate(func(key []byte, _ string) bool { return bytes.LastIndexByte(key, '/') >= ownerBytes }),
 	)
 }

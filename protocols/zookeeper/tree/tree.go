@@ -41,6 +41,10 @@ type Tree struct {
 	SessionsMax int
 	// Logins holds the recent Kerberos logins. It belongs to the ensemble, and is in no backup.
 	Logins ReplayCache
+	// Bytes is the sum of Znode.QuotaBytes. It is not kept current while a backup is being loaded.
+	Bytes int64
+	// Staged is the latest subtree that an operator has sent to be restored.
+	Staged StagedGraft
 }
 
 // New returns a tree that has only the root and ZooKeeper's built-in znodes below /zookeeper.
@@ -52,6 +56,7 @@ func New() *Tree {
 	set(quotaRoot, node{})
 	// These are the versions that ZooKeeper gives this znode. Only the superuser may write it.
 	set(configPath, node{Version: -1, Aversion: -1, ACL: packACL([]ACL{{Permissions: Read, Identity: anyone}})})
+	t.countBytes()
 	return t
 }
 
@@ -62,6 +67,7 @@ func (t *Tree) Put(path, data string) {
 	root.Children++
 	t.Nodes.Set(nodeKey("/"), root.pack())
 	t.Nodes.Set(nodeKey(path), (&node{Data: data}).pack())
+	t.countBytes()
 }
 
 // isBuiltin reports whether path names one of the znodes that New creates, which cannot be deleted.
@@ -72,7 +78,7 @@ func isBuiltin(path string) bool {
 // Apply executes a committed log entry on the tree of znodes. If the entry is a batch of
 // operations, Apply returns their outcomes. If it is one part of a backup that is being restored,
 // Apply returns the progress of the restore. If it is a Mark, Apply keeps a snapshot for comparing
-// replicas and returns nil. Graft, Export and RecordLogin name their results. Commands of other packages are ignored.
+// replicas and returns nil. The other commands name their results. Commands of other packages are ignored.
 func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Batch:
@@ -88,6 +94,13 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	case Graft:
 		_, result := t.Graft(c)
 		return result
+	case StageGraft:
+		return t.stageGraft(c)
+	case AdvanceGraft:
+		t.AdvanceGraft(c)
+		return t.Staged.GraftStatus
+	case Withdraw:
+		t.withdraw()
 	case Export:
 		return t.export(c)
 	case LimitSessions:
@@ -123,7 +136,8 @@ func (t *Tree) Execute(batch BudgetedBatch, dst Outcomes) Outcomes {
 	var c txn
 	var spent Work
 	for i := range batch.Entries {
-		c = txn{Tree: t, enforceQuotas: batch.EnforceQuotas, budget: batch.Budget, allowance: batch.Budget, staged: c.staged[:0]}
+		c = txn{Tree: t, enforceQuotas: batch.EnforceQuotas, treeQuota: batch.TreeQuota, budget: batch.Budget, allowance: batch.Budget, staged: c.staged[:0]}
+		c.keepsPasswords = batch.InheritsBudget && t.Budget == 0
 		outcome, executed := c.execute(&batch.Entries[i])
 		if !executed {
 			continue
@@ -279,6 +293,11 @@ func Types() protocols.Types {
 		"tree.PackedLoad":       PackedLoad{},
 		"tree.Graft":            Graft{},
 		"tree.GraftResult":      GraftResult{},
+		"tree.StageGraft":       StageGraft{},
+		"tree.AdvanceGraft":     AdvanceGraft{},
+		"tree.GraftStatus":      GraftStatus{},
+		"tree.StagedGraftPart":  StagedGraftPart{},
+		"tree.Withdraw":         Withdraw{},
 		"tree.Export":           Export{},
 		"tree.ExportStatus":     ExportStatus{},
 		"tree.LimitSessions":    LimitSessions{},

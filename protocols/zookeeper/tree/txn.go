@@ -18,6 +18,11 @@ type txn struct {
 	identities []Identity
 	// enforceQuotas is true if writes beyond the hard limit of a quota fail.
 	enforceQuotas bool
+	// keepsPasswords is true for those batches in a log of format 7 that precede the first budget. They must have the
+	// effect that they had then.
+	keepsPasswords bool
+	// growth is what the operation adds to Tree.Bytes, and treeQuota is BudgetedBatch.TreeQuota.
+	growth, treeQuota int64
 	// work is what the operation has cost so far, including its commit. budget limits it, unless it is 0.
 	work, budget Work
 	// allowance is the work above which the operation is deferred, if that is less than budget.
@@ -57,6 +62,14 @@ type stagedNode struct {
 	granted     Permissions
 	storedOwner int64
 	storedBytes int
+}
+
+// currentBytes returns what the path adds to Tree.Bytes.
+func (s *stagedNode) currentBytes() int64 {
+	if !s.exists {
+		return 0
+	}
+	return s.quotaBytes(len(s.path))
 }
 
 // maxUnindexedNodes is the number of staged znodes up to which a linear search beats a map.
@@ -149,6 +162,7 @@ func (c *txn) put(path string, n node) {
 	if !s.isChanged || !s.exists {
 		c.work += storeWork + Work(len(path)+len(n.ACL.Entries)+len(n.Data))*byteWork
 	}
+	c.growth += n.quotaBytes(len(s.path)) - s.currentBytes()
 	s.node = n
 	s.exists, s.isChanged = true, true
 }
@@ -157,6 +171,7 @@ func (c *txn) put(path string, n node) {
 func (c *txn) drop(path string) {
 	s := c.stage(path)
 	c.work += storeWork
+	c.growth -= s.currentBytes()
 	s.node, s.granted = node{}, 0
 	s.exists, s.isChanged = false, true
 }
@@ -171,10 +186,16 @@ func (c *txn) recordChange(kind ChangeKind, path string, acl PackedACL) {
 }
 
 // abort discards the operation's changes.
-func (c *txn) abort() { c.staged, c.positions, c.changes = c.staged[:0], nil, nil }
+func (c *txn) abort() {
+	c.staged = c.staged[:0]
+	c.positions = nil
+	c.changes = nil
+	c.growth = 0
+}
 
 // commit writes the staged changes to the tree. The txn must not be used afterwards.
 func (c *txn) commit() {
+	c.Bytes += c.growth
 	if len(c.staged) < manyPaths {
 		for i := range c.staged {
 			c.commitNode(&c.staged[i])

@@ -25,6 +25,9 @@ func (c *txn) write(o Operation) (result Result) {
 	default:
 		result = c.create(o)
 	}
+	if result.Code == OK && c.exceedsTreeQuota() {
+		result = Result{Code: QuotaExceeded}
+	}
 	if result.Code == OK && c.isOverBudget() {
 		result = Result{Code: Throttled}
 	}

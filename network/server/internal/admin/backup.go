@@ -87,6 +87,9 @@ func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeade
 		return header, nil, stoppedError()
 	}
 	header, machine = materialize()
+	if identity := r.driver.Identity(); identity.IsFormed() {
+		header.Identity = identity.String()
+	}
 	return header, machine, nil
 }
 
@@ -160,6 +163,9 @@ func (s *Service) serveRestore(r *request) (any, error) {
 	if r.URL.Query().Has("subtree") {
 		return s.restoreSubtree(r, r.URL.Query().Get("subtree"))
 	}
+	if r.URL.Query().Has("dry-run") {
+		return nil, adminapi.NewError(adminapi.BadRequest, "only the restore of a subtree has a dry run", "add subtree=PATH")
+	}
 	if err := s.catchUp(r); err != nil {
 		return nil, err
 	}
@@ -176,7 +182,7 @@ func (s *Service) serveRestore(r *request) (any, error) {
 		result, err = s.restoreTree(r, m)
 	}
 	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && apiError.IsOutcomeUnknown() {
-		apiError.Message, apiError.Hint = "the restore is incomplete: "+apiError.Message, "send the same backup again; the restore continues where it stopped"
+		apiError.Message, apiError.Hint = "the restore is incomplete: "+apiError.Message, "send the same backup again"
 	}
 	return result, err
 }

@@ -2,8 +2,10 @@ package admin
 
 import (
 	"cmp"
+	"time"
 
 	"quorumlab/network/server/internal/metric"
+	"quorumlab/network/wal"
 )
 
 // reportDiskUse calls report for each gauge of the space that the node's folders take and have left.
@@ -32,4 +34,12 @@ func (s *Service) reportDiskUse(report func(name, help, folder string, bytes flo
 	for _, f := range fileSystems {
 		report("disk_available_bytes", "Space that is left in the file system that holds the folder.", f.folder, f.available)
 	}
+}
+
+// oldestHistory returns the earliest moment that can be read from the node's folders, or the zero time.
+func (s *Service) oldestHistory() time.Time {
+	if s.config.Store != TreeStore || s.config.Data == "" {
+		return time.Time{}
+	}
+	return wal.OldestHistory(s.config.Data, s.config.DataLog).UTC()
 }

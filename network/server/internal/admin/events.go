@@ -75,6 +75,9 @@ func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool)
 		}
 	case *tree.Tree:
 		s.reportExport(m.ExportStage)
+		if procedure := m.Procedure(); s.procedure.Load() != procedure {
+			s.procedure.Store(procedure)
+		}
 		before := s.restoreProgress
 		if s.restoreProgress = m.LoadStatus; before == m.LoadStatus {
 			return
@@ -90,7 +93,7 @@ func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool)
 		case m.LoadStatus.InProgress() && before.Backup != m.LoadStatus.Backup:
 			s.config.Log.Info("a restore has started; no client is accepted until it is complete", "backup", m.LoadStatus.Backup)
 		case before.InProgress() && m.LoadStatus.Parts == 0:
-			s.config.Log.Warn("a restore has failed, and the tree is empty again", "backup", before.Backup)
+			s.config.Log.Warn("a restore has failed or was abandoned, and the tree is empty again", "backup", before.Backup)
 		}
 	}
 }

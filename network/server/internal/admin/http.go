@@ -98,6 +98,8 @@ func (s *Service) respond(r *request, serve endpoint) {
 	err := error(stoppedError())
 	if r.driver = s.driver.Load(); r.driver != nil {
 		result, err = serve(r)
+	} else if reason := s.startDelay.Load(); reason != nil && *reason != "" {
+		err = adminapi.NewError(adminapi.Stopped, *reason, "try another node")
 	}
 	if _, written := result.(responseWritten); written {
 		return

@@ -14,6 +14,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/version"
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // metrics holds a node's counters and histograms for Prometheus. They use the library of
@@ -196,8 +197,15 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	s.reportDiskUse(func(name, help, folder string, bytes float64) {
 		write(gauge, prefix+name, bytes, help, "folder", folder)
 	})
+	if since := s.oldestHistory(); !since.IsZero() {
+		write(gauge, prefix+"history_seconds", max(0, time.Since(since).Seconds()), "How far back the node's old snapshots and logs reach, for an undo.")
+	}
 	write(gauge, prefix+"members", float64(len(role.members)), "How many nodes vote, as far as this node knows.")
 	write(gauge, prefix+"restore_in_progress", zeroOrOne(s.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
+	write(gauge, prefix+"awaits_restore", zeroOrOne(s.config.AwaitsRestore != nil && s.config.AwaitsRestore()), "1 while the node accepts no clients until it gets a backup or ZooKeeper's data.")
+	for _, p := range []tree.Procedure{tree.Exporting, tree.Restoring, tree.TakingOver, tree.Undoing} {
+		write(gauge, prefix+"procedure_in_progress", zeroOrOne(s.procedure.Load() == p), "1 while that job of an operator is in progress.", "procedure", string(p))
+	}
 	if s.config.Counters != nil {
 		s.config.Counters(func(name, help string, value float64, label ...string) { write(counter, name, value, help, label...) })
 	}

@@ -124,8 +124,12 @@ type Service struct {
 	digests atomic.Pointer[[2]*pendingDigest]
 	// restoring is true while only a part of a backup has been restored into the tree of znodes.
 	restoring atomic.Bool
+	// procedure is the tree's tree.Procedure, or nil.
+	procedure atomic.Value
 	// exportStage is the tree's tree.ExportStage.
 	exportStage atomic.Uint32
+	// isExportDue is true if the tree has been frozen since CompleteExports last wrote it.
+	isExportDue atomic.Bool
 
 	// Only the node's event loop uses the remaining fields.
 

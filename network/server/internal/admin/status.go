@@ -27,6 +27,7 @@ func (s *Service) serveStatus(r *request) (any, error) {
 			status.Keys = len(m.Values)
 		case *tree.Tree:
 			status.Revision, status.Keys = uint64(m.Zxid), m.Nodes.Count
+			status.Procedure = m.Procedure()
 		case *kv.Journal:
 			status.Revision, status.Keys = m.Revision, m.Values.Count
 		}
@@ -39,6 +40,7 @@ func (s *Service) serveStatus(r *request) (any, error) {
 	if identity := r.driver.Identity(); identity != bootstrap.Unstated {
 		status.Identity = identity.String()
 	}
+	status.HistorySince = s.oldestHistory()
 	status.DiskStall = s.DiskStall()
 	for _, peer := range r.driver.Stats().Peers {
 		if peer.Connected {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"path"
-	"slices"
 	"strconv"
 	"time"
 
@@ -40,131 +38,15 @@ func (s *Service) addTreeEndpoints(mux *http.ServeMux) {
 	}
 }
 
-// These are the versions of the wire format that have added commands.
-const (
-	operatorCommandsVersion = 7 // tree.Graft, tree.Export and tree.LimitSessions
-	recordLoginVersion      = 8
-)
-
-// checkPeersAreUpgraded returns an error if a peer is known to run a version that would stop at a command of the given one.
-func checkPeersAreUpgraded(driver *tcp.Driver, version uint16) error {
-	for _, peer := range driver.Stats().Peers {
-		if peer.Version != 0 && peer.Version < version {
-			return adminapi.NewError(protocols.Conflict, fmt.Sprintf("node %d runs an older version, which cannot do this", peer.ID), "upgrade all servers first")
-		}
-	}
-	return nil
-}
-
-// A tree.Graft has at most this many znodes, and ends with the znode that exceeds these bytes. Clients wait while it is executed.
-const (
-	graftZnodesMax = 2000
-	graftBytesMax  = 512 << 10
-)
-
-// graftBuilder collects the znodes of the next tree.Graft. A container, or a znode with a time to live, may be deleted
-// before the graft that has its children. So that graft has it again.
-type graftBuilder struct {
-	tree.Graft
-	bytes int
-	// expirable holds all such znodes so far, and isPresent tells which of them the graft has, by their paths.
-	expirable map[string]tree.Znode
-	isPresent map[string]bool
-}
-
-func newGraftBuilder(root string) *graftBuilder {
-	return &graftBuilder{Graft: tree.Graft{Root: root}, expirable: map[string]tree.Znode{}, isPresent: map[string]bool{}}
-}
-
-func (b *graftBuilder) add(z tree.Znode) {
-	if parent, isExpirable := b.expirable[path.Dir(z.Path)]; isExpirable && !b.isPresent[parent.Path] {
-		b.add(parent)
-	}
-	if z.Container || z.TTL > 0 {
-		b.expirable[z.Path], b.isPresent[z.Path] = z, true
-	}
-	b.Nodes, b.bytes = append(b.Nodes, z), b.bytes+z.Size()
-}
-
-func (b *graftBuilder) isFull() bool {
-	return len(b.Nodes) >= graftZnodesMax || b.bytes >= graftBytesMax
-}
-
-// take returns the graft, and begins the next.
-func (b *graftBuilder) take() tree.Graft {
-	graft := tree.Graft{Root: b.Root, Nodes: b.Nodes, Time: time.Now().UnixMilli()}
-	b.Nodes, b.bytes = nil, 0
-	clear(b.isPresent)
-	return graft
-}
-
-// restoreSubtree writes the znodes at and below root from the backup in r's body to the cluster, which may be in use.
-func (s *Service) restoreSubtree(r *request, root string) (result adminapi.RestoreResult, err error) {
-	if !tree.ValidPath(root) || tree.IsInSubtree(root, "/zookeeper") || r.URL.Query().Has("above") {
-		return result, adminapi.NewError(adminapi.BadRequest, fmt.Sprintf("the subtree %q cannot be restored", root), "give a path such as /app, outside /zookeeper, and no zxid")
-	}
-	if err := checkPeersAreUpgraded(r.driver, operatorCommandsVersion); err != nil {
-		return result, err
-	}
-	graft := newGraftBuilder(root)
-	flush := func() error {
-		// With a client ID, the result would stay in all later snapshots, and keep servers from being downgraded.
-		answer, err := s.execute(r, "restore", s.submitOnce, graft.take())
-		done, _ := answer.(tree.GraftResult)
-		if done.IsRefused {
-			return adminapi.NewError(protocols.Conflict, "the cluster is being restored or has been exported", "complete or cancel that first")
-		}
-		result.Written, result.Changed, result.Skipped = result.Written+done.Created+done.Changed, result.Changed+done.Changed, result.Skipped+done.Skipped
-		return err
-	}
-	r.setReadDeadline(time.Now().Add(ioTimeout))
-	_, _, err = adminapi.ReadBackup(r.Body, func(_ adminapi.BackupHeader, part adminapi.BackupPart) error {
-		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
-		if len(part.Puts) > 0 {
-			return wrongStoreError("keys", "znodes")
-		}
-		for _, z := range part.Znodes {
-			isInside := tree.IsInSubtree(z.Path, root) && !tree.IsInSubtree(z.Path, "/zookeeper")
-			if isInside || tree.IsInSubtree(root, z.Path) {
-				graft.add(z)
-			}
-			if !isInside { // The ancestors wait, so that nothing is written if the backup lacks the subtree.
-				continue
-			}
-			if result.Count++; graft.isFull() {
-				if err := flush(); err != nil {
-					return err
-				}
-			}
-		}
-		return nil
-	})
-	if err == nil && result.Count == 0 {
-		err = adminapi.NewError(adminapi.NotFound, "the backup has no znode "+root, "take one from before it was deleted; quorumlab data log shows when that was")
-	} else if err == nil && len(graft.Nodes) > 0 {
-		err = flush()
-	}
-	return result, err
-}
-
-// LimitSessions makes the tree's tree.Tree.SessionsMax the given value whenever this node leads and all peers are up, until ctx is canceled.
+// LimitSessions makes the tree's tree.Tree.SessionsMax the given value whenever this node leads, until ctx is canceled.
 func (s *Service) LimitSessions(ctx context.Context, wanted int) {
-	const secondsUntilWarning = 10
-	secondsWaited := 0
 	for s.config.Store == TreeStore && tcp.Sleep(ctx, time.Second) {
 		driver, current := s.driver.Load(), wanted
-		mayBeOlder := func(peer tcp.PeerStats) bool { return !peer.Connected || peer.Version < operatorCommandsVersion }
 		if driver == nil || !s.roles.get().isLeader {
 			continue
 		}
 		driver.Inspect(ctx, func(node protocols.Node, _ time.Duration) { current = stateMachineOf(node).(*tree.Tree).SessionsMax })
-		switch {
-		case current == wanted:
-		case slices.ContainsFunc(driver.Stats().Peers, mayBeOlder):
-			if secondsWaited++; secondsWaited == secondsUntilWarning {
-				s.config.Log.Warn("the configured limit on sessions takes effect only once all peers are up and upgraded", "hint", "the metric global_sessions_limit shows the limit in force")
-			}
-		default:
+		if current != wanted {
 			submitCtx, cancel := context.WithTimeout(ctx, defaultTimeout)
 			s.submitOnce(submitCtx, tree.LimitSessions{Max: wanted}) // After a failure the next round tries again.
 			cancel()
@@ -185,9 +67,6 @@ func (s *Service) RecordLogin(ctx context.Context, login tree.RecordLogin) (verd
 	if verdict != tree.LoginAccepted { // Whoever repeats a known login must not be able to fill the log.
 		return verdict, nil
 	}
-	if err := checkPeersAreUpgraded(driver, recordLoginVersion); err != nil {
-		return 0, err
-	}
 	answer := s.submitIdempotent(ctx, login)
 	verdict, isAnswered := answer.Result.(tree.LoginVerdict)
 	if !isAnswered {
@@ -201,8 +80,13 @@ func (s *Service) copyTree(r *request) (*tree.Tree, error) {
 	if err := s.catchUp(r); err != nil {
 		return nil, err
 	}
+	return copyLocalTree(r.Context(), r.driver)
+}
+
+// copyLocalTree is like copyTree, but does not catch up.
+func copyLocalTree(ctx context.Context, driver *tcp.Driver) (*tree.Tree, error) {
 	var snapshot protocols.Record
-	if !r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) { snapshot = stateMachineOf(node).Snapshot() }) {
+	if !driver.Inspect(ctx, func(node protocols.Node, _ time.Duration) { snapshot = stateMachineOf(node).Snapshot() }) {
 		return nil, stoppedError()
 	}
 	t := tree.New()

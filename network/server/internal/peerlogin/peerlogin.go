@@ -11,8 +11,7 @@
 // nothing that follows it.
 //
 // Whoever has the address of a stopped server could pass the logins that arrive there on to another
-// server. So the dialer's nonce is NODE/RANDOM, and only that node accepts it. Earlier versions neither
-// name a node nor mind one.
+// server. So the dialer's nonce is NODE/RANDOM, and only that node accepts it.
 package peerlogin
 
 import (
@@ -162,9 +161,9 @@ func verifyLogin(raw net.Conn, self protocols.NodeID, passwords map[string]strin
 	}
 	_, rspauth, rejection := digestmd5.Verify(response, nonce, passwords)
 	node := digestmd5.IntendedPeer(response)
-	if rejection == nil && node != "" && node != fmt.Sprintf("%d", self) {
+	if rejection == nil && node != fmt.Sprintf("%d", self) {
 		rspauth = ""
-		rejection = fmt.Errorf("its login is for node %s, so it has a wrong address or passes on the login of another", node)
+		rejection = fmt.Errorf("its login is for node %q, so it has a wrong address or passes on the login of another", node)
 	}
 	if _, err = raw.Write(encodeToken(rspauth)); rejection != nil {
 		return fmt.Errorf("%w by SASL: %w", tcp.ErrLogin, rejection)

@@ -49,8 +49,7 @@ func TestAcceptorReadsNothingAfterAFailedLogin(t *testing.T) {
 }
 
 func TestLoginCountsOnlyAtItsNode(t *testing.T) {
-	const earlierVersion = "NONCE"
-	for cnonce, want := range map[string]string{digestmd5.PeerNonce("1"): "data", digestmd5.PeerNonce("3"): "", earlierVersion: "data"} {
+	for cnonce, want := range map[string]string{digestmd5.PeerNonce("1"): "data", digestmd5.PeerNonce("3"): "", "NAMES-NO-NODE": ""} {
 		near, far := net.Pipe()
 		go func() {
 			challenge, _ := exchange(near, []byte(magic))

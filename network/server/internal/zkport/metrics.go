@@ -39,15 +39,14 @@ func (s portStatus) metrics() []metric.Metric {
 		metric.NewGauge("znode_count", s.Nodes), metric.NewGauge("ephemerals_count", s.Ephemerals), metric.NewGauge("approximate_data_size", s.DataBytes),
 		metric.NewGauge("watch_count", s.Watches), metric.NewGauge("global_sessions", s.Sessions), metric.NewGauge("quorum_size", s.Members),
 		metric.NewGauge("watch_bytes", s.WatchBytes), metric.NewGauge("watch_bytes_limit", s.WatchBytesMax), metric.NewGauge("global_sessions_limit", s.SessionsMax))
+	all = append(all, metric.NewGauge("tree_bytes", s.TreeBytes))
+	if s.TreeQuota > 0 {
+		all = append(all, metric.NewGauge("tree_bytes_limit", s.TreeQuota))
+	}
 	if s.Role != "leader" { // Monitors find the leader by the remaining metrics.
 		return all
 	}
 	all = append(all, metric.NewGauge("learners", s.Followers+s.Observers), metric.NewGauge("synced_followers", s.Followers), metric.NewGauge("synced_observers", s.Observers))
-	if s.HasBudget {
-		all = append(all, metric.NewGauge("request_budget_in_force", 1))
-	} else {
-		all = append(all, metric.NewGauge("request_budget_in_force", 0))
-	}
 	if syncs, ok := s.countPendingSyncs(); ok {
 		all = append(all, metric.NewGauge("pending_syncs", syncs))
 	}

@@ -114,7 +114,8 @@ func TestClusterBackup(t *testing.T) {
 			if code, _, errText := c.run("cluster", "backup", "--force", file); code != cli.ExitInconclusive || !strings.Contains(errText, "n1  gives no backup") || !strings.Contains(errText, "n3  epoch") {
 				t.Errorf("without a quorum: code %d, %s", code, errText)
 			}
-			c.mustRun("cluster", "backup", "--force", "--local", "3", file)
+			file += "-local" // The first file is from another cluster.
+			c.mustRun("cluster", "backup", "--local", "3", file)
 			if a, b := c.restoreIntoNewCluster(file, "--protocol", protocol); a != 1000000 || b != 1000000 {
 				t.Errorf("of a node alone are restored %d and %d", a, b)
 			}

@@ -142,7 +142,8 @@ func TestClusterBackupOfTree(t *testing.T) {
 		c.mustRun("cluster", "crash", node)
 	}
 	c.mustRun("cluster", "restart", "3")
-	c.mustRun("cluster", "backup", "--force", "--local", "3", file)
+	file += "-local" // The first file is from another cluster.
+	c.mustRun("cluster", "backup", "--local", "3", file)
 	if saved, err := os.ReadFile(file); err != nil || !strings.Contains(string(saved), `{"path":"/last",`) {
 		t.Errorf("of a node alone is saved %.2000s, %v", saved, err)
 	}

@@ -17,12 +17,12 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// keptData holds what the first build with stable formats wrote. Every later build must read it, so
+// keptData holds what builds before the first release wrote. Every later build must read it, so
 // these files are never regenerated; a new version of a format adds a folder beside this one.
 //
 // For each protocol, three nodes ran `kv put keyN valueN` for N from 1 to 7, with a snapshot after
 // every few writes. simulated.jsonl.gz is the trace of `run cap-partition`.
-const keptData = "testdata/format-6"
+const keptData = "testdata/format-7"
 
 var keptProtocols = []string{"zookeeper", "paxos", "raft"}
 

@@ -2,6 +2,8 @@ package clustercmd
 
 import (
 	"context"
+	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"quorumlab/checker/effort"
@@ -36,25 +39,49 @@ func readServerFile(t *testing.T, name string, programs ...string) string {
 	return string(text)
 }
 
-// TestOperatorsGuide runs the guide's blocks of the kind "shell" as one script. It needs the guide's ports.
-func TestOperatorsGuide(t *testing.T) {
-	guide := readServerFile(t, "README.md", "bash", "openssl", "curl")
-	script := `set -ex; trap 'jobs -p | xargs -r kill; tail -n 5 ./*.log' EXIT; trap exit TERM`
-	for _, block := range regexp.MustCompile("(?s)```shell(\n.*?)\n```").FindAllStringSubmatch(guide, -1) {
-		script += block[1]
+// writeBlocks puts each block of commands or settings in the runbooks into a file of the folder blocks in dir.
+func writeBlocks(t *testing.T, dir string) {
+	blocks := fstest.MapFS{}
+	pages, _ := fs.Glob(os.DirFS(serverFolder), "runbooks/*.md")
+	for _, page := range append(pages, "README.md") {
+		text := readServerFile(t, page, "bash", "openssl", "curl")
+		for i, block := range regexp.MustCompile("(?s)```(?:shell|properties|jaas)\n(.*?)```").FindAllStringSubmatch(text, -1) {
+			blocks[fmt.Sprint("blocks/", strings.TrimSuffix(filepath.Base(page), "md"), i+1)] = &fstest.MapFile{Data: []byte(block[1])}
+		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	if err := os.CopyFS(dir, blocks); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestRunbooks needs the ports 228N, 288N and 808N.
+func TestRunbooks(t *testing.T) {
+	dir := t.TempDir()
+	writeBlocks(t, dir)
+	script, err := filepath.Abs("testdata/runbooks.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	session := exec.CommandContext(ctx, "bash", "-c", script)
-	session.Dir, session.Env = t.TempDir(), append(os.Environ(), "no_proxy=localhost")
+	session := exec.CommandContext(ctx, "bash", script)
+	session.Dir, session.Env = dir, append(os.Environ(), "no_proxy=localhost")
 	session.Cancel, session.WaitDelay = func() error { return session.Process.Signal(syscall.SIGTERM) }, 10*time.Second
 	output, err := session.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	for _, want := range []string{`\nquorumlab_certificate_expiry`, `cluster members\n[^+]*5`, `\nhello\n`} {
-		if !regexp.MustCompile(want).Match(output) {
-			t.Errorf("the output lacks %s:\n%s", want, output)
+}
+
+func TestEachAlertNamesARunbook(t *testing.T) {
+	rules, err := os.ReadFile(filepath.Join(serverFolder, "deploy/alerts.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, rule := range strings.Split(string(rules), "- alert: ")[1:] {
+		_, page, _ := strings.Cut(rule, "runbook: ")
+		if _, err := os.ReadFile(filepath.Join(moduleRoot, strings.TrimSpace(page))); err != nil {
+			t.Errorf("%s%v", rule, err)
 		}
 	}
 }

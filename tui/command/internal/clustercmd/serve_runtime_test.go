@@ -70,7 +70,9 @@ func TestServerDoesNotInheritTheSimulatorsMemoryLimit(t *testing.T) {
 	}
 	defer response.Body.Close()
 	metrics, _ := io.ReadAll(response.Body)
-	if want := "go_memlimit_bytes 9223372036854775807\n"; !strings.Contains(string(metrics), want) {
-		t.Errorf("the metrics lack %q", want)
+	// The server's own limit follows the machine.
+	_, rest, _ := strings.Cut(string(metrics), "\ngo_memlimit_bytes ")
+	if limit, _, _ := strings.Cut(rest, "\n"); limit == "" || limit == "2147483648" {
+		t.Errorf("the limit is %q", limit)
 	}
 }

@@ -66,7 +66,7 @@ func TestRecursiveDeleteIsUndone(t *testing.T) {
 		t.Fatalf("the log does not say who has deleted the znode:\n%s", log)
 	}
 	before := ".@before:" + found[1]
-	s.mustSucceed("quorumlab data backup " + before + " - | quorumlab cluster restore - --subtree /app $admin")
+	s.mustSucceed("quorumlab data backup .@before:/app - | quorumlab cluster restore - --subtree /app $admin")
 	s.mustSucceed("quorumlab data diff " + before + " . /app")
 	if got := k.call(tree.Operation{Op: tree.GetData, Path: "/app/queue"}); got.Data != "precious" || got.Stat.Version != 1 {
 		t.Errorf("the znode has been restored as %+v", got)
@@ -163,4 +163,26 @@ func TestSnapshotCommandFillsANewServer(t *testing.T) {
 	if got := to.mustRun("kv get greeting"); got != "hello\n" {
 		t.Errorf("the value is %q", got)
 	}
+}
+
+func TestExportThatZooKeeperWouldDamageIsRefused(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start(superDigestLine)
+	s.await("GET /readyz", "ok\n")
+	k, _ := s.connect(zookeeper.ConnectRequest{})
+	k.call(tree.Operation{Op: tree.CreateTTL, Path: "/lease", Flags: tree.WithTTL, TTL: 1e9, ACL: tree.OpenACL()})
+	s.mustSucceed("quorumlab cluster export $admin 2>&1 | grep 'extendedTypesEnabled=true, or'")
+	k.call(tree.Operation{Op: tree.CloseSession}) // The connection has not been disturbed.
+	s.mustSucceed("echo extendedTypesEnabled=true >>zoo.cfg && quorumlab cluster export $admin")
+}
+
+func TestEmptyBackupReplacesNoOther(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start(superDigestLine)
+	s.mustRun("kv put a precious")
+	s.mustSucceed("quorumlab cluster backup b $admin")
+	s.mustRun("kv delete a")
+	s.mustSucceed("! quorumlab cluster backup b --force $admin && grep precious b")
 }

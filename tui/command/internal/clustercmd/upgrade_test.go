@@ -25,9 +25,11 @@ import (
 )
 
 // upgradeEdits turn the source of this program into that of a later version, by the compatibility rules of
-// package codec: they add a message that leaders send, and fields at the end of a message, a log record and
+// package codec: they raise the wire version, add a message that leaders send, and fields at the end of a message, a log record and
 // a part of snapshots. Each pattern must match exactly once in the non-test files of its package.
 var upgradeEdits = []struct{ dir, pattern, replacement string }{
+	{"network/tcp", `\tProtocolVersion = \d+`, "$0 + 1"},
+
 	{"protocols/kv", `(?s)(type Session struct \{.*?)\n\}`, "$1\nAdded string\n}"},
 	{"protocols/kv", `(append\(s.Open, Session\{.*)\}`, `$1, Added: "of a later version"}`},
 

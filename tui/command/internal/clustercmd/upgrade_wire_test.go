@@ -5,8 +5,6 @@ import (
 	"io"
 	"log"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,28 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"quorumlab/network/tcp"
-	"quorumlab/tui/command/internal/cli"
 )
-
-// buildEarlierWire builds the last commit that had the oldest wire format that this one speaks, and returns the executable's path.
-func buildEarlierWire(t *testing.T) string {
-	t.Helper()
-	dir := t.TempDir()
-	run := func(line string) (string, error) {
-		command := exec.Command("sh", "-c", line, "sh", dir, cli.ProgramName)
-		command.Dir = "../../../.."
-		output, err := command.CombinedOutput()
-		return strings.TrimSpace(string(output)), err
-	}
-	if isShallow, _ := run("git rev-parse --is-shallow-repository"); isShallow != "false" {
-		t.Skip("this copy of the source lacks its history")
-	}
-	successor := fmt.Sprintf(`$(git log --format=%%H -G '^\sProtocolVersion = %d$' -- network/tcp | tail -n 1)`, tcp.OldestProtocolVersion+1)
-	if output, err := run(`git archive "` + successor + `^" | tar -x -C "$1" && go build -C "$1" -o "$2" .`); err != nil {
-		t.Fatalf("%v: %s", err, output)
-	}
-	return filepath.Join(dir, cli.ProgramName)
-}
 
 // startSessions is like startWriters, with ZooKeeper's clients. Each writes to an ephemeral znode, so it also notices a lost session.
 func (c *testCluster) startSessions(clients int) *writers {
@@ -83,27 +60,27 @@ func (l *writers) runSession(conn *zk.Conn, path string) {
 	l.t.Logf("%s: %d writes", path, version)
 }
 
-// An ensemble under load goes to a real earlier program, to this one, and back, one server at a time.
+// An ensemble under load goes to a program with the next wire version, and back, one server at a time.
 func TestRollingUpgradeAcrossWireVersions(t *testing.T) {
 	if os.Getenv("QUORUMLAB_LARGE") == "" {
-		t.Skip("set QUORUMLAB_LARGE=1: it builds an earlier version of the program")
+		t.Skip("set QUORUMLAB_LARGE=1: it builds another version of the program")
 	}
 	this, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	earlier := buildEarlierWire(t)
+	later := buildLater(t)
 	c := startCluster(t, "--set", "snapCount=100", "--set", "commitLogCount=5")
 	l := c.startSessions(4)
 	defer l.clients.Wait()
 	defer l.stop.Store(true)
-	for _, program := range []string{earlier, this, earlier} {
+	for _, program := range []string{later, this} {
 		before := len(c.log(1))
 		for node := 1; node <= 3; node++ {
 			c.replaceProgram(node, program, l)
 		}
-		for _, version := range []int{tcp.OldestProtocolVersion, tcp.ProtocolVersion} {
-			if program == this && !strings.Contains(c.log(1)[before:], fmt.Sprint("wire=", version)) {
+		for _, version := range []int{tcp.ProtocolVersion, tcp.ProtocolVersion + 1} {
+			if program == later && !strings.Contains(c.log(1)[before:], fmt.Sprint("wire=", version)) {
 				t.Errorf("node 1 has never spoken version %d:\n%s", version, c.log(1)[before:])
 			}
 		}

@@ -1,6 +1,7 @@
 package servercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,7 +46,7 @@ func newClusterBackup(a *App) *cobra.Command {
 			"  (umask 077; curl -f --user ops http://10.0.0.1:4301/backup > monday.jsonl)",
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
-	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists, unless the new backup is incomplete")
+	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists, unless the new backup is incomplete, empty, or of another ensemble")
 	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, args []string) error {
 		if holdsData(args[0]) && !force {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
@@ -96,10 +97,13 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 	}
 	if err := replace(name, func(w io.Writer) (err error) {
 		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
-		if warning := incompleteWarning(header); err == nil && warning != "" && isReplacement {
+		if err != nil || !isReplacement {
+			return err
+		}
+		if warning := cmp.Or(incompleteWarning(header), whyIrreplaceable(name, header, count)); warning != "" {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is not replaced, because %s\n  hint: name another file", name, warning)}
 		}
-		return err
+		return nil
 	}); err != nil {
 		return err
 	}
@@ -115,6 +119,31 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning + "\n  hint: take it from a node that has all data, if there is one")}
 	}
 	return nil
+}
+
+// whyIrreplaceable says why a backup with the given header and number of entries must not replace the named file, or
+// returns "". A scheduled job goes on after an ensemble has lost its disks and has been formed anew.
+func whyIrreplaceable(name string, header adminapi.BackupHeader, count int) string {
+	file, err := os.Open(name)
+	if err != nil {
+		return fmt.Sprint("it cannot be read: ", err)
+	}
+	defer file.Close()
+	emptyCount := 0
+	if nodeconfig.IsZooKeeper(header.Protocol) {
+		emptyCount = tree.New().Nodes.Count
+	}
+	former, formerCount, err := adminapi.ReadBackup(file, nil)
+	switch {
+	case err != nil: // It is no intact backup.
+	case former.Identity == "" && header.Identity != "":
+		return "it was not taken from a running ensemble, and may be of another one"
+	case former.Cluster != header.Cluster || former.Identity != header.Identity:
+		return "it is a backup of another ensemble"
+	case count <= emptyCount && formerCount > count:
+		return "it has data, and the ensemble is empty"
+	}
+	return ""
 }
 
 // incompleteWarning returns a warning if the node that wrote a backup lacked data or could not verify it,
@@ -169,6 +198,7 @@ func (a *App) printReplicaPositions(ctx context.Context, adminAddresses []string
 func newClusterRestore(a *App) *cobra.Command {
 	var aboveZxid int64
 	var subtree string
+	var isDryRun bool
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster, or a subtree of it into one in use", Args: cli.OneArg("a file"),
 		Long: "Restore writes a backup into a running cluster that has no keys, through its log, some keys at a\n" +
@@ -181,15 +211,20 @@ func newClusterRestore(a *App) *cobra.Command {
 			"the old cluster assigned, or one into which the backup was restored before. If a clock is or was\n" +
 			"wrong, or an earlier restore used --above-zxid, use that flag with a zxid that no client has seen.\n\n" +
 			"With --subtree the cluster may be in use. Missing znodes are created with their former data, ACLs and\n" +
-			"versions, and the others get their former data and ACL. None is deleted, and watchers are notified. A large\n" +
-			"subtree takes several steps, between which clients see a part of it.\n\n" +
+			"versions, and the others get their former data, ACL, kind and time to live. So do the subtree's quotas. None is\n" +
+			"deleted, and watchers are notified. The changes are listed first. A large subtree takes several steps, between\n" +
+			"which clients see a part of it. If this command is interrupted, the cluster completes it or changes nothing.\n\n" +
 			"The name - is the standard input. The admin address does the same for PUT /backup and /backup?subtree=PATH.",
 		Example: "  quorumlab cluster restore monday.jsonl --servers zk1:8080\n" +
 			"  quorumlab cluster restore monday.jsonl --subtree /app\n  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
 	}
 	cmd.Flags().Int64Var(&aboveZxid, "above-zxid", 0, "assign only zxids above this `zxid`, whatever the clock says")
 	cmd.Flags().StringVar(&subtree, "subtree", "", "restore only the znodes at and below this `path`, into a cluster that may be in use")
+	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "with --subtree: only list what would change")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		if isDryRun && subtree == "" {
+			return cli.UsageError("add --subtree PATH", "only the restore of a subtree has a dry run")
+		}
 		if cmd.Flags().Changed("subtree") && !tree.ValidPath(subtree) {
 			return cli.UsageError("for example /app", "--subtree: %q is not the path of a znode", subtree)
 		}
@@ -202,7 +237,7 @@ func newClusterRestore(a *App) *cobra.Command {
 		}
 		defer file.Close()
 		if subtree != "" {
-			return a.restoreSubtree(ctx, c, file, subtree)
+			return a.restoreSubtree(ctx, c, file, subtree, isDryRun)
 		}
 		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file, aboveZxid)
 		if err != nil {
@@ -216,17 +251,34 @@ func newClusterRestore(a *App) *cobra.Command {
 	})
 }
 
-// restoreSubtree writes the znodes at and below root from a backup into a cluster, and prints what it has done.
-func (a *App) restoreSubtree(ctx context.Context, c Cluster, backup io.ReaderAt, root string) error {
-	restored, err := adminapi.RestoreSubtree(ctx, c.AdminAddresses(), backup, root)
+// restoreSubtree lists what the restore of the znodes at and below root would change, and then does it unless isDryRun is true.
+func (a *App) restoreSubtree(ctx context.Context, c Cluster, backup io.ReaderAt, root string, isDryRun bool) error {
+	result, err := adminapi.RestoreSubtree(ctx, c.AdminAddresses(), backup, root, true)
 	if err != nil {
 		return restoreError(err)
 	}
-	a.Hint("the backup has %s at and below %s; %d created, %d given back their former data or ACL",
-		cli.Plural(restored.Count, "znode"), root, restored.Written-restored.Changed, restored.Changed)
-	if restored.Skipped > 0 {
-		return Failure(fmt.Errorf("%s could not be restored: an ephemeral znode is in the way, or a client has deleted a parent meanwhile\n"+
-			"  hint: stop the clients that use %s, and run this command again", cli.Plural(restored.Skipped, "znode"), root))
+	for _, change := range result.Changes {
+		fmt.Fprintln(a.Out, strings.TrimSpace(fmt.Sprintf("%-6s  %s  %s", change.Action, quoteIfOdd(change.Path), strings.Join(change.Fields, ", "))))
+	}
+	if unlisted := result.Written + result.Skipped - len(result.Changes); unlisted > 0 {
+		fmt.Fprintf(a.Out, "and %d more\n", unlisted)
+	}
+	a.Hint("the backup has %s for %s: %d to create, %d to revert, %d to skip", cli.Plural(result.Count, "znode"), root, result.Written-result.Changed, result.Changed, result.Skipped)
+	if result.Kept > 0 {
+		a.Hint("the backup lacks %s of this subtree, which will stay; quorumlab data diff lists them", cli.Plural(result.Kept, "znode"))
+	}
+	if isDryRun {
+		a.Hint("nothing was changed")
+		return nil
+	}
+	if result, err = adminapi.RestoreSubtree(ctx, c.AdminAddresses(), backup, root, false); err != nil {
+		return restoreError(err)
+	}
+	a.Hint("%d created, %d reverted", result.Written-result.Changed, result.Changed)
+	if result.Skipped > 0 {
+		paths := cli.Map(result.Changes, func(change tree.GraftChange) string { return quoteIfOdd(change.Path) })
+		return Failure(fmt.Errorf("%s could not be restored, because an ephemeral znode is in the way: %s\n"+
+			"  hint: stop the client that owns it, and run this command again", cli.Plural(result.Skipped, "znode"), strings.Join(paths, " ")))
 	}
 	return nil
 }

@@ -19,13 +19,13 @@ func newClusterExport(a *App) *cobra.Command {
 	}}
 	cmd := &cobra.Command{
 		Use: "export", Short: "End the service, and leave the data and the sessions for Apache ZooKeeper", Args: cli.NoArgs,
-		Long: "Export is the way back to Apache ZooKeeper. All servers must be up and named. It first has the clients\n" +
+		Long: "Export is the way back to Apache ZooKeeper. Name all servers; a majority must be up. It first has the clients\n" +
 			"reconnect twice, to give them the passwords that ZooKeeper expects. Then the ensemble stops serving, and each\n" +
 			"server writes the same snapshot to the folder version-2 in its dataDir. Folders of that name are moved aside.\n\n" +
 			"Stop all servers then, and start ZooKeeper with the same zoo.cfg. If that takes less than their session\n" +
 			"timeout, clients just reconnect. Until ZooKeeper has been started, --cancel lets the ensemble serve again.\n\n" +
-			"Check beforehand that ZooKeeper can run with that file. Unlike this server, it needs initLimit and syncLimit,\n" +
-			"serverCnxnFactory for TLS, and authProvider for SASL.",
+			"The export is refused if a zoo.cfg lacks a line that ZooKeeper needs. If this command is interrupted, the\n" +
+			"ensemble withdraws the export, or completes it if it has stopped serving. Without a majority, use `data export`.",
 		Example: "  quorumlab cluster export --servers zk1:8080,zk2:8080,zk3:8080",
 	}
 	cmd.Flags().DurationVar(&options.Wait, "wait", time.Minute, "how long clients may take to reconnect before the export is canceled")
@@ -48,7 +48,10 @@ func newClusterExport(a *App) *cobra.Command {
 		}
 		for i, files := range exported.Files {
 			fmt.Fprintf(a.Out, "%s  %s  %s and %s at zxid %#x\n",
-				c.AdminAddresses()[i], files.Folder, cli.Plural(files.Znodes, "znode"), cli.Plural(files.Sessions, "session"), files.Zxid)
+				exported.Addresses[i], files.Folder, cli.Plural(files.Znodes, "znode"), cli.Plural(files.Sessions, "session"), files.Zxid)
+		}
+		if len(exported.Missing) > 0 {
+			a.Hint("the voters %s may have no export: start ZooKeeper there only once the others serve, and never this server again", ensemble.FormatNodes(exported.Missing))
 		}
 		if exported.Unprepared > 0 {
 			a.Hint("up to %s will be lost", cli.Plural(exported.Unprepared, "session"))

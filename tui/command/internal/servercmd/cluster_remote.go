@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/ensemble"
@@ -95,8 +96,14 @@ func writeRemoteStatus(w io.Writer, s *ensemble.Status) {
 			continue
 		}
 		fmt.Fprintf(w, "n%d  %s  %-22s epoch %-4s revision %d", node.ID, node.Admin, DescribeRole(node.Report), display.Term(node.Report.Epoch), node.Report.Revision)
+		if since := node.Report.HistorySince; !since.IsZero() {
+			fmt.Fprint(w, "  history since ", since.Add(time.Second).Format(time.RFC3339)) // The format rounds down.
+		}
 		if node.Report.Recovering {
 			fmt.Fprint(w, "  recovering")
+		}
+		if node.Report.Procedure != "" {
+			fmt.Fprintf(w, "  %s in progress", node.Report.Procedure)
 		}
 		if problem != "" {
 			fmt.Fprint(w, "  not ready: ", problem)

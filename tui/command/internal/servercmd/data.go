@@ -10,6 +10,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,8 @@ import (
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/offline"
+	"quorumlab/network/server/zkfolder"
+	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -25,7 +28,8 @@ import (
 // sourceHelp is the paragraph of help that says what the subcommands of `data` read.
 const sourceHelp = "A SOURCE is a server's dataDir, a backup, or - for a backup on the standard input. The server may be\n" +
 	"running. A folder may be followed by a point in its history: @0x5a1 for a zxid, @2026-12-31T08:15:00Z for a\n" +
-	"time, or @before:0x5a1 for the moment before either. A folder is one server's view: that server may lag,\n" +
+	"time, or @before:0x5a1 for the moment before either. @before:/app is the moment before a client last began to\n" +
+	"delete /app with its children. A folder is one server's view: that server may lag,\n" +
 	"and its last writes may not have been committed, nor those before a gap in its history."
 
 // gapWarning is shown where a folder's history is incomplete.
@@ -45,10 +49,10 @@ func (a *App) NewData() *cobra.Command {
 		Long: "Data reads a server's files or a backup, and changes nothing. A server keeps old snapshots and logs as\n" +
 			"autopurge.snapRetainCount and autopurge.purgeInterval say, so you can see who deleted a znode, and get it back.\n\n" + sourceHelp,
 		Example: "  quorumlab data log /var/lib/zookeeper /app\n" +
-			"  quorumlab data backup /var/lib/zookeeper@before:0x5a1 - | quorumlab cluster restore - --subtree /app",
+			"  quorumlab data backup /var/lib/zookeeper@before:/app - | quorumlab cluster restore - --subtree /app --dry-run",
 	}
 	cmd.PersistentFlags().StringVar(&f.logs, "logs", "", "the server's dataLogDir, if the log has been moved or copied from where the `folder` says")
-	return cli.Group(cmd, " of data", newDataVerify(f), newDataList(f), newDataLog(f), newDataDiff(f), newDataBackup(f))
+	return cli.Group(cmd, " of data", newDataVerify(f), newDataList(f), newDataLog(f), newDataDiff(f), newDataBackup(f), newDataExport(f))
 }
 
 // isFolder reports whether a name is that of a folder.
@@ -58,9 +62,15 @@ func isFolder(name string) bool {
 }
 
 // readState returns the state that an argument SOURCE names.
-func (f *dataFlags) readState(source string) (offline.State, error) {
+func (f *dataFlags) readState(ctx context.Context, source string) (offline.State, error) {
 	name, point := source, offline.Point{}
-	if _, err := os.Stat(source); err != nil && strings.Contains(source, "@") {
+	if folder, path, isPath := strings.Cut(source, "@before:/"); isPath && isFolder(folder) {
+		zxid, err := f.findDeletion(ctx, folder, "/"+path)
+		if err != nil {
+			return offline.State{}, err
+		}
+		name, point = folder, offline.Point{Zxid: zxid - 1}
+	} else if _, err := os.Stat(source); err != nil && strings.Contains(source, "@") {
 		at := strings.LastIndexByte(source, '@')
 		if point, err = offline.ParsePoint(source[at+1:]); err != nil {
 			return offline.State{}, err
@@ -87,6 +97,36 @@ func (f *dataFlags) readState(source string) (offline.State, error) {
 		return state, Failure(cli.WithFileName(name, err))
 	}
 	return state, cli.WithFileName(name, err)
+}
+
+// findDeletion returns the zxid at which the last deletion of the subtree at root began, in the named folder. If
+// that is not certain, the error lists the candidates.
+func (f *dataFlags) findDeletion(ctx context.Context, name, root string) (int64, error) {
+	const suspectsShown = 10
+	if !tree.ValidPath(root) {
+		return 0, cli.UsageError("for example /app/config", "%q is not the path of a znode", root)
+	}
+	folder, err := offline.OpenFolder(name, f.logs)
+	if err != nil {
+		return 0, err
+	}
+	deletions, err := folder.Deletions(ctx, root)
+	if err != nil {
+		return 0, err
+	}
+	suspects, isCertain := offline.Suspects(deletions, root)
+	if isCertain {
+		f.Hint("the deletion of %s began with  %s", cli.Plural(suspects[0].Znodes, "znode"), describeChange(&suspects[0].First))
+		return suspects[0].First.Zxid, nil
+	}
+	problem := "it is not certain which deletion is meant; these are the largest:"
+	if len(suspects) == 0 {
+		problem = fmt.Sprintf("no client has deleted %s within the history of %s", root, name)
+	}
+	for _, d := range suspects[:min(len(suspects), suspectsShown)] {
+		problem += fmt.Sprintf("\n    %s, from  %s", cli.Plural(d.Znodes, "znode"), describeChange(&d.First))
+	}
+	return 0, Failure(fmt.Errorf("%s\n  hint: write %s@before:ZXID with the zxid of the first wrong change; quorumlab data log lists all changes", problem, name))
 }
 
 // readBackup returns the state of the named backup, and warns if that may be incomplete.
@@ -121,7 +161,7 @@ func (f *dataFlags) replayFolder(ctx context.Context, name string, onChange func
 		f.Hint("%s", gapWarning)
 	}
 	if err == nil && len(folder.Damage) > 0 {
-		return Failure(fmt.Errorf("%s\n  hint: files that end in .old are only history; for the others, see \"Replace a disk\" in the operator's guide", strings.Join(folder.Damage, "\n")))
+		return Failure(fmt.Errorf("%s\n  hint: files that end in .old are only history; for the others, see network/server/runbooks/replace-a-disk.md", strings.Join(folder.Damage, "\n")))
 	}
 	return err
 }
@@ -172,8 +212,8 @@ func newDataList(f *dataFlags) *cobra.Command {
 		Use: "list SOURCE [PATH]", Short: "List the znodes, or the largest subtrees", Args: sourceAndPath(1, "a folder or a backup, and perhaps a path"),
 		Long:    "List shows each znode at and below PATH, with the number of znodes in its subtree, and the bytes of their\npaths, data and ACLs.\n\n" + sourceHelp,
 		Example: "  quorumlab data list /var/lib/zookeeper --depth 2\n  quorumlab data list monday.jsonl /app --largest 10",
-		RunE: func(_ *cobra.Command, args []string) error {
-			state, err := f.readState(args[0])
+		RunE: func(cmd *cobra.Command, args []string) error {
+			state, err := f.readState(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -207,7 +247,7 @@ func newDataLog(f *dataFlags) *cobra.Command {
 		Use: "log FOLDER [PATH]", Short: "Show who has changed a znode or those below it, and when", Args: sourceAndPath(1, "a server's folder, and perhaps a path"),
 		Long: "Log shows each change at and below PATH that the server's dataDir still has, the oldest first: its zxid and\n" +
 			"time, what happened, and the session with its address and logins. With --json each change is one line.",
-		Example: "  quorumlab data log /var/lib/zookeeper /app | grep -m 1 deleted",
+		Example: "  quorumlab data log /var/lib/zookeeper /app | grep deleted | tail",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !isFolder(args[0]) {
 				return cli.UsageError("name a server's dataDir, without a point; a backup has no history", "%s is not a folder", args[0])
@@ -238,6 +278,9 @@ func describeChange(c *offline.Change) string {
 		words = append(words, fmt.Sprintf("session %#x", c.Session))
 	}
 	words = append(words, cli.Map(c.Who, quoteIfOdd)...)
+	if c.IsEphemeral {
+		words = append(words, "(ephemeral)")
+	}
 	if c.Cause != "" {
 		words = append(words, "("+c.Cause+")")
 	}
@@ -257,12 +300,12 @@ func newDataDiff(f *dataFlags) *cobra.Command {
 		Long: "Diff lists the znodes at and below PATH that the second SOURCE lacks, adds or has otherwise. It leaves out\n" +
 			"/zookeeper/config, and ephemeral znodes if either is a backup. The exit code is 1 if there are any.\n\n" + sourceHelp,
 		Example: "  quorumlab data diff monday.jsonl /var/lib/zookeeper\n  quorumlab data diff /var/lib/zookeeper@before:0x5a1 /var/lib/zookeeper /app",
-		RunE: func(_ *cobra.Command, args []string) error {
-			before, err := f.readState(args[0])
+		RunE: func(cmd *cobra.Command, args []string) error {
+			before, err := f.readState(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			after, err := f.readState(args[1])
+			after, err := f.readState(cmd.Context(), args[1])
 			if err != nil {
 				return err
 			}
@@ -293,11 +336,11 @@ func newDataBackup(f *dataFlags) *cobra.Command {
 			}
 			return nil
 		},
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if holdsData(args[1]) {
 				return cli.UsageError("name another file", "%s exists", args[1])
 			}
-			state, err := f.readState(args[0])
+			state, err := f.readState(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -312,4 +355,41 @@ func newDataBackup(f *dataFlags) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&allowsUncommitted, "allow-uncommitted", false, "also accept a moment before a gap in the history, which may have writes that were never committed")
 	return cmd
+}
+
+func newDataExport(f *dataFlags) *cobra.Command {
+	return &cobra.Command{
+		Use: "export SOURCE FOLDER", Short: "Write a folder or a backup for Apache ZooKeeper, without a running ensemble",
+		Long: "Export writes the new subfolder version-2 of FOLDER. Copy it into the dataDir of every ZooKeeper server.\n" +
+			"All sessions and their ephemeral znodes are lost, and so are the writes that SOURCE lacks. If a majority of\n" +
+			"the ensemble runs, `cluster export` loses neither.\n\n" + sourceHelp,
+		Example: "  quorumlab data export monday.jsonl for-zookeeper",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 2 {
+				return cli.UsageError(cli.HelpHint(cmd), "%s needs a folder or a backup, and the folder to write, found %d arguments", cmd.CommandPath(), len(args))
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			state, err := f.readState(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			if !state.IsBackup && (state.IsBeforeGap || incompleteWarning(state.Header) != "") {
+				return Failure(errors.New("that state may be wrong or incomplete\n  hint: if there is no better one, save it with quorumlab data backup, and export that"))
+			}
+			if own := os.DirFS(filepath.Join(args[0], zkfolder.Subfolder)); !state.IsBackup && datadir.NewestFile(own, own) > state.Tree.Zxid {
+				return Failure(fmt.Errorf("ZooKeeper's own files in %s are newer than this server's\n  hint: keep the folder version-2, and start ZooKeeper on it", args[0]))
+			}
+			folder, err := zkfolder.ExportOffline(args[1], state.Tree, int64(min(state.Header.Revision, math.MaxInt64)), state.Header.Time)
+			if err != nil {
+				return Failure(err)
+			}
+			f.Hint("%s: %s as of zxid %#x, without later writes, sessions or ephemeral znodes", folder, cli.Plural(state.Tree.Nodes.Count, "znode"), state.Header.Revision)
+			if state.Tree.HasTTLs() {
+				f.Hint("ZooKeeper needs extendedTypesEnabled=true, or it deletes the znodes that have a time to live")
+			}
+			return nil
+		},
+	}
 }

@@ -3,12 +3,15 @@ package servercmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server"
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -58,11 +61,14 @@ func (a *App) NewServe(run Runner) *cobra.Command {
 			if err := cli.RejectTogether(cmd, "check", "", "prepare"); err != nil {
 				return err
 			}
-			options := []server.Option{server.WithLogOutput(a.Err)}
+			options := []server.Option{server.WithLogOutput(a.Err), server.WithMemoryLimit()}
 			if prepares {
 				options = append(options, server.WithPreparation())
 			}
 			err := a.serve(cmd.Context(), configFile, checkOnly, run, options)
+			if err != nil {
+				err = fmt.Errorf("%w\n  runbook: network/server/runbooks/%s", err, runbookFor(err))
+			}
 			_, hasExitCode := errors.AsType[*cli.ExitError](err)
 			if _, failed := errors.AsType[*server.FailureError](err); failed && !hasExitCode {
 				return Failure(err)
@@ -76,6 +82,18 @@ func (a *App) NewServe(run Runner) *cobra.Command {
 	f.BoolVar(&prepares, "prepare", false, "while Apache ZooKeeper still runs on the folders, read its data, and take over when it stops")
 	f.BoolVar(&printSettings, "settings", false, "print which settings of a zoo.cfg are honoured, harmless or unsupported")
 	return cmd
+}
+
+// runbookFor returns the page for the error with which a server has ended.
+func runbookFor(err error) string {
+	_, hasHalted := errors.AsType[*tcp.HaltedError](err)
+	switch {
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+		return "full-disk.md"
+	case hasHalted:
+		return "damaged-log.md"
+	}
+	return "server-down.md"
 }
 
 // serve reads a node's configuration file and runs that node. If checkOnly is true, it only

@@ -1,0 +1,127 @@
+package admin
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// listedChangesMax limits adminapi.RestoreResult.Changes.
+const listedChangesMax = 1000
+
+// restoreSubtree writes the znodes at and below root from the backup in r's body to the cluster, which may be in use.
+func (s *Service) restoreSubtree(r *request, root string) (adminapi.RestoreResult, error) {
+	switch query := r.URL.Query(); {
+	case s.config.Store != TreeStore:
+		return adminapi.RestoreResult{}, adminapi.NewError(adminapi.BadRequest, "this cluster keeps keys, which form no subtrees", "restore the whole backup")
+	case !tree.ValidPath(root) || tree.IsInSubtree(root, "/zookeeper") || query.Has("above"):
+		return adminapi.RestoreResult{}, adminapi.NewError(adminapi.BadRequest, fmt.Sprintf("the subtree %q cannot be restored", root),
+			"give a path such as /app, outside /zookeeper, and no zxid")
+	case query.Has("dry-run"):
+		return s.previewSubtree(r, root)
+	}
+	return graftSubtree(r, root, func(command protocols.Command) (protocols.Result, error) {
+		return s.execute(r, "restore", s.submitIdempotent, command)
+	})
+}
+
+// previewSubtree executes the commands of restoreSubtree on a copy of the tree, and lists their changes.
+func (s *Service) previewSubtree(r *request, root string) (adminapi.RestoreResult, error) {
+	t, err := s.copyTree(r)
+	if err != nil {
+		return adminapi.RestoreResult{}, err
+	}
+	var listed []tree.GraftChange
+	result, err := graftSubtree(r, root, func(command protocols.Command) (protocols.Result, error) {
+		advance, isAdvance := command.(tree.AdvanceGraft)
+		if !isAdvance {
+			return t.Apply(command), nil
+		}
+		_, changes := t.AdvanceGraft(advance)
+		listed = append(listed, changes[:min(len(changes), listedChangesMax-len(listed))]...)
+		return t.Staged.GraftStatus, nil
+	})
+	result.Changes = listed
+	persistent := 0
+	for z := range t.Znodes() {
+		if z.Session == 0 && tree.IsRestoredWith(z.Path, root) {
+			persistent++
+		}
+	}
+	result.Kept = max(0, persistent-(result.Count-result.Skipped))
+	return result, err
+}
+
+// graftSubtree stages the subtree from the backup in r's body, and then applies it. execute executes one command.
+func graftSubtree(r *request, root string, execute func(protocols.Command) (protocols.Result, error)) (result adminapi.RestoreResult, err error) {
+	id := rand.Uint64() | 1
+	var status tree.GraftStatus
+	submit := func(command protocols.Command) error {
+		answer, err := execute(command)
+		if status, _ = answer.(tree.GraftStatus); err == nil && status.ID != id {
+			return adminapi.NewError(protocols.Conflict, "another restore or an export is in progress, or the upload was too slow",
+				"try again once quorumlab cluster status shows neither")
+		}
+		return err
+	}
+	result.Count, err = stageSubtree(r, tree.StageGraft{ID: id, Root: root}, submit)
+	for err == nil && status.Phase == tree.GraftApplying {
+		err = submit(tree.AdvanceGraft{Time: time.Now().UnixMilli()})
+	}
+	result.Written = status.Result.Created + status.Result.Changed
+	result.Changed = status.Result.Changed
+	result.Skipped = status.Result.Skipped
+	for _, path := range status.Skipped {
+		result.Changes = append(result.Changes, tree.GraftChange{Path: path, Action: tree.GraftSkips})
+	}
+	return result, err
+}
+
+// stageSubtree submits commands like part for the backup in r's body, and returns the number of znodes that they
+// restore. It submits the last only if all of the backup is intact.
+func stageSubtree(r *request, part tree.StageGraft, submit func(protocols.Command) error) (count int, err error) {
+	bytes, hasRoot, submittedAt := 0, false, time.Now()
+	flush := func() error {
+		part.Part++
+		err := submit(part)
+		part.Nodes = nil
+		bytes = 0
+		submittedAt = time.Now()
+		return err
+	}
+	r.setReadDeadline(time.Now().Add(ioTimeout))
+	_, _, err = adminapi.ReadBackup(r.Body, func(_ adminapi.BackupHeader, read adminapi.BackupPart) error {
+		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
+		if len(read.Puts) > 0 {
+			return wrongStoreError("keys", "znodes")
+		}
+		for _, z := range read.Znodes {
+			if tree.IsNeededFor(z.Path, part.Root) {
+				part.Nodes = append(part.Nodes, z)
+				bytes += z.Size()
+			}
+			if tree.IsRestoredWith(z.Path, part.Root) {
+				count++
+			}
+			hasRoot = hasRoot || z.Path == part.Root
+		}
+		// The leader must not take the operator for gone while the rest of a large backup is read.
+		isLate := part.Part > 0 && time.Since(submittedAt) > time.Second
+		if len(part.Nodes) >= tree.GraftZnodesMax || bytes >= tree.GraftBytesMax || isLate {
+			return flush()
+		}
+		return nil
+	})
+	if err != nil {
+		return count, err
+	}
+	if !hasRoot {
+		return count, adminapi.NewError(adminapi.NotFound, "the backup has no znode "+part.Root, "take one from before it was deleted; quorumlab data log shows when that was")
+	}
+	part.Last = true
+	return count, flush()
+}

@@ -1,0 +1,32 @@
+package zookeeper
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// OperatorTimeout is the time without a command after which the leader takes the operator of a procedure for gone. Each
+// new leader waits that long again.
+const OperatorTimeout = 20 * time.Second
+
+// superviseProcedure runs at each tick. The leader withdraws a procedure whose operator is gone, and completes a graft
+// that needs none.
+func (s *Server) superviseProcedure(now time.Duration, out *protocols.Effects) {
+	r := s.replica()
+	isApplying := r.Staged.Phase == tree.GraftApplying
+	if s.Leader != s.Self || !isApplying && !r.AwaitsOperator() {
+		r.ProcedureIdleTicks = 0
+		return
+	}
+	idleTicks := r.ProcedureIdleTicks
+	r.ProcedureIdleTicks++
+	switch {
+	case idleTicks%retryTicks != 0:
+	case isApplying:
+		s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: tree.AdvanceGraft{Time: s.wallMillis(now)}}, out)
+	case time.Duration(idleTicks)*s.Options.Tick >= OperatorTimeout:
+		s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: tree.Withdraw{}}, out)
+	}
+}

@@ -1,0 +1,194 @@
+package tree
+
+import (
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/internal/pages"
+)
+
+// A large subtree takes many log entries, and nobody may be left with half of it. So all its znodes are first
+// replicated beside the tree, where clients do not see them. If that is interrupted, they are dropped. Once they
+// are complete, any leader can go on to put them into the tree, a few at a time.
+
+// StageGraft is the command that adds znodes to Tree.Staged. Its result is a GraftStatus, which has its ID and
+// counts its part unless it was refused. Repeating it changes nothing.
+type StageGraft struct {
+	// ID identifies the graft, and is not 0.
+	ID uint64
+	// Root is as in Graft.
+	Root string
+	// Part is the number of this part, starting at 1.
+	Part int
+	// Last is true for the final part.
+	Last bool
+	// Nodes holds znodes for which IsNeededFor is true.
+	Nodes []Znode
+}
+
+// Size returns the approximate size of the znodes in bytes.
+func (s StageGraft) Size() int { return Graft{Nodes: s.Nodes}.Size() }
+
+// AdvanceGraft is the command that puts the next staged znodes into the tree, if all have been staged. Its
+// result is a GraftStatus.
+type AdvanceGraft struct {
+	// Time is as in Graft.
+	Time int64
+}
+
+// One AdvanceGraft takes at most GraftZnodesMax znodes, and ends with the one that exceeds GraftBytesMax. Clients
+// wait while it is executed. A StageGraft should be about as large.
+const (
+	GraftZnodesMax = 2000
+	GraftBytesMax  = 512 << 10
+)
+
+// GraftPhase says how far a staged graft has got. It is 0 if there is none.
+type GraftPhase uint8
+
+// These are the phases of a staged graft.
+const (
+	GraftReceiving GraftPhase = iota + 1
+	GraftApplying
+	GraftDone
+)
+
+// GraftStatus describes the latest staged graft.
+type GraftStatus struct {
+	// ID is StageGraft.ID.
+	ID uint64
+	// Phase is how far it has got.
+	Phase GraftPhase
+	// Parts is the number of parts that have been staged.
+	Parts int
+	// Result sums up the changes so far.
+	Result GraftResult
+	// Skipped holds the paths of the first znodes that could not be restored.
+	Skipped []string
+}
+
+// skippedBytesMax is the total length at which GraftStatus.Skipped takes no more paths.
+const skippedBytesMax = 1000
+
+// StagedGraft is the state of the latest staged graft.
+type StagedGraft struct {
+	GraftStatus
+	// Root is as in Graft.
+	Root string
+	// Nodes holds the znodes in the form of Tree.Nodes. It is empty once the graft is done.
+	Nodes pages.Map
+	// Next is the key of the first that has yet to be put into the tree.
+	Next string
+}
+
+// StagedGraftPart is a chunk of a snapshot, with some of StagedGraft.Nodes.
+type StagedGraftPart struct {
+	// Nodes holds this chunk's share.
+	Nodes pages.Part
+}
+
+func (t *Tree) stageGraft(part StageGraft) GraftStatus {
+	s := &t.Staged
+	mayBegin := t.Procedure() == NoProcedure || s.Phase == GraftReceiving
+	if part.Part == 1 && part.ID != s.ID && mayBegin {
+		*s = StagedGraft{GraftStatus: GraftStatus{ID: part.ID, Phase: GraftReceiving}, Root: part.Root}
+	}
+	if part.ID != s.ID || s.Phase != GraftReceiving || part.Part != s.Parts+1 {
+		return s.GraftStatus
+	}
+	for i := range part.Nodes {
+		if z := &part.Nodes[i]; z.isValid() {
+			n := nodeOf(z)
+			s.Nodes.Set(nodeKey(z.Path), n.pack())
+		} else {
+			s.record([]GraftChange{{Path: z.Path, Action: GraftSkips}})
+		}
+	}
+	s.Parts++
+	if part.Last {
+		s.Phase = GraftApplying
+	}
+	return s.GraftStatus
+}
+
+// isValid reports whether the znode's path and time to live can be stored.
+func (z *Znode) isValid() bool { return ValidPath(z.Path) && 0 <= z.TTL && z.TTL <= maxTTL }
+
+func (s *GraftStatus) record(changes []GraftChange) {
+	s.Result.count(changes)
+	bytes := 0
+	for _, path := range s.Skipped {
+		bytes += len(path)
+	}
+	for _, change := range changes {
+		if change.Action == GraftSkips && bytes < skippedBytesMax {
+			s.Skipped = append(slices.Clip(s.Skipped), change.Path) // Snapshots share the list.
+			bytes += len(change.Path)
+		}
+	}
+}
+
+// AdvanceGraft executes that command. It returns the changes for the watchers, and for the operator.
+func (t *Tree) AdvanceGraft(command AdvanceGraft) (Outcome, []GraftChange) {
+	s := &t.Staged
+	if s.Phase != GraftApplying {
+		return Outcome{}, nil
+	}
+	nodes, next := t.nextStagedZnodes()
+	outcome, changes := t.graft(Graft{Root: s.Root, Nodes: nodes, Time: command.Time, RestoresKinds: true})
+	s.record(changes)
+	s.Next = next
+	if next == "" {
+		s.Phase = GraftDone
+		s.Nodes = pages.Map{}
+	}
+	return outcome, changes
+}
+
+// nextStagedZnodes returns the znodes of the next step, and the key after them or "". They include the ancestors that
+// the tree lacks: an empty container may have been deleted since an earlier step restored it.
+func (t *Tree) nextStagedZnodes() (nodes []Znode, next string) {
+	s, bytes := &t.Staged, 0
+	isPresent := map[string]bool{"": true}
+	add := func(path, packed string) {
+		n := unpack(packed)
+		nodes = append(nodes, n.export(path))
+		bytes += len(path) + len(packed)
+		isPresent[path] = true
+	}
+	for key, packed := range s.Nodes.From(s.Next) {
+		if len(nodes) >= GraftZnodesMax || bytes >= GraftBytesMax {
+			return nodes, key
+		}
+		path, first := pathOf(key), len(nodes)
+		if !IsRestoredWith(path, s.Root) && !IsInSubtree(s.Root, path) {
+			continue
+		}
+		add(path, packed)
+		for above, _, _ := splitPath(path); !isPresent[above]; above, _, _ = splitPath(above) {
+			_, exists := t.metadata(above)
+			if ancestor, isStaged := s.Nodes.Get(nodeKey(above)); isStaged && !exists {
+				add(above, ancestor)
+			}
+			isPresent[above] = true
+		}
+		slices.Reverse(nodes[first:])
+	}
+	return nodes, ""
+}
+
+func (s *StagedGraft) clone() StagedGraft {
+	copied := *s
+	copied.Nodes = s.Nodes.Copy()
+	return copied
+}
+
+// split moves the znodes into chunks of about the given size in bytes.
+func (s *StagedGraft) split(size int) []protocols.Record {
+	return splitMap(&s.Nodes, size, func(part pages.Part) protocols.Record { return StagedGraftPart{part} })
+}
+
+// join is the inverse of split. It returns the parts that do not belong to the graft.
+func (s *StagedGraft) join(parts []protocols.Record) (others []protocols.Record, err error) {
+	return joinMap(&s.Nodes, parts, func(part StagedGraftPart) pages.Part { return part.Nodes })
+}
