@@ -72,7 +72,11 @@ func (s *Store) checkLogLocation() error {
 	inOwn, errOwn := s.hasSegments(s.dir)
 	inPlace, errPlace := s.hasSegments(s.logDir())
 	move := func(from string) string {
-		return fmt.Sprintf("mkdir -p '%[2]s' && mv '%[1]s'/log-* '%[2]s'", from, s.logDir())
+		files := fmt.Sprintf("'%s'/log-*", from)
+		if names, _ := s.fs.List(from); slices.Contains(names, logTokenName) {
+			files += fmt.Sprintf(" '%s'/%s", from, logTokenName)
+		}
+		return fmt.Sprintf("mkdir -p '%[2]s' && mv %[1]s '%[2]s'", files, s.logDir())
 	}
 	switch err := errors.Join(errOwn, errPlace); {
 	case err != nil:

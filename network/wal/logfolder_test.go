@@ -18,7 +18,7 @@ func TestLogFolderChanges(t *testing.T) {
 	root := t.TempDir()
 	dir, first, second := filepath.Join(root, "data"), filepath.Join(root, "first"), filepath.Join(root, "second")
 	options := wal.Options{Codec: recordCodec(t), Identity: "1"}
-	for records, logDir := range []string{"", first, second, ""} {
+	for records, logDir := range []string{"", first, second, first, "", second} {
 		if options.LogDir = logDir; records > 0 {
 			_, err := wal.New(dir, options).Recover(nil)
 			if _, checked := wal.New(dir, options).Check(); !errors.Is(err, wal.ErrLogMisplaced) || !errors.Is(checked, wal.ErrLogMisplaced) {
@@ -28,6 +28,9 @@ func TestLogFolderChanges(t *testing.T) {
 			if output, err := exec.Command("sh", "-c", command).CombinedOutput(); err != nil {
 				t.Fatalf("%s: %v: %s", command, err, output)
 			}
+		}
+		if _, err := wal.New(dir, options).Check(); err != nil {
+			t.Fatal(err)
 		}
 		store, listener, disk := recoverStore(t, dir, options)
 		if len(disk.Log) != records || disk.DescribeDamage() != "" {
@@ -76,6 +79,9 @@ func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	}
 	extend := func(dir, logDir string, records int) { extendLog(t, root+dir, options(logDir), records) }
 	extend("other-data", "other-log", 0)
+	if err := errors.Join(os.Remove(root+"other-data/token-of-data"), os.Remove(root+"other-log/token-of-log")); err != nil {
+		t.Fatal(err) // Folders of format 7 need not have tokens.
+	}
 	extend("old-data", "old-log", 0)
 	for _, name := range []string{"data", "log"} {
 		if err := os.CopyFS(root+name, os.DirFS(root+"old-"+name)); err != nil {
@@ -86,8 +92,11 @@ func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	extend("old-data", "old-log", 2) // The copies are now like a restored backup.
 	extend("data", "log", 1)
 	for _, pair := range [][2]string{{"data", "old-log"}, {"old-data", "log"}, {"data", "other-log"}, {"other-data", "log"}, {"new", "data"}} {
-		if _, err := wal.New(root+pair[0], options(pair[1])).Check(); !errors.Is(err, wal.ErrFolderOutdated) && !errors.Is(err, wal.ErrLogMisplaced) {
+		if _, err := wal.New(root+pair[0], options(pair[1])).Check(); !errors.Is(err, wal.ErrLogMisplaced) {
 			t.Errorf("with the folders %q, Check says %v", pair, err)
+		}
+		if _, err := wal.New(root+pair[0], options(pair[1])).Salvage(); err == nil {
+			t.Errorf("the folders %q are salvaged together", pair)
 		}
 	}
 	extend("data", "log", 2)
@@ -120,6 +129,9 @@ func TestOutdatedFolderIsRefusedWhileTheRightOneIsNotMounted(t *testing.T) {
 		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{compactBefore(2)}})
 		must(errors.Join(listener.await(1), store.Close(), os.Rename(paths[folder], root+"right")))
 		must(os.CopyFS(paths[folder], os.DirFS(root+"outdated")))
+		// The other copy has met a file that was being written.
+		files, _ := filepath.Glob(root + "right/" + map[string]string{"data": "snapshot-*", "log": "log-*"}[folder])
+		must(os.WriteFile(root+"outdated/"+filepath.Base(files[0]), []byte("the beginning"), 0o600))
 		for _, paths[folder] = range []string{root + "outdated", root + folder} {
 			_, err := wal.New(paths["data"], options()).Check()
 			checkError(t, err, "outdated copy", "mount its disk")

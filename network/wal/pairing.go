@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // A wrong path, or a disk that is not mounted, can combine one of a store's two folders with an outdated copy of the
@@ -20,13 +21,18 @@ const (
 	logTokenName  = "token-of-log"
 )
 
+// noToken stands for the token of a folder that has never had one.
+const noToken = "none"
+
 // inFolder returns an unopened store, for access to the files of the given folder.
 func (s *Store) inFolder(folder string) *Store { return New(folder, Options{FS: s.fs}) }
 
-// readTokens returns the tokens in one of those files, or none if it is missing or damaged.
+// readTokens returns the tokens in one of those files, or nil if it is damaged.
 func (s *Store) readTokens(name string) ([]string, error) {
 	content, err := s.readFile(name)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) {
+		return []string{noToken}, nil
+	} else if err != nil {
 		return nil, err
 	}
 	line, _, _ := strings.Cut(string(content), "\n")
@@ -48,13 +54,15 @@ func (s *Store) writeTokens(name string, tokens ...string) error {
 func (s *Store) renewTokens() error {
 	log, next := s.inFolder(s.logDir()), rand.Text()
 	former, err := log.readTokens(logTokenName)
-	if err != nil {
+	if err = errors.Join(err, s.fs.SyncFolder(s.logDir())); err != nil { // The last process may not have synced it.
 		return err
 	}
 	if err := s.writeTokens(dataTokenName, append(former, next)...); err != nil {
 		return err
 	}
-	if err := log.writeTokens(logTokenName, next); err != nil {
+	if err := log.writeTokens(logTokenName, next); errors.Is(err, syscall.ENOSPC) {
+		return nil // The log itself may have room in its segment.
+	} else if err != nil {
 		return err
 	}
 	return s.writeTokens(dataTokenName, next)
@@ -67,16 +75,17 @@ func (s *Store) checkTokens() error {
 	if len(accepted) == 0 || len(found) == 0 || slices.Contains(accepted, found[0]) {
 		return errors.Join(errData, errLog)
 	}
-	return fmt.Errorf("it was not last used with the log in %s; one of the two belongs to another node, %w\n"+
-		"  hint: mount their disks, or correct dataDir and dataLogDir (data and dataLog in YAML). Only if both are right, delete %s",
-		s.logDir(), ErrFolderOutdated, s.path(dataTokenName))
+	return fmt.Errorf("%w: the folder was not last used with the log in %s; one of the two belongs to another node, or is an outdated copy\n"+
+		"  hint: mount their disks, or correct dataDir and dataLogDir (data and dataLog in YAML). Only if both are right, delete the files token-of-* in both",
+		ErrLogMisplaced, s.logDir())
 }
 
 // ErrFolderOutdated means that one of a store's two folders lacks what the other shows to have been written.
-var ErrFolderOutdated = errors.New("is an outdated copy, or has lost files")
+var ErrFolderOutdated = errors.New("is an outdated copy, or has lost data")
 
 // checkFoldersAreOfOneAge returns an error if a separate log has another token, ends before the sync marker says, or
-// points to a snapshot that is younger than the store's folder. Unreadable bytes are damage, and are left to recovery.
+// points to a snapshot that is younger than the store's folder. Damage in those places is refused too,
+// because a copy that was made while the node wrote looks the same.
 func (s *Store) checkFoldersAreOfOneAge() error {
 	if _, wasSeparate, err := s.readLogLocation(); err != nil || !wasSeparate && s.options.LogDir == "" {
 		return err
@@ -96,19 +105,27 @@ func (s *Store) checkFoldersAreOfOneAge() error {
 		return err
 	}
 	const format = "%s %w\n  hint: mount its disk, or correct dataDir and dataLogDir (data and dataLog in YAML). If the right folder is lost for good: %s"
-	last := contents[0]
-	if !last.endsUnreadably() && last.frames[len(last.frames)-1].sequence < marker.sequence {
+	frames, end := contents[0].frames, segments[len(segments)-1].first-1
+	if len(frames) > 0 {
+		end = frames[len(frames)-1].sequence
+	}
+	if end < marker.sequence {
 		return fmt.Errorf(format, "the log in "+s.logDir(), ErrFolderOutdated, Advice)
 	}
-	for _, f := range slices.Backward(last.frames) {
+	for _, f := range slices.Backward(frames) {
 		if pointer, err := decodePointer(f.payload); f.kind == kindSnapshot && err == nil {
-			if names, _ := s.fs.List(s.dir); pointer.file > marker.sequence && !slices.Contains(numbersAmong(names, snapshotName), pointer.file) {
+			if pointer.file > marker.sequence && !s.hasIntactSnapshot(pointer) {
 				return fmt.Errorf(format, "the folder", ErrFolderOutdated, Advice)
 			}
 			break
 		}
 	}
 	return nil
+}
+
+func (s *Store) hasIntactSnapshot(pointer snapshotPointer) bool {
+	_, err := s.readSnapshot(s.snapshotPath(pointer.file), &pointer)
+	return !errors.Is(err, errSnapshotDamaged) // Recovery reports other errors.
 }
 
 // checkLogFolderIsFree returns an error if a new log would begin in another store's folder, which could then not be opened.
