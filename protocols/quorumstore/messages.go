@@ -146,9 +146,6 @@ type Entry struct {
 // the key that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	held := versionsOnDisk(durable, m.RecordIndex, m.Key, m.HintFor)
-	if m.HintFor != 0 && held == nil && 0 < m.RecordIndex && m.RecordIndex < durable.First {
-		return i18n.Message{} // While bootstrap held the reply back, the hint was delivered and its record compacted.
-	}
 	for i := range m.Versions {
 		// The initial values of keys were never written.
 		if !m.Versions[i].Stamp.isInitial() && !covers(held, &m.Versions[i]) {
