@@ -21,3 +21,15 @@ func TestOwnLargeEntryDelaysOnlyACandidate(t *testing.T) {
 		}
 	}
 }
+
+// The link to this follower carries heartbeats, but not the next entry.
+func TestLogIsNotKeptForAStalledFollower(t *testing.T) {
+	n := &Node{Options: Options{ElectionTicks: 5, Tick: 50 * time.Millisecond}}
+	n.Log.Entries = []Entry{{At: Position{1, 1}}}
+	p := &Progress{LagMax: 1000}
+	for tick := range 40 {
+		if n.releaseLogIfStalled(p); tick < 10 && p.LagMax == 0 || tick > 30 && p.LagMax > 0 {
+			t.Fatalf("after %d ticks, the leader keeps %d entries", tick, p.LagMax)
+		}
+	}
+}

@@ -136,6 +136,7 @@ func (n *Node) onAppendReply(now time.Duration, from protocols.NodeID, m AppendR
 		}
 		if m.Match.Index > p.Match {
 			p.Match, p.Probes = m.Match.Index, 0
+			p.StalledTicks = 0
 		}
 		p.Window.AckThrough(now, p.Match, n.Options.electionTimeout())
 		if p.Match >= p.Next-1 || len(p.PendingSnapshot.Chunks) > 0 && p.Match >= p.PendingSnapshot.Last.Index {

@@ -156,8 +156,10 @@ type Progress struct {
 	// there is none.
 	PendingSnapshot SnapshotTransfer
 	// LagMax is the number of entries that the leader keeps for a server that has installed a snapshot.
-	// It is 0 if the server has not, or has been silent since.
+	// It is 0 if the server has not, or has been silent or stalled since.
 	LagMax uint64
+	// StalledTicks counts, while LagMax is not 0, the ticks for which the server has lagged without advancing.
+	StalledTicks uint64
 	// AwaitedIndex is a log index that the server waits to see committed, usually on behalf of its
 	// clients. The leader reports that commit at once, instead of with the next heartbeat.
 	AwaitedIndex uint64
