@@ -149,7 +149,7 @@ func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Ef
 	}
 	hasCommands := l.Phase == Performing || l.Phase == Executing || l.Phase == Releasing || l.Phase == Preparing
 	for _, to := range l.Unanswered {
-		if !n.isResendDue(l) {
+		if !n.isResendDue(l) || txnmanager.IsResendDeferred(n.Leaders, id, to) {
 			continue
 		}
 		if !hasCommands || n.AllowResend(n, id, &l.ClientRequest, to, now, out) {

@@ -144,7 +144,7 @@ func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Ef
 	}
 	hasCommands := l.Phase == Performing || l.Phase == Executing || l.Phase == Voting
 	for _, to := range l.Unanswered {
-		if n.IsCongested() && l.MayBeQueued(n.Settings.Timing) {
+		if n.IsCongested() && l.MayBeQueued(n.Settings.Timing) || txnmanager.IsResendDeferred(n.Leaders, id, to) {
 			continue
 		}
 		if !hasCommands || n.AllowResend(n, id, &l.ClientRequest, to, now, out) {

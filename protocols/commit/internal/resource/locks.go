@@ -120,7 +120,10 @@ func (s *Store) mayWaitForHolders(r *Request, holders []ID) bool {
 	return !slices.ContainsFunc(holders, func(id ID) bool {
 		b := s.Branches[id]
 		holder := Request{Transaction: id, StartTime: b.StartTime, Client: b.Client, Priority: b.Priority}
-		return len(b.Participants) > 1 && !b.executes(r) && !s.mayWaitFor(r, &holder, slices.Contains(conflicting, id))
+		if b.executes(r) { // Two attempts may meet at two participants in opposite orders, so only the later waits.
+			return !r.hasOneParticipant() && r.StartTime < b.StartTime
+		}
+		return len(b.Participants) > 1 && !s.mayWaitFor(r, &holder, slices.Contains(conflicting, id))
 	})
 }
 

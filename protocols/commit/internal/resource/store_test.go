@@ -362,3 +362,19 @@ func TestMovingQueueIsCutShortAfterOneTimeout(t *testing.T) {
 		t.Errorf("woken: %+v, want the first waiter and the third", woken)
 	}
 }
+
+func TestTwoAttemptsDoNotWaitForEachOther(t *testing.T) {
+	var attempts [2]resource.Request
+	for i := range attempts {
+		attempts[i] = request(uint64(i+1), 1, []protocols.NodeID{1, 2}, put("a", "1"))
+		attempts[i].RequestNumber = 1
+		attempts[i].StartTime = time.Duration(i)
+	}
+	for holder := range attempts {
+		s := newStore(t, nil)
+		s.Execute(attempts[holder])
+		if got := s.Execute(attempts[1-holder]); got.Wait != (holder == 0) {
+			t.Errorf("while attempt %d holds the lock, the other gets %+v", holder+1, got)
+		}
+	}
+}

@@ -68,8 +68,30 @@ func (l *LeaderState) MayBeQueued(timing Timing) bool {
 }
 
 // IsOverdue reports whether the given node has failed to acknowledge the decision within a timeout.
-func (l *LeaderState) IsOverdue(node protocols.NodeID) bool {
+func (l LeaderState) IsOverdue(node protocols.NodeID) bool {
 	return l.Phase == Announcing && l.Retries > 0 && slices.Contains(l.Unanswered, node)
+}
+
+// announcer is a protocol's Leader, which embeds a LeaderState.
+type announcer interface {
+	Keyed
+	IsOverdue(node protocols.NodeID) bool
+}
+
+// resentDecisionsMax limits the decisions that a leader keeps repeating to one node, which may be down for long.
+const resentDecisionsMax = 16
+
+// IsResendDeferred reports whether the decision on a transaction must not be repeated to a node until that has
+// acknowledged older ones.
+func IsResendDeferred[L announcer](leaders Table[L], id resource.ID, node protocols.NodeID) bool {
+	at, _ := leaders.Search(id)
+	older := 0
+	for i := 0; i < at && older < resentDecisionsMax; i++ {
+		if leaders[i].IsOverdue(node) {
+			older++
+		}
+	}
+	return older == resentDecisionsMax && leaders[at].IsOverdue(node)
 }
 
 // IsAbandonedBy reports whether r shows that the client has given up this transaction, and the coordinator may

@@ -143,3 +143,18 @@ func TestBallotsIncreaseAndNameTheirLeader(t *testing.T) {
 		t.Errorf("%v, %v", first, next)
 	}
 }
+
+func TestOnlyTheOldestDecisionsAreRepeatedToASilentNode(t *testing.T) {
+	var leaders txnmanager.Table[txnmanager.LeaderState]
+	for seq := range uint64(100) {
+		leaders.Add(txnmanager.LeaderState{Transaction: resource.NewID(1, seq+1), Phase: txnmanager.Announcing, Retries: 1, Unanswered: []protocols.NodeID{2}})
+	}
+	leaders[0].MarkAnswered(2)
+	leaders[99].Unanswered = []protocols.NodeID{2, 3}
+	for i := range leaders {
+		id := leaders[i].Transaction
+		if txnmanager.IsResendDeferred(leaders, id, 2) != (i > 16) || txnmanager.IsResendDeferred(leaders, id, 3) {
+			t.Errorf("decision %d is wrongly repeated or deferred", i)
+		}
+	}
+}
