@@ -264,9 +264,12 @@ func (m *livenessMonitor) newestSlot() (newest uint64) {
 
 // sample updates the debts that need no request.
 func (m *livenessMonitor) sample(now time.Duration) {
-	before := m.core.nodes
+	before, quorumBefore := m.core.nodes, m.core.quorum
 	m.state = nil // The members may have changed.
 	c := m.currentCore()
+	if !slices.Equal(quorumBefore, c.quorum) {
+		m.recovery.cancel(func(d debt) bool { return slices.Contains(quorumBefore, d.node) && !m.isWatched(d.node) })
+	}
 	if !slices.Equal(before, c.nodes) {
 		m.recovery.cancel(func(d debt) bool {
 			return len(c.quorum) == 0 || slices.Contains(before, d.node) && !m.isWatched(d.node)

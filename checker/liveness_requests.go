@@ -27,6 +27,8 @@ type attempt struct {
 	keys  []string
 	node  protocols.NodeID
 	start time.Duration
+	// overtakenAt is when its node last served another request of its kind, or 0 if it has not since the start.
+	overtakenAt time.Duration
 	// backlog is the result of livenessMonitor.backlog at its start.
 	backlog time.Duration
 	// refusal is the node's reason, or "" if it has given none.
@@ -55,6 +57,8 @@ type requestTracker struct {
 	// attempts holds the latest attempt of client i at index i-1.
 	attempts []attempt
 	keys     map[string]*keyUse
+	// duplicatedAt is when the network last duplicated a message.
+	duplicatedAt time.Duration
 	// valueBytes holds the size of the largest write to each key, if that is large.
 	valueBytes map[string]int
 	// busyUntil is when the links and disks would have carried all requests so far, one after another.
@@ -231,6 +235,11 @@ func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duratio
 	_, isTransfer := a.command.(protocols.TransferLeadership)
 	if isServed && !isTransfer && (a.isOwed || m.isWatched(a.node)) {
 		m.serve(m.obligationOf(a), now)
+		for i := range m.attempts {
+			if other := &m.attempts[i]; other.isOpen && other.node == a.node && m.obligationOf(other) == m.obligationOf(a) {
+				other.overtakenAt = now
+			}
+		}
 	} else if a.isOwed {
 		m.blame(a, now)
 	}
@@ -247,7 +256,7 @@ func (m *livenessMonitor) updateUnserved(a *attempt, isServed bool, now time.Dur
 	if !couldServe || a.isRetry || isUnsupported || m.mayReferToLeader(a) {
 		return
 	}
-	d := m.unserved.owe(m.obligationOf(a), a.start, now)
+	d := m.unserved.owe(m.obligationOf(a), max(a.start, a.overtakenAt), now)
 	d.failures++
 	if m.unserved.isOverdue(*d, now, false) {
 		m.doubt = i18n.Sentences(m.describe(*d, now), i18n.New("check.liveness.excused"))
@@ -296,11 +305,10 @@ func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
 		return
 	}
 	if !m.hasCause(a, now) {
-		m.fail(m.obligationOf(a), a.start, now)
+		m.fail(m.obligationOf(a), max(a.start, a.overtakenAt), now)
 		if isInCore {
 			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a.start, now)
-			// Reordering explains one timeout, but not a series.
-			if !a.isContended && m.isUndisturbed(a.start) && (a.refusal != "" || !m.hasGivenUpTooSoon(a, now, m.timing.reordering)) {
+			if !a.isContended && m.isUndisturbed(a.start) && !m.mayBeDueToReordering(a, now) {
 				m.steady.owe(obligation{duty: explainFailure, node: a.node}, a.start, now)
 			}
 		}
@@ -311,6 +319,17 @@ func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
 			m.recovery.owe(obligation{duty: duty, node: anyNode}, m.startOfOutage(a.start), now).failures++
 		}
 	}
+}
+
+// mayBeDueToReordering reports whether a datagram that has overtaken another explains a failure. It never explains a series.
+func (m *livenessMonitor) mayBeDueToReordering(a *attempt, now time.Duration) bool {
+	if a.refusal == "" {
+		return m.hasGivenUpTooSoon(a, now, m.timing.reordering)
+	}
+	// Only a participant's first NO says that a condition has failed, and its answer to a duplicate may arrive before that.
+	transaction, _ := a.command.(kv.Transaction)
+	return a.refusal == protocols.Aborted && m.duplicatedAt >= a.start &&
+		slices.ContainsFunc(transaction.Commands, func(c kv.Command) bool { return c.Failed(kv.Result{}) })
 }
 
 // hasMissedLeader reports whether only the leader could have served an attempt, and the client has asked another node.
