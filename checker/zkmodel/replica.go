@@ -147,7 +147,26 @@ func snapshotDifference(original *tree.Tree, want *state) *difference {
 		}
 		return all
 	}
-	return cmp.Or(treeDifference(restored, want), listDifference("entries", entries(restored.Snapshot()), entries(original.Snapshot())))
+	return cmp.Or(treeDifference(restored, want), listDifference("entries", entries(restored.Snapshot()), entries(original.Snapshot())),
+		stagedDifference(restored, partBytes))
+}
+
+// stagedDifference stages a tree's own znodes for an undo, and completes that on a copy that has travelled as a
+// snapshot. The undo must find nothing to change.
+func stagedDifference(original *tree.Tree, partBytes int) *difference {
+	persistent := slices.DeleteFunc(slices.Collect(original.Znodes()), func(z tree.Znode) bool { return z.Session != 0 })
+	original.Apply(tree.StageGraft{ID: 1, Root: "/", Part: 1, Last: true, Nodes: persistent})
+	restored := tree.New()
+	joined, err := restored.JoinSnapshot(original.SplitSnapshot(original.Snapshot(), partBytes))
+	if err = cmp.Or(err, restored.ValidateSnapshot(joined)); err != nil {
+		return differ("error", err.Error(), "")
+	}
+	restored.Restore(joined)
+	staged := restored.Staged.Nodes.Count
+	for restored.Staged.Phase == tree.GraftApplying {
+		restored.Apply(tree.AdvanceGraft{})
+	}
+	return cmp.Or(differ("staged znodes", staged, len(persistent)), differ("GraftResult", restored.Staged.Result, tree.GraftResult{}))
 }
 
 // backupDifference exports a tree, loads it into a new one in parts, and compares the result with the
