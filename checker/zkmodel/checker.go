@@ -54,6 +54,8 @@ type server struct {
 	hasRestored bool
 	connections []*connection
 	serverClock
+	// isChangingMembers is true if it has broadcast a change of members, and has delivered none since.
+	isChangingMembers bool
 }
 
 // Model defines the monitor of property.ZooKeeperModel. It watches the runs of the coordination service that

@@ -104,6 +104,11 @@ func (l *committedLog) stateAt(zxid int64) *state { return &l.history[zxid].stat
 // onNote follows the voters and a server's position in the log, and executes an entry that the server
 // is the first to deliver.
 func (c *Checker) onNote(s *server, note *protocols.Note) {
+	if carrier, ok := note.Value.(protocols.CommandCarrier); ok && (note.Kind == protocols.Broadcast || note.Kind == protocols.Delivered) {
+		if _, isChange := carrier.ClientCommand().(protocols.Reconfigure); isChange {
+			s.isChangingMembers = note.Kind == protocols.Broadcast
+		}
+	}
 	switch note.Kind {
 	case protocols.MembershipChanged:
 		if change, ok := note.Value.(protocols.Reconfigure); ok && note.Slot > c.votersSlot {

@@ -203,7 +203,7 @@ func (c *Checker) listedVoters(zxid int64) []protocols.NodeID {
 // its /zookeeper/config does not list its voters. A request that has been lost counts for ever.
 func (c *Checker) mayBeChangingConfig(s *server, r *request) bool {
 	isOpen := func(other *request) bool { return other != r && (other.zxid == 0 || other.zxid > s.zxid) }
-	return slices.ContainsFunc(c.reconfigs, isOpen) || !slices.Equal(c.listedVoters(s.zxid), s.node.Members)
+	return s.isChangingMembers || slices.ContainsFunc(c.reconfigs, isOpen) || !slices.Equal(c.listedVoters(s.zxid), s.node.Members)
 }
 
 // onReconfigRejected records whether a leader had reason to see another change in progress when it

@@ -123,7 +123,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	var specs []ServerSpec
 	code := tree.OK
 	switch {
-	case s.isChangingConfig(now), formatSpecs(s.wantedConfig()) != text: // The request would build on an outdated text.
+	case s.IsChangingMembers, s.isChangingConfig(now), formatSpecs(s.wantedConfig()) != text: // The request would build on an outdated text.
 		code = tree.ReconfigInProgress
 	case m.Change.FromVersion != -1 && m.Change.FromVersion != version:
 		code = tree.BadVersion
@@ -176,6 +176,16 @@ func movesVoter(before, after []ServerSpec) bool {
 // hasSameAddress reports whether s and other are the same server, with the same address for servers.
 func (s ServerSpec) hasSameAddress(other ServerSpec) bool {
 	return s.ID == other.ID && s.Address == other.Address
+}
+
+// trackChangeOfMembers takes the note of a broadcast or a delivery. A client's change that was accepted during an
+// operator's would publish the former voters afterwards, possibly by way of the next leader.
+func (s *Server) trackChangeOfMembers(note *protocols.Note) {
+	if carrier, ok := note.Value.(protocols.CommandCarrier); ok {
+		if _, isChange := carrier.ClientCommand().(protocols.Reconfigure); isChange {
+			s.IsChangingMembers = note.Kind == protocols.Broadcast
+		}
+	}
 }
 
 // onMembersChanged records the voters that the consensus protocol has put in force.

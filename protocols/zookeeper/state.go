@@ -99,6 +99,8 @@ type Server struct {
 	// MembersContext is the result of changeContext that the consensus protocol has stored with the
 	// members, or "".
 	MembersContext string
+	// IsChangingMembers is true while a change of members that this leader has broadcast is not committed.
+	IsChangingMembers bool
 	// HasCaughtUp is true if the tree is known to be no older than any that this server has served, also
 	// before a restart.
 	HasCaughtUp bool
