@@ -148,7 +148,7 @@ func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 }
 
 // isOptimisticWrite reports whether an attempt is a write at an application. That reads, writes if nothing has changed,
-// and otherwise starts over without telling its client.
+// and otherwise starts over without telling its client. Any two can conflict, because all check one counter of deletions.
 func (m *livenessMonitor) isOptimisticWrite(a *attempt) bool {
 	return int(a.node) > len(m.nodes) && m.dutyOf(a.command) != serveRead
 }

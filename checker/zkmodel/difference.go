@@ -93,7 +93,8 @@ func format(value any) string {
 // codeNames holds the names of the error codes in ZooKeeper's KeeperException.
 var codeNames = map[tree.Code]string{
 	tree.OK: "OK", tree.RuntimeInconsistency: "RuntimeInconsistency", tree.MarshallingError: "MarshallingError", tree.Unimplemented: "Unimplemented",
-	tree.BadArguments: "BadArguments", tree.NewConfigNoQuorum: "NewConfigNoQuorum", tree.ReconfigInProgress: "ReconfigInProgress",
+	tree.ConnectionLoss: "ConnectionLoss",
+	tree.BadArguments:   "BadArguments", tree.NewConfigNoQuorum: "NewConfigNoQuorum", tree.ReconfigInProgress: "ReconfigInProgress",
 	tree.NoNode: "NoNode", tree.NoAuth: "NoAuth", tree.BadVersion: "BadVersion", tree.NoChildrenForEphemerals: "NoChildrenForEphemerals",
 	tree.NodeExists: "NodeExists", tree.NotEmpty: "NotEmpty", tree.SessionExpired: "SessionExpired", tree.InvalidACL: "InvalidACL",
 	tree.AuthFailed: "AuthFailed", tree.SessionMoved: "SessionMoved", tree.NotReadOnly: "NotReadOnly", tree.NoWatcher: "NoWatcher",

@@ -191,7 +191,7 @@ func (c *Checker) executeRequest(t *transaction, conn *connection, o *tree.Opera
 		switch {
 		case r.zxid != 0:
 		case asked.Op == o.Op && (o.Op == tree.Reconfigure || reflect.DeepEqual(asked, o)):
-			if o.Op == tree.Reconfigure {
+			if o.Op == tree.Reconfigure && !t.hasNewerConfig(o) {
 				c.checkReconfigDone(t, conn, r, o.Data)
 			}
 			if t.enforcesQuotas != (c.setup.Parameters["enforceQuota"] == "yes") {
@@ -236,7 +236,7 @@ func (c *Checker) executeServiceOperation(t *transaction, o *tree.Operation, b *
 			clear(c.dueSince) // The others may have to wait for their turn.
 		}
 	case tree.Reconfigure:
-		t.writeConfig(o.Data)
+		t.writeConfig(o)
 	}
 	return opened
 }

@@ -19,7 +19,7 @@ func newThreeVoters() (*Checker, *server) {
 	for id := 1; id <= 3; id++ {
 		text += fmt.Sprintf("server.%d=s%d:2888:3888:participant;s%d:2181\n", id, id, id)
 	}
-	t.writeConfig(text)
+	t.writeConfig(&tree.Operation{Data: text})
 	c := &Checker{setup: &sim.Setup{}, servers: make([]server, 3)}
 	c.history = []outcome{{state: newState()}, {state: t.state}}
 	c.servers[0] = server{zxid: 1, node: &zookeeper.Server{

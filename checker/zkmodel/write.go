@@ -44,7 +44,7 @@ func (t *transaction) execute(o *tree.Operation) (result tree.Result) {
 	case tree.Sync:
 		result.Path = o.Path
 	case tree.Reconfigure:
-		result = t.writeConfig(o.Data)
+		result = t.writeConfig(o)
 	case tree.Authenticate:
 		client := *t.client
 		client.identities, result.Code = logIn(client.identities, o.Identities)
@@ -202,9 +202,18 @@ func (t *transaction) writeData(n znode, data string) tree.Stat {
 	return t.get(n.path).stat
 }
 
+// hasNewerConfig reports whether the servers have published a list of servers since the one that o replaces.
+func (t *transaction) hasNewerConfig(o *tree.Operation) bool {
+	stat := t.get(configPath).stat
+	return o.Attachment != 0 && stat.Version == -1 && stat.Mzxid >= int64(o.Attachment)
+}
+
 // writeConfig publishes a list of servers. Its version is the zxid; that of the znode becomes -1.
-func (t *transaction) writeConfig(servers string) tree.Result {
-	data := fmt.Sprintf("%sversion=%x", servers, t.zxid)
+func (t *transaction) writeConfig(o *tree.Operation) tree.Result {
+	if t.hasNewerConfig(o) {
+		return tree.Result{Code: tree.ConnectionLoss}
+	}
+	data := fmt.Sprintf("%sversion=%x", o.Data, t.zxid)
 	n := *t.get(configPath)
 	n.stat.Version, n.isNull = -1, false
 	return tree.Result{Data: data, Stat: t.writeData(n, data)}

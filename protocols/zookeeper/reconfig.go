@@ -137,7 +137,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 		s.rejectReconfig(now, from, m.Entry, code, out)
 		return
 	}
-	m.Entry.Operation = tree.Operation{Op: tree.Reconfigure, Data: formatSpecs(specs)}
+	m.Entry.Operation = tree.ReplaceConfiguration(version, formatSpecs(specs))
 	command := protocols.Reconfigure{Members: VotersOf(specs)}
 	if s.Options.AddsServers {
 		command.Addresses, command.Context = voterLines(specs), changeContext(version, m.Entry.Operation.Data)
@@ -280,14 +280,14 @@ func (s *Server) compareOwnAddress(out *protocols.Effects) {
 // writeConfig proposes a write to /zookeeper/config if that znode does not list the current voters.
 // Only the leader calls it.
 func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
-	text, _ := s.tree().Configuration()
+	text, version := s.tree().Configuration()
 	hasShrunk := s.Options.Resizes && text != "" // The file of a standalone server lists nobody.
 	if len(s.Options.Specs) == 0 && !hasShrunk || s.isChangingConfig(now) || s.ConfigWrittenAt != 0 && now-s.ConfigWrittenAt <= retryTicks*s.Options.Tick {
 		return
 	}
 	if wanted := formatSpecs(s.wantedConfig()); wanted != text {
 		s.ConfigWrittenAt = now
-		s.proposeBatch(now, []tree.Entry{{Operation: tree.Operation{Op: tree.Reconfigure, Data: wanted}}}, out)
+		s.proposeBatch(now, []tree.Entry{{Operation: tree.ReplaceConfiguration(version, wanted)}}, out)
 	}
 }
 

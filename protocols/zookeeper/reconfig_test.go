@@ -287,3 +287,19 @@ func TestDisabledReconfigNeedsNoCheck(t *testing.T) {
 		}
 	}
 }
+
+// A leader that hands over passes its last proposals on, and they may arrive after the next leader's own.
+func TestLateChangeDoesNotOverwriteANewerOne(t *testing.T) {
+	b := newReconfigFixture(t)
+	b.enter(5, true)
+	change := ReconfigRequest{Joining: "server.9=d:1:2:observer;9", FromVersion: -1}
+	b.step(protocols.Received{From: 5, Message: Request{Xid: 1, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: change}})
+	newer, version := b.server.tree().Configuration()
+	newer += "server.8=e:1:2:observer\n"
+	b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.ReplaceConfiguration(version, newer)}}})
+	b.commit()
+	text, _ := b.server.tree().Configuration()
+	if code := b.next(5).(Response).Result.Code; text != newer || code != tree.ConnectionLoss {
+		t.Errorf("the client gets the code %d, and the list is %q", code, text)
+	}
+}

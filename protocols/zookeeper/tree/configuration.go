@@ -29,11 +29,21 @@ func (t *Tree) MayConfigure(session int64) bool {
 	return exists && isAllowed
 }
 
+// ReplaceConfiguration returns the operation that replaces the given version of the list of servers. It may be
+// committed late, by way of the next leader. If another list has been published by then, it fails with ConnectionLoss,
+// which leaves open whether the voters have changed.
+func ReplaceConfiguration(version int64, servers string) Operation {
+	return Operation{Op: Reconfigure, Data: servers, Attachment: uint64(version) + 1} // Logs of format 7 have 0, for any version.
+}
+
 // reconfigure records a membership change in the znode /zookeeper/config. It writes o.Data, the new
 // list of servers, followed by a line that gives the current zxid as the version. It checks no ACL,
 // because the leader checked the client's permission before it changed the members.
 func (c *txn) reconfigure(o Operation) Result {
 	n, _ := c.node(configPath)
+	if isPublished := n.Version == -1; isPublished && o.Attachment != 0 && o.Attachment != uint64(n.Mzxid)+1 {
+		return Result{Code: ConnectionLoss}
+	}
 	n.Data = fmt.Sprintf("%s%s%x", o.Data, versionLine, c.Zxid)
 	n.Version, n.NoData = -1, false // The superuser may have written the znode with SetData.
 	n.Mzxid, n.Mtime = c.Zxid, c.Time

@@ -81,7 +81,7 @@ type Operation struct {
 	Password string
 	// Attachment is the sequence number of the session's latest client connection, as far as the
 	// sender knows, when a session is reopened or expired. The operation fails if the session has
-	// since moved to a newer connection.
+	// since moved to a newer connection. For a Reconfigure, see ReplaceConfiguration.
 	Attachment uint64
 	// Timeout is the session timeout in milliseconds, for CreateSession and ReopenSession.
 	Timeout int32
@@ -163,6 +163,7 @@ type Code int32
 const (
 	OK                      Code = 0
 	RuntimeInconsistency    Code = -2
+	ConnectionLoss          Code = -4
 	MarshallingError        Code = -5
 	Unimplemented           Code = -6
 	BadArguments            Code = -8
