@@ -283,13 +283,25 @@ func (s *server) reload(ctx context.Context) error {
 	}
 	closeAll(s.incarnationClosers)
 	s.config = next
-	if err := s.startIncarnation(ctx); err != nil {
+	if err := s.restartIncarnation(ctx); err != nil {
 		if ctx.Err() == nil { // A shutdown that interrupts the restart is not a failure.
 			s.fatalErrors <- err // No incarnation is running now.
 		}
 		return err
 	}
 	return nil
+}
+
+// restartIncarnation starts the node again. Its folders may have been moved or unmounted since they were last checked.
+func (s *server) restartIncarnation(ctx context.Context) error {
+	parameters, err := Parameters(s.protocol, s.config)
+	if err != nil {
+		return err
+	}
+	if _, err := s.checkDisk(parameters); err != nil {
+		return failure(fmt.Errorf("the disk cannot be used: %w", err))
+	}
+	return s.startIncarnation(ctx)
 }
 
 // transferLeadership makes another member the leader if this node leads, and waits up to a second
