@@ -391,7 +391,11 @@ func (n *Node) onResendTimer(now time.Duration, number uint64, out *protocols.Ef
 	}
 	o.Ticks++
 	if o.Ticks >= n.Settings.Timeout {
-		n.timeOut(o, out)
+		if n.awaitsLateReplies(o) {
+			n.scheduleResend(number, out)
+		} else {
+			n.timeOut(o, out)
+		}
 		return
 	}
 	n.scheduleResend(number, out)

@@ -106,6 +106,15 @@ func (n *Node) isOverdue(o *Operation, tick uint64) bool {
 	return n.Window.IsOverdue(waited, n.expectedBytes(o.Command), n.Settings.latencyMax())
 }
 
+// awaitsLateReplies reports whether o outlives its timeout, without sending anything more. A write that has been
+// sent cannot be refused, so its client gains nothing if it is given up while the replies wait in busy links.
+func (n *Node) awaitsLateReplies(o *Operation) bool {
+	const timeoutsMax = 3
+	isSentWrite := o.Phase == PhaseStore && o.Command.Op != kv.Get
+	isAwaited := !o.Replied && n.Clients[o.Client].Request == o.Request
+	return isSentWrite && isAwaited && len(o.Transmissions) > 0 && o.Ticks < timeoutsMax*n.Settings.Timeout
+}
+
 // admitMessage reports whether o may send the message t, and records it if so. It may not while an earlier
 // copy can still be in the link.
 func (n *Node) admitMessage(o *Operation, t Transmission) bool {
