@@ -10,11 +10,15 @@ import (
 
 // Each request must be executed at most once. Clients must get its result from whichever
 // node they ask, and no answer while it is unknown. Each has one request in flight; a newer
-// one replaces the older.
+// one replaces the older. Client 0 is an exception: it stands for the service that the node hosts and for its
+// operators, so its writes are independent of each other and of its reads.
 
 // earlierReadsMax limits the length of Node.EarlierReads. The oldest are kept, so some are answered however slow the
 // primary is.
 const earlierReadsMax = 8
+
+// serviceWritesMax limits the length of Node.ServiceWrites. The oldest then get no answer.
+const serviceWritesMax = 32
 
 // onRequested handles a client's request r. A retry of an executed write is answered at once. So is
 // a read, if the node is configured to read from its own, possibly stale, state. Other requests are
@@ -27,10 +31,11 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 	case n.Sessions.SessionEnded(r.Client, r.Request):
 		out.Refuse(r.Client, r.Request, protocols.SessionExpired)
 	}
-	if answered || obsolete || r.Request < max(n.Writes[r.Client].Request, n.Reads[r.Client].Request) {
+	result, query := n.Sessions.Query(r.Command)
+	isOvertaken := (query || r.Client != 0) && r.Request < max(n.Writes[r.Client].Request, n.Reads[r.Client].Request)
+	if answered || obsolete || isOvertaken {
 		return
 	}
-	result, query := n.Sessions.Query(r.Command)
 	switch {
 	case query && n.Settings.Reads == readsLocal:
 		if n.LostUpTo == 0 || n.Settings.Replication == replicationNone {
@@ -47,6 +52,13 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 	case n.Settings.Replication == replicationNone && n.Role == RoleBackup:
 		// Without replication a backup never applies the write, so it could never reply.
 		out.Refuse(r.Client, r.Request, protocols.NotLeader)
+	case r.Client == 0: // The service limits its own writes.
+		write := PendingWrite{Request: r.Request, Command: r.Command}
+		if len(n.ServiceWrites) == serviceWritesMax {
+			n.ServiceWrites = slices.Delete(n.ServiceWrites, 0, 1)
+		}
+		n.ServiceWrites = append(n.ServiceWrites, write)
+		n.submitWrite(0, write, out)
 	case n.admit(now, r, out):
 		delete(n.Reads, r.Client)
 		n.Writes[r.Client] = PendingWrite{Request: r.Request, Command: r.Command}
@@ -59,6 +71,9 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 func (n *Node) submitAll(out *protocols.Effects) {
 	n.EarlierReads = nil
 	n.Window.Clear()
+	for _, write := range slices.Clone(n.ServiceWrites) {
+		n.submitWrite(0, write, out)
+	}
 	for _, client := range ordered.Keys(n.Writes) {
 		n.submit(client, out)
 	}
@@ -73,16 +88,7 @@ func (n *Node) submitAll(out *protocols.Effects) {
 func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 	primary := n.Settings.primaryOf(n.Term)
 	if write, open := n.Writes[client]; open {
-		result, answered, _ := n.Sessions.CachedResult(client, write.Request)
-		switch {
-		case answered: // The write has arrived in a snapshot, so no entry will answer it.
-			out.Reply(client, write.Request, result)
-			delete(n.Writes, client)
-		case n.Role == RolePrimary:
-			n.propose(client, write.Request, write.Command, out)
-		case n.Following:
-			out.Send(primary, Forward{Term: n.Term, Client: client, Request: write.Request, Command: write.Command})
-		}
+		n.submitWrite(client, write, out)
 		return
 	}
 	read := n.Reads[client]
@@ -94,6 +100,19 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 		n.serveReads(out)
 	case n.Following:
 		out.Send(primary, ReadIndexRequest{Term: n.Term, Client: client, Request: read.Request})
+	}
+}
+
+func (n *Node) submitWrite(client protocols.ClientID, write PendingWrite, out *protocols.Effects) {
+	result, answered, _ := n.Sessions.CachedResult(client, write.Request)
+	switch {
+	case answered: // The write has arrived in a snapshot, so no entry will answer it.
+		out.Reply(client, write.Request, result)
+		delete(n.Writes, client)
+	case n.Role == RolePrimary:
+		n.propose(client, write.Request, write.Command, out)
+	case n.Following:
+		out.Send(n.Settings.primaryOf(n.Term), Forward{Term: n.Term, Client: client, Request: write.Request, Command: write.Command})
 	}
 }
 
@@ -186,6 +205,11 @@ func (n *Node) propose(client protocols.ClientID, request uint64, command protoc
 // that client is waiting at this node. fresh is false if the entry repeats a request that was
 // executed before. Such a duplicate is answered only if its original result is still cached.
 func (n *Node) replyToWrite(entry Entry, result protocols.Result, fresh bool, out *protocols.Effects) {
+	isInEntry := func(w PendingWrite) bool { return entry.Client == 0 && w.Request == entry.Request }
+	if slices.ContainsFunc(n.ServiceWrites, isInEntry) {
+		n.ServiceWrites = slices.DeleteFunc(n.ServiceWrites, isInEntry)
+		out.Reply(0, entry.Request, result)
+	}
 	write, open := n.Writes[entry.Client]
 	if !open || write.Request > entry.Request {
 		return

@@ -22,8 +22,8 @@ type QueuedWrite struct {
 
 // admit reports whether a write may be passed to the primary now, and otherwise adds it to the backlog.
 func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Effects) bool {
-	// Client 0 is a service that limits its own writes. A retry of an admitted write must not be refused.
-	if r.Client == 0 || n.Writes[r.Client].Request == r.Request {
+	// A retry of an admitted write must not be refused.
+	if n.Writes[r.Client].Request == r.Request {
 		return true
 	}
 	if !n.Window.IsFull() {

@@ -67,3 +67,18 @@ func TestRecoveringPrimaryKeepsOneRequestOfEachClient(t *testing.T) {
 		t.Errorf("it has deferred %v", n.Deferred)
 	}
 }
+
+// An operator's command at a backup overlaps with the service's own requests, which are numbered differently.
+func TestAllRequestsOfClientZeroAreAnswered(t *testing.T) {
+	c := newCluster(t, 2, set{})
+	c.drain()
+	c.request(2, 0, 900, put("a"))
+	c.request(2, 0, 7, kv.Command{Op: kv.Get, Key: "x"})
+	c.request(2, 0, 5, put("b"))
+	c.drain()
+	for _, request := range []uint64{900, 7, 5} {
+		if replies := c.reply(0, request); len(replies) != 1 {
+			t.Errorf("request %d has the replies %+v", request, replies)
+		}
+	}
+}

@@ -80,6 +80,8 @@ type Node struct {
 	Writes map[protocols.ClientID]PendingWrite
 	// Reads holds the unanswered read of each client of this node.
 	Reads map[protocols.ClientID]PendingRead
+	// ServiceWrites holds the unanswered writes of client 0, oldest first. They are not in Writes.
+	ServiceWrites []PendingWrite
 	// EarlierReads holds the unanswered reads of client 0 before the one in Reads, oldest first.
 	// That client has no session, and does not wait for one answer before it reads again. These
 	// reads are not sent again on a new connection to the primary.
