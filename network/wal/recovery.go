@@ -227,7 +227,7 @@ func (s *Store) openSyncMarker() (marker syncMarker, intact bool, err error) {
 	problem := "is damaged"
 	if s.markerFile, err = s.fs.Open(s.path(syncMarkerName)); errors.Is(err, fs.ErrNotExist) {
 		problem = "is missing"
-		if s.markerFile, err = s.fs.Create(s.path(syncMarkerName)); err == nil {
+		if s.markerFile, err = s.create(s.path(syncMarkerName)); err == nil {
 			err = s.fs.SyncFolder(s.dir)
 		}
 	}

@@ -133,7 +133,7 @@ func (s *Store) installSnapshot() error {
 // writeSnapshot encodes a snapshot into its file and makes the file durable.
 func (s *Store) writeSnapshot(job *snapshotJob) error {
 	p := &job.pointer
-	file, err := s.fs.Create(s.snapshotPath(p.file))
+	file, err := s.create(s.snapshotPath(p.file))
 	if err != nil {
 		return err
 	}

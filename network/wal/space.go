@@ -72,8 +72,22 @@ func (s *Store) removeUnfinishedSnapshots() (err error) {
 // leaves no doubt about what the file holds.
 func (s *Store) writeAt(file File, b []byte, offset int64) error {
 	_, err := file.WriteAt(b, offset)
-	if errors.Is(err, syscall.ENOSPC) && s.options.Retention.IsDiskShort != nil && s.freeSpace() == nil {
+	if s.freeSpaceAfter(err) {
 		_, err = file.WriteAt(b, offset)
 	}
 	return err
+}
+
+// create creates a file. XFS refuses even that on a full disk, so it too is tried once more.
+func (s *Store) create(path string) (File, error) {
+	file, err := s.fs.Create(path)
+	if s.freeSpaceAfter(err) {
+		return s.fs.Create(path)
+	}
+	return file, err
+}
+
+// freeSpaceAfter frees space if err says that the disk is full, and reports whether another attempt may succeed.
+func (s *Store) freeSpaceAfter(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) && s.options.Retention.IsDiskShort != nil && s.freeSpace() == nil
 }

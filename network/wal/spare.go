@@ -81,7 +81,7 @@ func (s *Store) openNewSegment() (next segment, file File, err error) {
 			return next, file, err
 		}
 	}
-	file, err = s.fs.Create(s.segmentPath(next.first))
+	file, err = s.create(s.segmentPath(next.first))
 	return next, file, err
 }
 

@@ -201,7 +201,7 @@ func (s *Store) readFile(name string) ([]byte, error) {
 
 // replaceFile replaces a small file atomically. The caller syncs the folder.
 func (s *Store) replaceFile(name string, text []byte) error {
-	file, err := s.fs.Create(s.path(name + ".new"))
+	file, err := s.create(s.path(name + ".new"))
 	if err != nil {
 		return err
 	}
