@@ -142,11 +142,14 @@ type Lab struct {
 	// reports the types that no run has sent. Unless it is empty, a scenario without applications may
 	// name no others.
 	Messages []Message
+	// Commands holds a value of each type of command that the protocol itself defines and replicates. A sweep
+	// reports the types that no run has committed.
+	Commands []Command
 	// SweepRollouts draw the parameters that differ between nodes and must fit each other. A few generated
 	// runs have one. A function that is listed twice is drawn twice as often.
 	SweepRollouts []DrawRollout
 	// NeverGenerated says why no generated run has something that the protocol declares. A key is the name of a
-	// milestone, or has the form "message Name", "note kind" or "parameter name=value". A sweep reports whatever
+	// milestone, or has the form "message Name", "command Name", "note kind" or "parameter name=value". A sweep reports whatever
 	// else it misses.
 	NeverGenerated map[string]string
 	// WantedVoters, if not nil, returns the voters that the nodes' own parameters call for, or nil if they call

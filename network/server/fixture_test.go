@@ -38,6 +38,8 @@ type testCluster struct {
 	dir string
 	// listeners maps an address to its *pipeListener.
 	listeners sync.Map
+	// syncTime is the duration of an fsync of a log.
+	syncTime time.Duration
 }
 
 // withCluster runs a test, and checks that its servers leave no listener, file, connection or
@@ -202,6 +204,14 @@ func (s *testServer) config() *nodeconfig.Config {
 
 // start runs the server, and gives it the time for an election.
 func (s *testServer) start(options ...Option) *testServer {
+	s.launch(options...)
+	virtualtime.Sleep(5 * time.Second)
+	synctest.Wait()
+	return s
+}
+
+// launch is like start, but does not wait.
+func (s *testServer) launch(options ...Option) *testServer {
 	ctx, cancel := context.WithCancel(context.Background())
 	config, done := s.config(), make(chan struct{})
 	s.cancel, s.done, s.started = cancel, done, time.Now()
@@ -223,8 +233,6 @@ func (s *testServer) start(options ...Option) *testServer {
 			s.Errorf("%d recorders are still open", open)
 		}
 	})
-	virtualtime.Sleep(5 * time.Second)
-	synctest.Wait()
 	return s
 }
 
@@ -306,7 +314,7 @@ func (s *testServer) connectBetween(clientIP, serverIP string) net.Conn {
 func (s *testServer) Clock() time.Duration { return time.Since(s.started) }
 func (s *testServer) AfterStep()           {}
 func (s *testServer) BeforeSync() error    { return nil }
-func (s *testServer) AfterSync()           {}
+func (s *testServer) AfterSync()           { virtualtime.Sleep(s.syncTime) }
 func (s *testServer) FS() wal.FS           { return &s.testDisk }
 
 // testRecorder checks that it is closed after the node's last event, and before the next start.

@@ -16,6 +16,11 @@
 // (try, confirm, cancel), as a saga, or through an outbox and a [Broker]. An [Auditor] repairs
 // transfers that were left half done. settled.go defines the invariants that replace atomicity.
 //
+// # Operators
+//
+// An [Operator] restores backups and subtrees of the coordination service, exports it, and often gives up halfway. Each
+// server then has a [Host], which does what the process of a real server does for those procedures.
+//
 // # Notes
 //
 // Applications report what they do with standard kinds of note, such as protocols.LockAcquired,

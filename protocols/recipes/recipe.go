@@ -54,7 +54,7 @@ type Environment struct {
 // banks, in the order of their names.
 func All() []Recipe {
 	dump, publisher, subscriber := configRecipes()
-	return []Recipe{auditorRecipe(), balancerRecipe(), bankRecipe(), brokerRecipe(), dump, fuzzerRecipe(), jobRecipe(), lockRecipe(), jobTargetRecipe(), publisher, resourceRecipe(), subscriber, tellerRecipe(), webRecipe()}
+	return []Recipe{auditorRecipe(), balancerRecipe(), bankRecipe(), brokerRecipe(), dump, fuzzerRecipe(), jobRecipe(), lockRecipe(), operatorRecipe(), jobTargetRecipe(), publisher, resourceRecipe(), subscriber, tellerRecipe(), webRecipe()}
 }
 
 // Names returns the names of all kinds of simulated application, such as "bank" and "lock", in
@@ -120,7 +120,11 @@ func newNode(service protocols.Protocol, isZooKeeper bool, recipes []Recipe, cou
 		IsZooKeeper: isZooKeeper,
 	}
 	if slices.Contains(env.Servers, config.Self) {
-		return newServiceNode(service, config, env.Servers, env.IsZooKeeper)
+		node, err := newServiceNode(service, config, env.Servers, env.IsZooKeeper)
+		if err == nil && isZooKeeper && counts["operator"] > 0 {
+			node = &Host{Service: node}
+		}
+		return node, err
 	}
 	var mine Recipe
 	next := len(env.Servers)

@@ -57,12 +57,15 @@ func sweepServers() string {
 	return strings.Join(lines, ",")
 }
 
-// sweepApplications returns the sets of applications that generated runs draw from. Two runs in three
-// have fuzzers, which reach all of the servers' code. The others test the client library and recipes.
+// sweepApplications returns the sets of applications that generated runs draw from. Half of the runs
+// have fuzzers, which use the clients' whole API. The others test the client library, recipes and operators' procedures.
 func sweepApplications() []map[string]int {
 	fuzzers := map[string]int{"fuzzer": 4}
-	return []map[string]int{fuzzers, fuzzers, fuzzers, fuzzers, {"web": 3}, {"web": 2, "lock": 3, "resource": 1}}
+	return []map[string]int{fuzzers, fuzzers, fuzzers, fuzzers, {"web": 3}, {"web": 2, "lock": 3, "resource": 1}, {"operator": 2}, {"operator": 2, "web": 2}}
 }
+
+// ProceduresParameter is the name of the parameter that a run has if it simulates an operator.
+const ProceduresParameter = "procedures"
 
 // pipelinedRequestsMax is about the most requests that the applications of a generated run leave unanswered.
 const pipelinedRequestsMax = 128
@@ -74,7 +77,11 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 		if replicator.Lab.Guarantees != nil {
 			g = replicator.Lab.Guarantees(config)
 		}
-		g.Extra = append(g.Extra, "zookeeper-model")
+		if config.Parameters[ProceduresParameter] == "" {
+			g.Extra = append(g.Extra, "zookeeper-model")
+		} else { // The operator may stop the service, and has invariants of its own.
+			g.Waived = append(g.Waived, "liveness", "convergence")
+		}
 		// A server sends a probe in each tick.
 		g.Capacities = map[string]int{"Server.Probes": int(config.ReadParameters(nil).Number("maxSessionTimeout", 1))/3 + 1}
 		if config.Parameters["operationsPerEntry"] == "1" && config.Parameters["requestBudget"] == "20" {
@@ -91,6 +98,8 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 func neverGenerated(replicator protocols.Protocol) map[string]string {
 	reasons := map[string]string{
 		"note diverged":                  "a run with applications rolls back no disk unnoticed",
+		"command Batch":                  "only old logs of format 7 have it",
+		"command Graft":                  "only old logs of format 7 have it",
 		"message Touch":                  "Zab sends it for its own clients' sessions, and the service has TouchSessions instead",
 		"note " + string(WatchMissed):    "only a violation of an invariant has it",
 		"note " + string(AddressDiffers): "simulated servers have no addresses, so all files agree on them",

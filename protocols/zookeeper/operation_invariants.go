@@ -12,7 +12,7 @@ import (
 
 // operationInvariants returns what the servers promise an operator who resizes an ensemble or migrates one.
 func operationInvariants() []protocols.Invariant {
-	decisions := []protocols.NoteKind{CopyOffered, TakeoverChosen, TakeoverRefused, TakeoverMissed}
+	decisions := []protocols.NoteKind{CopyOffered, TakeoverChosen, TakeoverRefused, TakeoverMissed, TakeoverDone}
 	return []protocols.Invariant{{
 		Name:       "files-agree",
 		Statement:  "A leader changes the voters only to participants that a majority of the voters, and every new voter, have read in their files.",

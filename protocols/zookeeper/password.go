@@ -1,9 +1,11 @@
 package zookeeper
 
 import (
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -58,4 +60,21 @@ func (s *Server) confirmPassword(now time.Duration, c *Connection, message proto
 	// The queue recognizes the outcome of a server's operation by its secret.
 	retire := tree.Operation{Op: tree.RetirePassword, Session: c.Session, Secret: SessionID(c.Session).String()}
 	s.Queue = append(s.Queue, tree.Entry{Operation: retire})
+}
+
+// findExposedSessions runs when the tree has been replaced, or an export has reached another stage.
+func (s *Server) findExposedSessions() {
+	if !s.tree().LoadStatus.InProgress() {
+		s.ExposedSessions = ordered.Keys(s.tree().Sessions)
+		s.trimExposedSessions()
+	}
+}
+
+// trimExposedSessions shortens s.ExposedSessions until it begins with a session that is still exposed.
+func (s *Server) trimExposedSessions() {
+	if first := slices.IndexFunc(s.ExposedSessions, s.tree().HasDerivedPassword); first >= 0 {
+		s.ExposedSessions = s.ExposedSessions[first:]
+	} else {
+		s.ExposedSessions = nil
+	}
 }

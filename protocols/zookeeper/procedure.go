@@ -11,6 +11,21 @@ import (
 // new leader waits that long again.
 const OperatorTimeout = 20 * time.Second
 
+// Procedure returns the procedure that is in progress. Only the leader knows of a change of members. A takeover and a
+// withdrawn export are followed by the replacement of passwords, until no session has one that anybody can compute.
+func (s *Server) Procedure() tree.Procedure {
+	if procedure := s.tree().Procedure(); procedure != tree.NoProcedure {
+		return procedure
+	}
+	switch {
+	case len(s.ExposedSessions) > 0:
+		return tree.ReplacingPasswords
+	case s.IsChangingMembers, s.Reconfig.Request != 0:
+		return tree.ChangingMembers
+	}
+	return tree.NoProcedure
+}
+
 // superviseProcedure runs at each tick. The leader withdraws a procedure whose operator is gone, and completes a graft
 // that needs none.
 func (s *Server) superviseProcedure(now time.Duration, out *protocols.Effects) {
@@ -26,7 +41,7 @@ func (s *Server) superviseProcedure(now time.Duration, out *protocols.Effects) {
 	case idleTicks%retryTicks != 0:
 	case isApplying:
 		s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: tree.AdvanceGraft{Time: s.wallMillis(now)}}, out)
-	case time.Duration(idleTicks)*s.Options.Tick >= OperatorTimeout:
+	case time.Duration(idleTicks)*s.Options.Tick >= s.Options.OperatorTimeout:
 		s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: tree.Withdraw{}}, out)
 	}
 }

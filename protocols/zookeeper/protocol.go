@@ -41,11 +41,12 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		return t
 	}
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), slices.Concat(invariants(), operationInvariants())...)
-	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed, FileRead, ResizeRequested, CopyOffered)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed, TakeoverDone, FileRead, ResizeRequested, CopyOffered)
 	p.Lab.SweepValues, p.Lab.SweepApplications, p.Lab.Guarantees = sweepValues(replicator), sweepApplications(), guarantees(replicator)
 	p.Lab.SweepRollouts, p.Lab.WantedVoters = sweepRollouts(replicator), wantedVoters
 	p.Lab.NeverGenerated = neverGenerated(replicator)
 	p.Lab.Messages = slices.Concat(replicator.Lab.Messages, messages())
+	p.Lab.Commands = tree.Commands()
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		options, err := parseOptions(config)
@@ -232,7 +233,7 @@ func parseOptions(config protocols.Config) (Options, error) {
 	return Options{
 		WatchBytesMax: watchBytes, RequestBytesMax: requestBytes, TreeQuota: treeQuota,
 		AddsServers: addsServers, MinVoters: int(minVoters), Budget: budget,
-		Resizes: resizes, ResizeTicks: resizeTicks, Offer: offer,
+		Resizes: resizes, ResizeTicks: resizeTicks, OperatorTimeout: OperatorTimeout, Offer: offer,
 		Specs: specs, ReconfigEnabled: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",
 		Tick: config.Tick, MinSessionTimeout: int32(least.Milliseconds()), MaxSessionTimeout: int32(most.Milliseconds()),
 		ContainerInterval: interval, MaxBatchLength: int(batchMax), EnforceQuota: config.Parameters["enforceQuota"] == "yes",

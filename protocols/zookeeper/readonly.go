@@ -50,6 +50,7 @@ func (s *Server) recoverSealedLog() {
 	if log, isSealable := s.Replicator.(protocols.Sealable); isSealable && log.IsSealed() {
 		s.HasCaughtUp = s.Options.ReadOnly
 		s.Restores = s.replica().Restores // This tree is on disk.
+		s.findExposedSessions()
 	}
 }
 

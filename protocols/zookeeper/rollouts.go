@@ -77,29 +77,60 @@ func drawUnlistedServers(config protocols.Config, _ func(int) int) protocols.Rol
 	}}
 }
 
-// drawTakeover draws a copy of ZooKeeper's data for most servers. Some copies lag, and some have diverged. In
-// one rollout of four the copies come too late. No host loads the chosen copy, so clients may wait for good.
-func drawTakeover(config protocols.Config, below func(int) int) protocols.Rollout {
-	const first = 1<<32 + 1
-	isLate, lengthMax := below(4) == 0, 4
-	if isLate { // The choice relies on offers that do not change, so none may become newer than another.
-		lengthMax = 1
+// drawCommittedZxids draws the history of a ZooKeeper ensemble, with up to three epochs.
+func drawCommittedZxids(below func(int) int) (zxids []int64) {
+	for epoch := range int64(1 + below(3)) {
+		for counter := range int64(1 + below(4)) {
+			zxids = append(zxids, (epoch+1)<<32+counter)
+		}
 	}
+	return zxids
+}
+
+// drawCopyZxids draws what one server has of a history. It may lag, end with a transaction that was never
+// committed, or lack the last one of an epoch.
+func drawCopyZxids(committed []int64, below func(int) int) []int64 {
+	zxids := slices.Clone(committed[:max(1, len(committed)-below(4))])
+	last := zxids[len(zxids)-1]
+	start := slices.Index(zxids, epochStart(last))
+	switch {
+	case below(4) == 0:
+		return append(zxids, last+1)
+	case below(8) == 0 && start > 1:
+		return slices.Delete(zxids, start-1, start)
+	}
+	return zxids
+}
+
+// drawCopy draws a copy that has passed through the given zxids. It may have diverged on the way.
+func drawCopy(zxids []int64, below func(int) int) TakeoverOffer {
+	offer := TakeoverOffer{Zxid: zxids[len(zxids)-1]}
+	divergesAt, digest := below(6*len(zxids)), uint64(0)
+	for i, zxid := range zxids {
+		if i == divergesAt {
+			digest = uint64(below(1 << 20))
+		} else if zxid != epochStart(zxid) {
+			digest = 31*digest + uint64(zxid)
+		}
+		offer.States = append(offer.States, CopyState{Zxid: zxid, Digest: digest})
+	}
+	return offer
+}
+
+// drawTakeover draws a copy of ZooKeeper's data for most servers. In one rollout of four the copies come too
+// late. The chosen copy is loaded only in a run with an operator, so clients may wait for good.
+func drawTakeover(config protocols.Config, below func(int) int) protocols.Rollout {
+	isLate, committed := below(4) == 0, drawCommittedZxids(below)
 	var version []map[string]string
 	for range config.Nodes {
-		if below(4) == 0 {
+		switch {
+		case below(4) == 0:
 			version = append(version, map[string]string{"copyAwaited": []string{"yes", "yes", "no"}[below(3)]})
-			continue
+		case isLate: // The choice relies on offers that do not change, so none may become newer than another.
+			version = append(version, drawCopy(committed, below).Parameters())
+		default:
+			version = append(version, drawCopy(drawCopyZxids(committed, below), below).Parameters())
 		}
-		offer, divergesAt := TakeoverOffer{Zxid: first + int64(below(lengthMax))}, first+int64(below(6*lengthMax))
-		for zxid := int64(first); zxid <= offer.Zxid; zxid++ {
-			state := CopyState{Zxid: zxid, Digest: uint64(zxid)}
-			if zxid >= divergesAt {
-				state.Digest = uint64(below(1 << 20))
-			}
-			offer.States = append(offer.States, state)
-		}
-		version = append(version, offer.Parameters())
 	}
 	rollout := protocols.Rollout{
 		Shared:   map[string]string{"reconfigure": "no", "addServers": "no", "servers": formatFile(config.Nodes, config.Voters())},

@@ -99,6 +99,8 @@ type Server struct {
 	// MembersContext is the result of changeContext that the consensus protocol has stored with the
 	// members, or "".
 	MembersContext string
+	// ExposedSessions includes, unless an export is in progress, all sessions that accept their derived password.
+	ExposedSessions []int64
 	// IsChangingMembers is true while a change of members that this leader has broadcast is not committed.
 	IsChangingMembers bool
 	// HasCaughtUp is true if the tree is known to be no older than any that this server has served, also
@@ -158,6 +160,8 @@ type Options struct {
 	// ResizeTicks is the number of ticks for which the servers must agree before the voters change,
 	// unless all of them have reported.
 	ResizeTicks int
+	// OperatorTimeout is the constant of that name, except in simulations.
+	OperatorTimeout time.Duration
 	// Offer describes this server's copy of Apache ZooKeeper's data, if it has one to take over.
 	Offer TakeoverOffer
 	// AddsServers is true if servers that are not among Specs may connect, and may be given a vote.

@@ -37,6 +37,9 @@ const TakeoverRefused protocols.NoteKind = "takeover-refused"
 // use with other data, or with an earlier state of the same.
 const TakeoverMissed protocols.NoteKind = "takeover-missed"
 
+// TakeoverDone is the note of a server with a copy, once its tree has that copy or a newer one.
+const TakeoverDone protocols.NoteKind = "takeover-done"
+
 // CopyOffered is the note of a server that starts with a copy. Its Slot is the copy's last zxid, and its Text is
 // offeredByVoter unless the server is an observer.
 const CopyOffered protocols.NoteKind = "copy-offered"
@@ -115,6 +118,8 @@ func (s *Server) endTakeover(out *protocols.Effects) {
 		var loaded int64
 		if _, err := fmt.Sscanf(s.tree().LoadStatus.Backup, tree.TakeoverBackup, &loaded); err != nil || loaded < own.Zxid {
 			out.Note(protocols.Note{Kind: TakeoverMissed})
+		} else {
+			out.Note(protocols.Note{Kind: TakeoverDone})
 		}
 	}
 	s.Options.Offer = TakeoverOffer{}

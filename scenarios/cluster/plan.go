@@ -114,6 +114,8 @@ func NewPlan(r *runner.Runner, scenario *spec.Scenario, s Selection) (*Plan, err
 			return nil, fmt.Errorf("%s cannot play the run %s: %w", s.Server.Name, run.Name, checkFits(s.Server, &run))
 		case s.Server != nil && s.drawsFaults(&run) && s.Duration > 0 && endOfForeignFaults(&run, s.Duration) < run.Swarm.From+minForeignFaults:
 			return nil, fmt.Errorf("%v leave no time for faults and the recovery from them\n  hint: play for longer", s.Duration)
+		case len(run.Applications["operator"]) > 0:
+			return nil, fmt.Errorf("the run %s has the application operator, which only the simulator can play\n  hint: use run or sweep", run.Name)
 		case s.Mode == sweep.Swarm && !run.HasSwarm():
 			lacksSwarm = true
 		case s.drawsFaults(&run) && len(run.Swarm.Patterns) > 0:

@@ -121,7 +121,7 @@ func freeze(ctx context.Context, addresses []string, options ExportOptions) (unp
 		reached, err = adminapi.SetExportStage(ctx, addresses, adminapi.ExportStage{Stage: adminapi.Frozen, Force: isLate && options.Force})
 	}
 	if err == nil && reached.Stage != adminapi.Frozen {
-		err = errors.New("the cluster has refused it: a restore is in progress, a znode has just got a time to live, or somebody has canceled it")
+		err = errors.New("the cluster has refused it: a restore is in progress, a client has just created a znode that ZooKeeper would not keep, or somebody has canceled it")
 	}
 	return reached.Unprepared, err
 }

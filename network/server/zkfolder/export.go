@@ -55,7 +55,7 @@ func ExportOffline(dataDir string, t *tree.Tree, zxid int64, taken time.Time) (f
 		taken = now
 	}
 	t.Zxid = max(t.Zxid, min(tree.RestoreFloor(zxid, taken.UnixNano(), now.UnixNano()), tree.MaxLoadedZxid))
-	if err := datadir.CheckLoadable(t); err != nil {
+	if err := t.CheckExportable(); err != nil {
 		return "", err
 	}
 	if err := files.MakeFolder(dataDir); err != nil {

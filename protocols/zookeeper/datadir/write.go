@@ -3,33 +3,14 @@ package datadir
 import (
 	"bufio"
 	"encoding/binary"
-	"fmt"
 	"hash"
 	"hash/adler32"
 	"io"
-	"strings"
 
 	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
 )
-
-// depthMax is the depth of the deepest tree whose export has been tried with ZooKeeper.
-const depthMax = 1000
-
-// CheckLoadable returns an error that names a znode that cannot be exported, if the tree has one.
-func CheckLoadable(t *tree.Tree) error {
-	const limits = "/zookeeper_limits"
-	for z := range t.Znodes() {
-		if strings.Count(z.Path, "/") > depthMax {
-			return fmt.Errorf("the znode %.100q… is more than %d levels deep, and cannot be exported", z.Path, depthMax)
-		}
-		if strings.HasPrefix(z.Path, "/zookeeper/quota"+limits) && strings.HasSuffix(z.Path, limits) {
-			return fmt.Errorf("the znode %.200q is not a valid quota, and cannot be exported", z.Path)
-		}
-	}
-	return nil
-}
 
 // WriteSnapshot writes a tree with its sessions as a snapshot file that ZooKeeper 3.5 to 3.9 can start from. The name of
 // that file must be "snapshot." and t.Zxid in hexadecimal. Every ephemeral znode must have an open session, as

@@ -32,8 +32,8 @@ func TestUnloadableTreesAreRefused(t *testing.T) {
 		"/zookeeper/quota/a/zookeeper_limits":                 true,
 		"/zookeeper/quota/zookeeper_limits":                   false,
 		"/zookeeper/quota/zookeeper_limitsX/zookeeper_limits": false,
-		strings.Repeat("/a", depthMax):                        true,
-		strings.Repeat("/a", depthMax+1):                      false,
+		strings.Repeat("/a", 1000):                            true,
+		strings.Repeat("/a", 1001):                            false,
 	} {
 		load := tree.Load{Part: 1, Last: true}
 		for end := range len(path) + 1 {
@@ -45,7 +45,7 @@ func TestUnloadableTreesAreRefused(t *testing.T) {
 		if status := loaded.Apply(load).(tree.LoadStatus); status.Error != "" {
 			t.Fatal(status.Error)
 		}
-		if err := CheckLoadable(loaded); (err == nil) != isLoadable {
+		if err := loaded.CheckExportable(); (err == nil) != isLoadable {
 			t.Errorf("%.60s: %v", path, err)
 		}
 	}

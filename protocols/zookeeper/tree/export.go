@@ -1,6 +1,11 @@
 package tree
 
-import "quorumlab/protocols/internal/ordered"
+import (
+	"fmt"
+	"strings"
+
+	"quorumlab/protocols/internal/ordered"
+)
 
 // ZooKeeper stores no passwords, and accepts only those that it derives from the sessions' IDs. So an export to it
 // has two stages. In the first, the clients get those passwords. In the second, the tree stops changing, so that every
@@ -24,6 +29,8 @@ type Export struct {
 	Force bool
 	// RefusesTTLs cancels the export instead of freezing a tree in which a znode has a time to live.
 	RefusesTTLs bool
+	// ChecksPaths does the same if Tree.CheckExportable fails. It is false in logs of format 7.
+	ChecksPaths bool
 }
 
 // ExportStatus is the result of an Export.
@@ -54,6 +61,9 @@ func (t *Tree) export(e Export) ExportStatus {
 			return DerivedPassword(id), s.Password != DerivedPassword(id)
 		})
 	case e.Stage == Frozen && t.ExportStage == Preparing && (e.Force || t.countUnprepared() == 0):
+		if e.ChecksPaths && t.CheckExportable() != nil {
+			return t.export(Export{Stage: NotExporting})
+		}
 		t.ExportStage = Frozen
 	}
 	return ExportStatus{Stage: t.ExportStage, Unprepared: t.countUnprepared(), Zxid: t.Zxid}
@@ -80,4 +90,22 @@ func (t *Tree) HasTTLs() bool {
 		return true
 	}
 	return false
+}
+
+// exportedDepthMax is the depth of the deepest tree whose export has been tried with ZooKeeper.
+const exportedDepthMax = 1000
+
+// CheckExportable returns an error that names a znode that ZooKeeper could not load, if the tree has one.
+func (t *Tree) CheckExportable() error {
+	const limits = "/zookeeper_limits"
+	for key := range t.Nodes.All() {
+		path := pathOf(key)
+		if strings.Count(path, "/") > exportedDepthMax {
+			return fmt.Errorf("the znode %.100q… is more than %d levels deep, and cannot be exported", path, exportedDepthMax)
+		}
+		if strings.HasPrefix(path, quotaRoot+limits) && strings.HasSuffix(path, limits) {
+			return fmt.Errorf("the znode %.200q is not a valid quota, and cannot be exported", path)
+		}
+	}
+	return nil
 }

@@ -58,3 +58,12 @@ func TestSessionLimitCanBeChanged(t *testing.T) {
 		t.Error("the default has not returned")
 	}
 }
+
+func TestTreeThatZooKeeperCannotLoadIsNotFrozen(t *testing.T) {
+	tree := New()
+	tree.Apply(Load{Part: 1, Last: true, Nodes: []Znode{{Path: quotaRoot + "/zookeeper_limits"}}})
+	tree.Apply(Export{Stage: Preparing})
+	if got := tree.Apply(Export{Stage: Frozen, ChecksPaths: true}).(ExportStatus); got.Stage != NotExporting {
+		t.Errorf("the status is %+v", got)
+	}
+}

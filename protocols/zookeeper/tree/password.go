@@ -29,6 +29,12 @@ func (s Session) Accepts(password string) bool {
 	return equals(s.Password) || s.FormerPassword != "" && equals(s.FormerPassword)
 }
 
+// HasDerivedPassword reports whether a session is open, and can be reopened with its DerivedPassword.
+func (t *Tree) HasDerivedPassword(session int64) bool {
+	s, derived := t.Sessions[session], DerivedPassword(session)
+	return s.Password == derived || s.FormerPassword == derived
+}
+
 // updatePassword changes the passwords of s, which the operation o reopens. Once there is a random one, it
 // stays: a delayed operation must not replace what the client has received since.
 func (c *txn) updatePassword(s *Session, o Operation) {

@@ -12,6 +12,9 @@ const (
 	Restoring   Procedure = "restore"
 	TakingOver  Procedure = "takeover"
 	Undoing     Procedure = "undo"
+	// Only a server reports the following two. They may overlap with the others.
+	ChangingMembers    Procedure = "change of members"
+	ReplacingPasswords Procedure = "replacement of passwords"
 )
 
 // Procedure returns the procedure that is in progress. An export lasts until it is canceled.

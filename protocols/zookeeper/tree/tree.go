@@ -113,6 +113,13 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	return nil
 }
 
+// Commands returns a value of each type of command that Apply executes.
+func Commands() []protocols.Command {
+	return []protocols.Command{
+		Batch{}, BudgetedBatch{}, Load{}, Restore{}, PackedLoad{}, Graft{}, StageGraft{}, AdvanceGraft{}, Withdraw{}, Export{}, LimitSessions{}, RecordLogin{}, Mark{},
+	}
+}
+
 // maxClockSkew is the largest difference between successive leaders' clocks, in milliseconds, that
 // counts as normal. If a new leader's clock is behind by at most this much, znode timestamps stand
 // still until it catches up. A larger difference means that the earlier leader's clock was wrong,

@@ -111,7 +111,7 @@ func (r *Report) addCoverage(result *runner.Result, kinds []sim.FaultClass) {
 	}
 }
 
-// addDeclared counts the protocol's types of message, kinds of note and values of parameters that occurred in a
+// addDeclared counts the protocol's types of message and command, kinds of note and values of parameters that occurred in a
 // generated run. It leaves out those of which the protocol says why they never do.
 func (r *Report) addDeclared(protocol protocols.Protocol, parameters map[string]string, seen *outputs) {
 	lab := &protocol.Lab
@@ -121,6 +121,10 @@ func (r *Report) addDeclared(protocol protocols.Protocol, parameters map[string]
 	for _, message := range lab.Messages {
 		name := protocols.MessageType(message)
 		count("message "+name, slices.Contains(seen.messages, name))
+	}
+	for _, command := range lab.Commands {
+		goType := reflect.TypeOf(command)
+		count("command "+goType.Name(), slices.Contains(seen.commands, goType))
 	}
 	for _, kind := range lab.OtherNotes { // The other kinds are milestones, which every sweep counts.
 		count("note "+string(kind), slices.Contains(seen.notes, kind))
@@ -145,6 +149,7 @@ type outputs struct {
 	// messages holds the names of the types of message, and goTypes those Go types that have only one name.
 	messages []string
 	goTypes  []reflect.Type
+	commands []reflect.Type
 	notes    []protocols.NoteKind
 	edits    []map[string]string
 }
@@ -172,6 +177,9 @@ func (o *outputs) Observe(_ *sim.World, step *sim.Step) {
 			o.addMessage(e.Message)
 		case protocols.Note:
 			o.notes = addOnce(o.notes, e.Kind)
+			if carrier, ok := e.Value.(protocols.CommandCarrier); ok && e.Kind == protocols.Delivered {
+				o.commands = addOnce(o.commands, reflect.TypeOf(carrier.ClientCommand()))
+			}
 		}
 	}
 }

@@ -70,6 +70,8 @@ statement.liveness: "只要没有故障开始或结束，健康的核心中的�
 statement.bounded-cost: "节点的任何列表或映射、它在磁盘上的日志以及它的消息速率，都不会随运行时间持续增长。"
 statement.files-agree: "领导者只会把投票者改为多数派投票者和每个新投票者都在自己的文件中读到过的参与者。"
 statement.newest-copy: "没有哪个投票者拥有比被选中加载的那份更新的 ZooKeeper 数据副本。"
+statement.procedure-atomic: "运维流程使所有服务器要么处于旧状态，要么处于新状态，并且不会使任何会话的密码失效或暴露。"
+statement.procedure-ends: "即使运维人员已经离开，健康的服务器也会完成或撤回每个运维流程。"
 statement.takeover-decided: "所有服务器都健康之后，要么选定一份 ZooKeeper 数据的副本，要么告诉运维人员为何不能选定。"
 statement.lock-available: "最后一个故障结束后，总会有应用重新持有锁：锁不会一直留在已崩溃的持有者手里。"
 statement.zookeeper-model: "每个响应和 watch 事件、每台服务器的数据树以及每个会话的生命周期，都与 ZooKeeper 的顺序模型一致。"

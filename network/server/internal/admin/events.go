@@ -75,9 +75,6 @@ func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool)
 		}
 	case *tree.Tree:
 		s.reportExport(m.ExportStage)
-		if procedure := m.Procedure(); s.procedure.Load() != procedure {
-			s.procedure.Store(procedure)
-		}
 		before := s.restoreProgress
 		if s.restoreProgress = m.LoadStatus; before == m.LoadStatus {
 			return

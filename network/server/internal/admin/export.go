@@ -9,7 +9,6 @@ import (
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -35,7 +34,7 @@ func (s *Service) serveExportCheck(r *request) (any, error) {
 
 // describeExport describes the export of a tree. It fails if that could not be written.
 func (s *Service) describeExport(t *tree.Tree) (adminapi.ExportFiles, error) {
-	if err := datadir.CheckLoadable(t); err != nil {
+	if err := t.CheckExportable(); err != nil {
 		return adminapi.ExportFiles{}, adminapi.NewError(protocols.Conflict, err.Error(), "delete it first")
 	}
 	folder, err := s.config.Exporter.Check(t, s.roles.get().members)
@@ -59,7 +58,7 @@ func (s *Service) serveExportStage(r *request) (any, error) {
 	if s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
 		return nil, adminapi.NewError(protocols.Conflict, "the cluster waits for a backup or for ZooKeeper's data", "complete the restore or the migration first")
 	}
-	command := tree.Export{Stage: tree.ExportStage(stage), Force: wanted.Force, RefusesTTLs: s.config.Exporter.RefusesTTLs()}
+	command := tree.Export{Stage: tree.ExportStage(stage), Force: wanted.Force, ChecksPaths: true, RefusesTTLs: s.config.Exporter.RefusesTTLs()}
 	answer, err := s.execute(r, "export", s.submitOnce, command)
 	status, _ := answer.(tree.ExportStatus)
 	return adminapi.ExportStage{Stage: stages[status.Stage], Unprepared: status.Unprepared}, err

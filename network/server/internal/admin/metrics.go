@@ -203,7 +203,7 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	write(gauge, prefix+"members", float64(len(role.members)), "How many nodes vote, as far as this node knows.")
 	write(gauge, prefix+"restore_in_progress", zeroOrOne(s.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
 	write(gauge, prefix+"awaits_restore", zeroOrOne(s.config.AwaitsRestore != nil && s.config.AwaitsRestore()), "1 while the node accepts no clients until it gets a backup or ZooKeeper's data.")
-	for _, p := range []tree.Procedure{tree.Exporting, tree.Restoring, tree.TakingOver, tree.Undoing} {
+	for _, p := range []tree.Procedure{tree.Exporting, tree.Restoring, tree.TakingOver, tree.Undoing, tree.ChangingMembers, tree.ReplacingPasswords} {
 		write(gauge, prefix+"procedure_in_progress", zeroOrOne(s.procedure.Load() == p), "1 while that job of an operator is in progress.", "procedure", string(p))
 	}
 	if s.config.Counters != nil {

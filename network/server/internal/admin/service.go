@@ -124,7 +124,7 @@ type Service struct {
 	digests atomic.Pointer[[2]*pendingDigest]
 	// restoring is true while only a part of a backup has been restored into the tree of znodes.
 	restoring atomic.Bool
-	// procedure is the tree's tree.Procedure, or nil.
+	// procedure is the node's tree.Procedure, or nil.
 	procedure atomic.Value
 	// exportStage is the tree's tree.ExportStage.
 	exportStage atomic.Uint32
@@ -211,6 +211,9 @@ func (s *Service) Observe(step tcp.Step) {
 		machine := stateMachineOf(step.Node)
 		s.digestNewMark(machine)
 		s.reportRestore(machine, fromSnapshot)
+	}
+	if procedure := procedureOf(step.Node); s.procedure.Load() != procedure {
+		s.procedure.Store(procedure)
 	}
 }
 

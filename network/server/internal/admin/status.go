@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -27,7 +28,7 @@ func (s *Service) serveStatus(r *request) (any, error) {
 			status.Keys = len(m.Values)
 		case *tree.Tree:
 			status.Revision, status.Keys = uint64(m.Zxid), m.Nodes.Count
-			status.Procedure = m.Procedure()
+			status.Procedure = procedureOf(node)
 		case *kv.Journal:
 			status.Revision, status.Keys = m.Revision, m.Values.Count
 		}
@@ -48,6 +49,14 @@ func (s *Service) serveStatus(r *request) (any, error) {
 		}
 	}
 	return status, nil
+}
+
+// procedureOf returns the procedure that is in progress at a node of the coordination service.
+func procedureOf(node protocols.Node) tree.Procedure {
+	if server, ok := protocols.As[*zookeeper.Server](node); ok {
+		return server.Procedure()
+	}
+	return tree.NoProcedure
 }
 
 // isRecovering reports whether a node has yet to recover the data that its disk lost.
