@@ -105,6 +105,8 @@ func (n *Node) initialVote() Vote {
 		vote.Leader, vote.Zxid = n.Self, n.History.Last()
 	case vote.Zxid == 0: // The log is not damaged, so the vote demands nothing.
 		vote.PeerEpoch = 0
+	default: // An unfinished synchronization may have taken the log beyond its former end. Discovery counts that too.
+		vote.Zxid = max(vote.Zxid, n.History.Last())
 	}
 	return vote
 }
