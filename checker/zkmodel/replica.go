@@ -182,7 +182,7 @@ func backupDifference(original *tree.Tree, before *state) (d *difference) {
 	config.data, config.stat.Mzxid, config.stat.Mtime = "", 0, 0
 	t.put(config)
 
-	original.EndSessions()
+	original.PrepareBackup()
 	parts := slices.Collect(slices.Chunk(slices.Collect(original.Znodes()), partLength))
 	loaded := tree.New()
 	for i, znodes := range parts {

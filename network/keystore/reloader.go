@@ -17,6 +17,8 @@ type Reloader struct {
 	credentials atomic.Pointer[Credentials]
 	// callers is the number of calls of Current in progress.
 	callers atomic.Int64
+	// isChecking is true while check runs. It may need handshakes, which must not wait for it.
+	isChecking atomic.Bool
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
@@ -61,6 +63,8 @@ func (r *Reloader) decode(content contents) (*Credentials, error) {
 	if err != nil || r.check == nil {
 		return credentials, err
 	}
+	r.isChecking.Store(true)
+	defer r.isChecking.Store(false)
 	if err = r.check(r.credentials.Load(), credentials); err != nil {
 		r.refusedAt = time.Now()
 	}
@@ -79,7 +83,7 @@ const maxWaitingCallers = 8
 // Beyond maxWaitingCallers, a caller gets the result of the last reading that has ended.
 func (r *Reloader) Current() *Credentials {
 	defer r.callers.Add(-1)
-	if r.callers.Add(1) <= maxWaitingCallers {
+	if r.callers.Add(1) <= maxWaitingCallers && !r.isChecking.Load() {
 		r.reload()
 	}
 	return r.credentials.Load()

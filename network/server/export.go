@@ -40,13 +40,9 @@ func (s *server) newExporter() exporter {
 
 // Check implements admin.Exporter. It reads the zoo.cfg again, as ZooKeeper will, so a correction needs no restart.
 func (e exporter) Check(t *tree.Tree, voters []protocols.NodeID) (folder string, err error) {
-	largest := 0
-	for znode := range t.Znodes() {
-		largest = max(largest, len(znode.Data))
-	}
 	c, err := e.configured.Reread()
 	if err == nil {
-		err = cmp.Or(c.CheckForZooKeeper(voters, t.HasTTLs(), largest), checkWritable(e.snapshots), checkWritable(e.logs))
+		err = cmp.Or(c.CheckForZooKeeper(voters, t.HasTTLs(), t.LargestData()), checkWritable(e.snapshots), checkWritable(e.logs))
 	}
 	_, available, errSpace := metric.DiskSpace(e.snapshots)
 	if needed := float64(t.Bytes); err == nil && errSpace == nil && available < needed && !e.hasExported(t.Zxid) {
@@ -73,7 +69,7 @@ func (e exporter) Export(t *tree.Tree) error {
 	e.exportMu.Lock()
 	defer e.exportMu.Unlock()
 	if e.hasExported(t.Zxid) {
-		return nil
+		return e.syncFolders() // That may be what has failed.
 	}
 	fresh, err := zkfolder.WriteFresh(e.files, e.snapshots, t)
 	if err != nil {
@@ -103,6 +99,10 @@ func (e exporter) install(fresh string) error {
 	if err := e.files.Rename(fresh, filepath.Join(e.snapshots, zkfolder.Subfolder)); err != nil {
 		return err
 	}
+	return e.syncFolders()
+}
+
+func (e exporter) syncFolders() error {
 	return cmp.Or(e.files.MakeFolder(filepath.Join(e.logs, zkfolder.Subfolder)), e.files.SyncFolder(e.logs), e.files.SyncFolder(e.snapshots))
 }
 

@@ -238,6 +238,9 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 		return cmp.Or(nodeErr, failure(err))
 	}
 	s.driver = driver
+	if config.TLS != nil {
+		config.TLS.GuardReloads(config.Self, config.Cluster, ownAddress(s.config), driver)
+	}
 	s.incarnationClosers = append(s.incarnationClosers, s.driver)
 	s.admin.SetDriver(s.driver)
 	if s.port != nil {
@@ -274,6 +277,9 @@ func (s *server) reload(ctx context.Context) error {
 		return errors.New(s.admin.DiskStall())
 	}
 	if err := s.checkPeers(next); err != nil {
+		return err
+	}
+	if err := s.driver.CheckAddresses(ctx, next.Peers); err != nil {
 		return err
 	}
 	s.log.Info("the node restarts with other peers", "peers", slices.Sorted(maps.Keys(next.Peers)))

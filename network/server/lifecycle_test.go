@@ -98,6 +98,16 @@ func TestReloadRestartsTheNodeOnlyForOtherPeers(t *testing.T) {
 	})
 }
 
+func TestReloadKeepsTheAddressOfAConnectedPeer(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		c.add(2, "raft", "", 1).start()
+		s := c.add(1, "raft", "", 2).start()
+		s.edit("127.0.0.2:1", "127.0.0.9:1")
+		s.want("POST /reload", "does not answer at its new address")
+		c.wantText(s.put(), "200 OK")
+	})
+}
+
 func TestExtraPeerOfAFixedClusterIsRefusedAndChangesNothing(t *testing.T) {
 	for _, protocol := range []string{"twopc", "primarybackup"} {
 		withCluster(t, func(c *testCluster) {

@@ -27,7 +27,7 @@ func TestAbandonedProcedureEndsInTheOldOrTheNewState(t *testing.T) {
 		children[i].Path = fmt.Sprint("/a/", i)
 	}
 	for procedure, commands := range map[tree.Procedure][]protocols.Command{
-		tree.Exporting: {tree.Export{Stage: tree.Preparing}, tree.Export{Stage: tree.Frozen}},
+		tree.Exporting: {tree.Export{Stage: tree.Preparing, ChecksPaths: true}, tree.Export{Stage: tree.Frozen}},
 		tree.Restoring: {tree.Load{Backup: "b", Part: 1, Nodes: root}, tree.Restore{Load: tree.Load{Backup: "b", Part: 2, Last: true, Nodes: children}}},
 		tree.Undoing: {
 			tree.StageGraft{ID: 1, Root: "/a", Part: 1, Nodes: root},

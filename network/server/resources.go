@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"math"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"strconv"
 	"time"
@@ -26,9 +27,29 @@ func memoryParameters(config *nodeconfig.Config, memoryBytes uint64) map[string]
 	values := map[string]string{"requestMemory": strconv.Itoa(max(requestMebibytesMin, config.DriverLimits().MaxRequestBytes>>20*2))}
 	if memoryBytes > 0 {
 		values["watchMemory"] = strconv.FormatUint(max(watchMebibytesMin, memoryBytes>>20/watchShare), 10)
-		values["treeQuota"] = strconv.FormatUint(memoryBytes/treeShare, 10)
+		disk := min(diskBytes(config.Data), diskBytes(cmp.Or(config.DataLog, config.Data)))
+		values["treeQuota"] = strconv.FormatUint(min(memoryBytes/treeShare, quotaForDisk(disk)), 10)
 	}
 	return values
+}
+
+// treeQuotaMin is the least quota of a tree, in bytes.
+const treeQuotaMin = 1 << 20
+
+// quotaForDisk returns the size of a tree for which a disk has room, with two snapshots and a log. The log of a large tree is
+// about as large as the tree. That of a small one may be eight times as large.
+func quotaForDisk(bytes uint64) uint64 {
+	const logReserve = 256 << 20
+	return max(treeQuotaMin, bytes/16, (bytes-min(bytes, logReserve))/4)
+}
+
+// diskBytes returns the size of the disk of a folder, which need not exist yet. It is the largest number if that is unknown.
+func diskBytes(folder string) uint64 {
+	size, _, err := metric.DiskSpace(folder)
+	if parent := filepath.Dir(folder); err != nil && parent != folder {
+		return diskBytes(parent)
+	}
+	return cmp.Or(uint64(size), math.MaxUint64)
 }
 
 // limitMemory does what WithMemoryLimit says. The last fifth is for the program itself and for the kernel's buffers.

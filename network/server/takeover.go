@@ -113,6 +113,9 @@ func (s *server) planTakeover(plan *startPlan) error {
 	before := foundFiles{Newest: -1}
 	text, _ := os.ReadFile(s.foundFilesPath())
 	json.Unmarshal(text, &before) // Without a readable record, all files count as new.
+	if err := s.checkZooKeeperHasNotRun(before, found, snapshots, logs); err != nil && plan.hasLog {
+		return failure(err)
+	}
 	if found.Newest < 0 {
 		if before.AreUnused { // The files may come back.
 			plan.foundFiles = &before
@@ -125,11 +128,6 @@ func (s *server) planTakeover(plan *startPlan) error {
 		}
 	}
 	if plan.hasLog {
-		if found.Newest > before.Newest && !before.AreUnused {
-			return failure(c.ErrorAt("$.data", "if ZooKeeper was started by mistake, stop it, and move its folders version-2 aside: it lacked all writes since the migration. "+
-				"Only if it was started on an export, move "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" aside on all servers instead. Keep both copies",
-				"ZooKeeper has written to %s since this server first started", logs))
-		}
 		if before.AreExported {
 			s.exportedZxid.Store(before.Newest)
 		}
@@ -149,6 +147,27 @@ func (s *server) planTakeover(plan *startPlan) error {
 		return err
 	}
 	return s.readCopy(plan, snapshots, logs)
+}
+
+// checkZooKeeperHasNotRun returns an error if ZooKeeper may have writes that this server lacks, given the files that
+// were in its folders before and are found there now.
+func (s *server) checkZooKeeperHasNotRun(before, found foundFiles, snapshots, logs string) error {
+	c := s.config
+	const written = "ZooKeeper has written to %s since this server first started"
+	migrateAgain := "move " + strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ") + " aside on all servers"
+	_, errUnfinished := os.Stat(snapshots + zkfolder.FreshSuffix)
+	switch {
+	case before.AreExported && found.Newest > before.Newest:
+		return c.ErrorAt("$.data", "ZooKeeper was started on an export, so its folders version-2 have the only current data. "+
+			"To migrate once more, "+migrateAgain+". Keep both copies", written, logs)
+	case before.AreExported && found.Newest < before.Newest && errUnfinished != nil:
+		return c.ErrorAt("$.data", "put it back. Only if no ZooKeeper has ever served it, rename "+s.foundFilesPath()+" instead",
+			"this server's export is gone from %s, and ZooKeeper may have newer data", snapshots)
+	case found.Newest > before.Newest && !before.AreUnused:
+		return c.ErrorAt("$.data", "if ZooKeeper was started by mistake, stop it, and move its folders version-2 aside: it lacked all writes since the migration. "+
+			"Only if it was started on an export, "+migrateAgain+" instead. Keep both copies", written, logs)
+	}
+	return nil
 }
 
 // isOpenToOthers reports whether other users than its owner may enter the folder.

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"time"
 
 	"quorumlab/network/keystore"
 	"quorumlab/network/server/nodeconfig"
@@ -49,7 +51,7 @@ func (s *server) loadStores() error {
 		s.stores[use.port] = stores
 	}
 	if identity := s.peerIdentity(); identity != nil {
-		identity.GuardReloads(c.ID, c.Cluster, ownAddress(c))
+		identity.GuardReloads(c.ID, c.Cluster, ownAddress(c), nil)
 	}
 	if c.PeerTLS.Unified {
 		message := "the peer port also accepts connections without TLS"
@@ -191,4 +193,12 @@ func describeAdminTLS(options nodeconfig.Admin) string {
 		text += " with client certificates"
 	}
 	return text + "; "
+}
+
+// watchStores reads the files of an identity, which may be nil, until ctx is canceled. Peers rarely connect, so a
+// mistake would otherwise be reported only when they do.
+func watchStores(ctx context.Context, identity *tcp.TLSIdentity) {
+	for identity != nil && tcp.Sleep(ctx, time.Second) {
+		identity.Stores.Current()
+	}
 }

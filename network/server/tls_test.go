@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/nodeconfig"
 )
 
@@ -99,6 +100,45 @@ func TestWhichPeersFormAQuorum(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAuthorityChangesOnlyAsFarAsThePeerAllows(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		authorities := map[string]*tls.Certificate{"A": c.issue("A", nil, "127.0.0.9", 9), "B": c.issue("B", nil, "127.0.0.9", 9)}
+		servers := map[int]*testServer{}
+		write := func(id int, issuer, trusted string) {
+			s, text := servers[id], ""
+			for _, name := range trusted {
+				text += s.read(c.dir + "/" + string(name))
+			}
+			c.must(os.WriteFile(fmt.Sprint(c.dir, "/trust", id), []byte(text), 0o600))
+			c.issue(fmt.Sprint("key", id), authorities[issuer], s.host, 1)
+		}
+		for id := 1; id <= 2; id++ {
+			servers[id] = c.add(id, "zab", fmt.Sprintf("tls: {certificate: DIR/key%d, authority: DIR/trust%[1]d}\npeerTLS: {name: any}", id), 1, 2)
+			write(id, "A", "A")
+			servers[id].start()
+		}
+		for _, step := range []struct {
+			id                    int
+			issuer, trusted, want string
+		}{
+			{1, "B", "B", "A"},
+			{1, "B", "AB", "A"},
+			{1, "A", "AB", "A"},
+			{2, "A", "AB", "A"},
+			{1, "B", "B", "A"},
+			{1, "B", "AB", "B"},
+			{2, "B", "B", "B"},
+		} {
+			write(step.id, step.issuer, step.trusted)
+			virtualtime.Sleep(70*time.Second + time.Millisecond) // That includes a second attempt.
+			leaf, _ := x509.ParseCertificate(servers[step.id].server.peerIdentity().Stores.Current().Certificate.Certificate[0])
+			if leaf.Issuer.CommonName != step.want {
+				c.Errorf("%+v: the certificate in use is from %s", step, leaf.Issuer.CommonName)
+			}
+		}
+	})
 }
 
 // getMetrics returns the metrics of the admin port over HTTPS, or "" if the request fails.

@@ -133,6 +133,20 @@ func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeI
 	return 0, 0
 }
 
+// CheckAddresses returns an error if a peer is connected now, and does not answer at another address that next gives it.
+func (d *Driver) CheckAddresses(ctx context.Context, next map[protocols.NodeID]string) error {
+	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.HandshakeTimeout)
+	defer cancel()
+	for _, id := range d.linkedNodes() {
+		if address := next[id]; address != "" && address != d.config.Peers[id] {
+			if _, err := d.probe(ctx, id, address); err != nil {
+				return fmt.Errorf("node %d is connected, but does not answer at its new address %s: %w; correct that, or move the node first", id, address, err)
+			}
+		}
+	}
+	return nil
+}
+
 // probePeers asks the given peers in parallel which nodes they know, and whether another
 // process uses this node's ID. It returns the replies that arrive within probeTimeout. After the
 // first reply it waits only briefly for the rest, so that an unreachable peer does not delay a

@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -52,6 +53,8 @@ type TLSIdentity struct {
 	AcceptsPlain bool
 	// DialsPlain is true if this node connects to its peers without TLS.
 	DialsPlain bool
+	// trial, if not nil, is used instead of Stores when the node dials.
+	trial *keystore.Credentials
 }
 
 // client wraps a connection that was dialed to the given node and address in TLS. The TLS handshake
@@ -60,7 +63,7 @@ func (i *TLSIdentity) client(conn net.Conn, id protocols.NodeID, cluster, addres
 	if i.DialsPlain {
 		return conn
 	}
-	credentials, serverName := i.Stores.Current(), PeerName(id, cluster)
+	credentials, serverName := cmp.Or(i.trial, i.Stores.Current()), PeerName(id, cluster)
 	if i.Name == HostName || i.Name == DialedHostName || i.Name == AnyName {
 		serverName, _, _ = net.SplitHostPort(address)
 	}
@@ -122,8 +125,9 @@ func (i *TLSIdentity) verifyPeer(conn net.Conn, id protocols.NodeID, cluster, ad
 }
 
 // GuardReloads keeps i.Stores from changing to files with which the given node, at its address, would not accept itself.
-// Its peers usually have the same rules and trust store. A rule that the present files break too does not count.
-func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string) {
+// Its peers usually have the same rules and trust store. A rule that the present files break too does not count. If running is
+// not nil, the files are also tried on the peers to which it is connected.
+func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string, running *Driver) {
 	verify := func(c *keystore.Credentials) (errs [3]error) {
 		chain, _ := x509.ParseCertificates(slices.Concat(c.Certificate.Certificate...)) // Package keystore has parsed them.
 		if len(chain) == 0 {
@@ -143,8 +147,34 @@ func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string)
 				return fmt.Errorf("the peers would refuse this node: %w", err)
 			}
 		}
-		return nil
+		if running == nil {
+			return nil
+		}
+		return running.tryCredentials(next)
 	})
+}
+
+// tryCredentials returns an error if a connected peer can be reached with the present credentials, but not with next.
+func (d *Driver) tryCredentials(next *keystore.Credentials) error {
+	greet := func(id protocols.NodeID, credentials *keystore.Credentials) error {
+		config, identity := d.config, *d.config.TLS
+		identity.trial = credentials
+		config.TLS = &identity
+		ctx, cancel := context.WithTimeout(d.ctx, config.Limits.HandshakeTimeout)
+		defer cancel()
+		conn, _, err := config.dialAndGreet(ctx, id, d.addresses()[id], hello{IsProbe: true, Identity: d.Identity()})
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	}
+	for _, id := range d.linkedNodes() {
+		if err := greet(id, next); err != nil && greet(id, nil) == nil {
+			return fmt.Errorf("node %d cannot be reached with them: %w; to change the authority, first add the new one on all "+
+				"servers, then replace all certificates, and then remove the old one", id, err)
+		}
+	}
+	return nil
 }
 
 // verifyChain checks that a chain, which is not empty, leads to a trusted certificate and allows

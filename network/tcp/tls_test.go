@@ -205,7 +205,7 @@ func TestReloadKeepsWhatPeersAccept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	(&tcp.TLSIdentity{Stores: stores}).GuardReloads(1, "test", "")
+	(&tcp.TLSIdentity{Stores: stores}).GuardReloads(1, "test", "", nil)
 	first, elsewhere := stores.Current(), newTLSFiles(t)
 	for mistake, commit := range map[string]func(){
 		"another node's certificate": func() { files.write(t, ours, 2) },

@@ -43,6 +43,14 @@ func (readOnlyOS) Open(name string) (File, error) {
 	return osFile{file}, nil
 }
 
+// LogFolder returns the folder in which the store in dir has last kept its log.
+func LogFolder(dir string) string {
+	if folder, isSeparate, _ := New(dir, Options{FS: readOnlyOS{}}).readLogLocation(); isSeparate {
+		return folder
+	}
+	return dir
+}
+
 // ReadHistory returns the generations in a store's folder, the oldest first, and the folder's Options.Identity. It uses
 // the options Codec, LogDir and OnDamage. If LogDir is "", the log is where the folder says. ReadHistory locks and
 // changes nothing, so the node may be running. The result then ends with what the node has written so far.

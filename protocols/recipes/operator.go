@@ -140,7 +140,7 @@ func (o *Operator) drawProcedure(now time.Duration, below func(int) int) []proto
 		}
 	case kind <= 6:
 		return []protocols.Command{
-			tree.Export{Stage: tree.Preparing},
+			tree.Export{Stage: tree.Preparing, ChecksPaths: true},
 			tree.Export{Stage: tree.Frozen, Force: below(5) == 0, RefusesTTLs: true, ChecksPaths: true},
 			tree.Export{Stage: tree.NotExporting},
 		}

@@ -34,16 +34,19 @@ func (s *Server) passwordStageOf(session int64, password string) PasswordStage {
 	return PasswordSettled
 }
 
-// exportReconnectTicks is how long a client may stay connected during an export before it must show its derived password.
+// exportReconnectTicks is how long a client may stay connected during or after an export before it must show its new password.
 const exportReconnectTicks = 5
 
 // needsNewPassword reports whether a connection has a derived password, which another ConnectRequest would replace.
-// During an export it reports whether the client has yet to prove, by another ConnectRequest, that it has got that one.
+// During an export and after its withdrawal, a client must also prove by another ConnectRequest that it has got its new
+// password. A ping could take a third of the session timeout.
 func (s *Server) needsNewPassword(now time.Duration, c *Connection) bool {
-	if s.tree().ExportStage != tree.NotExporting {
-		return s.tree().Sessions[c.Session].FormerPassword != "" && now-c.ConnectedAt > exportReconnectTicks*s.Options.Tick
+	isExporting := s.tree().ExportStage != tree.NotExporting
+	if !isExporting && c.PasswordStage == PasswordDerived && c.Session != 0 {
+		return true
 	}
-	return c.PasswordStage == PasswordDerived && c.Session != 0
+	hasTwo := (isExporting || s.replica().HasSeenExport) && s.tree().Sessions[c.Session].FormerPassword != ""
+	return hasTwo && now-c.ConnectedAt > exportReconnectTicks*s.Options.Tick
 }
 
 // confirmPassword retires the derived password of a connection's session, if the message shows that the

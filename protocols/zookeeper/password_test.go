@@ -105,3 +105,19 @@ func TestOldLogKeepsTheDerivedPassword(t *testing.T) {
 		}
 	}
 }
+
+func TestWithdrawnExportEndsOnlyWithTheLastDerivedPassword(t *testing.T) {
+	b := newFixture(t).withMigratedSession()
+	b.log.Held = []protocols.Command{tree.Export{Stage: tree.Preparing, ChecksPaths: true}, tree.Withdraw{}}
+	b.commit()
+	b.wantResumption(5, "a", derived, "a")
+	b.passTicks(exportReconnectTicks)
+	b.wantNewPassword(5)
+	before := b.server.Procedure()
+	b.wantResumption(6, "b", "a", "a")
+	b.wantResumption(7, "c", derived, "")
+	b.passTicks(1)
+	if after := b.server.Procedure(); before != tree.ReplacingPasswords || after != tree.NoProcedure {
+		t.Errorf("the procedure is %q, and then %q", before, after)
+	}
+}

@@ -182,7 +182,7 @@ func parameters() []protocols.Parameter {
 		{Name: "addServers", Default: "no", Choices: []string{"no", "yes"}, Help: "whether servers that are not configured may connect, and clients may make them members"},
 		{Name: "minVoters", Default: "2", Choices: []string{"1", "2"}, Help: "the lowest number of voters that a client may leave"},
 		{Name: "resize", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the members change when enough servers list other participants in the parameter servers"},
-		{Name: "treeQuota", Default: "0", Help: "the size of the tree, in bytes, beyond which clients cannot enlarge it; 0 for no limit; a real server takes an eighth of its memory"},
+		{Name: "treeQuota", Default: "0", Help: "the size of the tree, in bytes, beyond which clients cannot enlarge it; 0 for no limit; a real server takes at most an eighth of its memory"},
 		{Name: "watchMemory", Default: "512", Help: "the memory of a server's watches, in MiB, above which it disconnects the clients with the most; a real server takes a quarter of its own"},
 		{Name: "requestMemory", Default: "128", Help: "the memory of a server's waiting requests, in MiB, above which it disconnects the clients with the most"},
 		{Name: "copyZxid", Help: "the last zxid in this server's copy of Apache ZooKeeper's data, or empty if it has none; a real server sets it by itself"},

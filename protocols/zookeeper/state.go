@@ -261,6 +261,8 @@ type Replica struct {
 	ExtraBytes int
 	// ProcedureIdleTicks counts, at the leader, the ticks since the last command of a tree.Procedure.
 	ProcedureIdleTicks int
+	// HasSeenExport is true once this replica has applied a stage of an export.
+	HasSeenExport bool
 }
 
 // ReplicatorStep says which outcomes a server needs from one step of its consensus node. A server that
@@ -317,6 +319,7 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 	}
 	loadBefore, stageBefore := r.LoadStatus, r.ExportStage
 	result := r.Tree.Apply(command)
+	r.HasSeenExport = r.HasSeenExport || r.ExportStage != stageBefore
 	if r.LoadStatus != loadBefore || r.ExportStage != stageBefore { // At each stage of an export, all clients must reconnect.
 		r.onStateReplaced()
 	}

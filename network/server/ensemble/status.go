@@ -133,7 +133,7 @@ func (s *Status) CheckMajority() error {
 	text := fmt.Sprintf("no majority: %d of the %d members can be reached", reachable, len(members))
 	if recovering > 0 {
 		text += fmt.Sprintf(", but %d of them with a replaced or damaged disk\n"+
-			"  hint: start the members with their original disks; if most are lost for good, see `quorumlab cluster backup --help`", recovering)
+			"  hint: start the members with their original disks; if most are lost for good, see network/server/runbooks/lost-majority.md", recovering)
 	}
 	return errors.New(text)
 }

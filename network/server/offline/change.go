@@ -40,8 +40,10 @@ func (r *replay) executeAndReport(batch tree.BudgetedBatch) {
 	r.deletedEphemerals = map[string]bool{}
 	for i := range batch.Entries {
 		e := &batch.Entries[i]
-		if e.Operation.Op == tree.Delete {
-			r.deletedEphemerals[e.Operation.Path] = r.isEphemeral(e.Operation.Path)
+		for _, o := range append([]tree.Operation{e.Operation}, e.Operation.Parts...) {
+			if o.Op == tree.Delete {
+				r.deletedEphemerals[o.Path] = r.isEphemeral(o.Path)
+			}
 		}
 		id := cmp.Or(e.Session, e.Operation.Session)
 		identities[id] = r.tree.Sessions[id].Identities

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"quorumlab/protocols/zookeeper/tree"
@@ -18,6 +19,8 @@ type Deletion struct {
 	Last Change
 	// Znodes counts the changes.
 	Znodes int
+	// MayBeTruncated is true if it may have begun before First, in a part of the history that the folder lacks.
+	MayBeTruncated bool
 }
 
 // deletionPauseMax is the longest time between two requests of a Deletion.
@@ -33,7 +36,7 @@ func (f *Folder) Deletions(ctx context.Context, root string) (all []Deletion, er
 		}
 		delete(open, session)
 	}
-	_, err = f.Replay(ctx, func(c Change) {
+	spans, err := f.Replay(ctx, func(c Change) {
 		if c.Cause != "" || c.IsEphemeral || !tree.IsInSubtree(c.Path, root) {
 			return
 		}
@@ -51,7 +54,33 @@ func (f *Folder) Deletions(ctx context.Context, root string) (all []Deletion, er
 		end(session)
 	}
 	slices.SortStableFunc(all, func(a, b Deletion) int { return cmp.Compare(a.Last.Zxid, b.Last.Zxid) })
+	for _, span := range spans {
+		hasLost := sync.OnceValue(func() bool { return f.hasLostZnodes(root, span.From.Zxid) })
+		for i := range all {
+			first := all[i].First
+			if 0 < span.From.Zxid && span.From.Zxid < first.Zxid && first.Time.Sub(span.From.Time) <= deletionPauseMax && hasLost() {
+				all[i].MayBeTruncated = true
+			}
+		}
+	}
 	return all, err
+}
+
+// hasLostZnodes reports whether any znode may have been deleted from the subtree at root, up to the given zxid.
+func (f *Folder) hasLostZnodes(root string, zxid int64) bool {
+	state, err := f.StateAt(Point{Zxid: zxid})
+	if err != nil {
+		return true
+	}
+	for z := range state.Tree.Znodes() {
+		if !tree.IsInSubtree(z.Path, root) {
+			continue
+		}
+		if stat, _ := state.Tree.Stat(z.Path); z.Creates != stat.NumChildren {
+			return true
+		}
+	}
+	return false
 }
 
 // attemptsPeriod is the time before a deletion in which another may have been an earlier attempt at it.
@@ -59,7 +88,7 @@ const attemptsPeriod = time.Hour
 
 // Suspects returns those of the deletions that an operator may mean by the deletion of root, the largest first. It is
 // certain only if that is the last which removed the root, none has followed, and none shortly before has failed halfway
-// or was larger.
+// or was larger. The history must also have its beginning.
 func Suspects(deletions []Deletion, root string) (suspects []Deletion, isCertain bool) {
 	var last *Deletion
 	for _, d := range slices.Backward(deletions) {
@@ -72,5 +101,5 @@ func Suspects(deletions []Deletion, root string) (suspects []Deletion, isCertain
 		}
 	}
 	slices.SortStableFunc(suspects, func(a, b Deletion) int { return b.Znodes - a.Znodes })
-	return suspects, last != nil && len(suspects) == 1
+	return suspects, last != nil && len(suspects) == 1 && !last.MayBeTruncated
 }

@@ -16,6 +16,7 @@ func TestDeletionIsChosenOnlyIfItIsCertain(t *testing.T) {
 		isCertain bool
 	}{
 		"deleted long ago too":         {[]Deletion{at(1, "/a", 50), at(2, "/a/b", 1), at(100, "/a", 9)}, 100, true},
+		"begun before the history":     {[]Deletion{{Last: Change{Path: "/a"}, MayBeTruncated: true}}, 0, false},
 		"failed halfway":               {[]Deletion{at(1, "/a/b", 9)}, 1, false},
 		"finished by a second attempt": {[]Deletion{at(1, "/a/b", 124), at(2, "/a", 3)}, 1, false},
 		"recreated and deleted again":  {[]Deletion{at(1, "/a", 124), at(2, "/a", 3)}, 1, false},

@@ -25,6 +25,7 @@ import (
 // A Folder is the data folder of a server.
 type Folder struct {
 	generations []wal.Generation
+	folders     []string
 	header      adminapi.BackupHeader
 	// Damage describes each file that has been found damaged so far.
 	Damage []string
@@ -43,6 +44,7 @@ func OpenFolder(data, logs string) (*Folder, error) {
 			f.Damage = append(f.Damage, text)
 		}
 	}
+	f.folders = []string{ownSubfolder(data), cmp.Or(ownSubfolder(logs), wal.LogFolder(ownSubfolder(data)))}
 	var identity string
 	f.generations, identity, err = wal.ReadHistory(ownSubfolder(data), wal.Options{Codec: typeCodec, LogDir: ownSubfolder(logs), OnDamage: onDamage})
 	if err != nil {
@@ -105,7 +107,7 @@ func (f *Folder) StateAt(point Point) (State, error) {
 		header.Epoch, header.Revision, header.Time = uint64(r.last.Epoch()), uint64(r.tree.Zxid), time.UnixMilli(r.tree.Time).UTC()
 		header.Damaged = r.tree.Zxid == 0 // This may be a new disk, which has yet to get the data.
 		header.PartlyRestored = r.tree.LoadStatus.InProgress()
-		return State{Tree: r.tree, Header: header, IsBeforeGap: nextErr != nil || next != nil && !r.hasLogged(next.last)}, nil
+		return State{Tree: r.tree, Header: header, folders: f.folders, IsBeforeGap: nextErr != nil || next != nil && !r.hasLogged(next.last)}, nil
 	}
 	if nextErr != nil {
 		return State{}, nextErr

@@ -10,12 +10,16 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/zkfolder"
+	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -60,6 +64,22 @@ type State struct {
 	// IsBeforeGap is true if the server later caught up by a snapshot, or if damage hides whether it did. The state may
 	// then have writes that were never committed.
 	IsBeforeGap bool
+	// folders holds the folders of the server's snapshots and logs.
+	folders []string
+}
+
+// FindNewerZooKeeperFiles returns a folder beside the server's own in which ZooKeeper has later transactions, or "".
+func (s State) FindNewerZooKeeperFiles() string {
+	for _, folder := range s.folders {
+		if absolute, _ := filepath.Abs(folder); filepath.Base(absolute) == nodeconfig.OwnFolder {
+			folder = filepath.Dir(absolute)
+		}
+		folder = filepath.Join(folder, zkfolder.Subfolder)
+		if files := os.DirFS(folder); datadir.NewestFile(files, files) > s.Tree.Zxid {
+			return folder
+		}
+	}
+	return ""
 }
 
 // ReadBackup verifies a backup of znodes, and returns its state.
@@ -82,7 +102,7 @@ func ReadBackup(r io.Reader) (State, error) {
 // WriteBackup writes the state as a backup. It ends the sessions of s.Tree.
 func (s State) WriteBackup(w io.Writer) error {
 	if !s.IsBackup {
-		s.Tree.EndSessions()
+		s.Tree.PrepareBackup()
 		s.Header.Revision = uint64(s.Tree.Zxid)
 	}
 	return adminapi.WriteBackup(w, s.Header, s.Tree)

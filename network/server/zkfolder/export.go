@@ -17,12 +17,15 @@ import (
 // Subfolder is where ZooKeeper keeps its files in dataDir and dataLogDir.
 const Subfolder = "version-2"
 
+// FreshSuffix follows Subfolder in the name of an export that is not in its place yet.
+const FreshSuffix = ".new"
+
 // SnapshotName returns the name of ZooKeeper's snapshot with the given zxid.
 func SnapshotName(zxid int64) string { return fmt.Sprintf("snapshot.%x", zxid) }
 
 // WriteFresh writes ZooKeeper's files for t to a temporary folder in dataDir, and returns its path.
 func WriteFresh(files wal.FS, dataDir string, t *tree.Tree) (string, error) {
-	fresh := filepath.Join(dataDir, Subfolder+".new")
+	fresh := filepath.Join(dataDir, Subfolder+FreshSuffix)
 	if err := cmp.Or(os.RemoveAll(fresh), files.MakeFolder(fresh)); err != nil {
 		return "", err
 	}
@@ -49,7 +52,7 @@ func ExportOffline(dataDir string, t *tree.Tree, zxid int64, taken time.Time) (f
 	if _, err := os.Lstat(folder); err == nil {
 		return "", fmt.Errorf("%s exists\n  hint: name a new folder", folder)
 	}
-	t.EndSessions()
+	t.PrepareBackup()
 	now := time.Now()
 	if taken.Unix() <= 0 || taken.After(now) {
 		taken = now

@@ -29,7 +29,7 @@ type Export struct {
 	Force bool
 	// RefusesTTLs cancels the export instead of freezing a tree in which a znode has a time to live.
 	RefusesTTLs bool
-	// ChecksPaths does the same if Tree.CheckExportable fails. It is false in logs of format 7.
+	// ChecksPaths does the same if Tree.CheckExportable fails. It is false only in old logs of format 7.
 	ChecksPaths bool
 }
 
@@ -50,6 +50,7 @@ func (t *Tree) IsFrozen() bool { return t.ExportStage == Frozen }
 func (t *Tree) export(e Export) ExportStatus {
 	switch {
 	case t.LoadStatus.InProgress(), t.Procedure() == Undoing:
+	case e.Stage == Preparing && !e.ChecksPaths && t.Budget == 0: // In logs of format 7, no export begins before the first budget.
 	case e.Stage == Frozen && t.ExportStage == Preparing && e.RefusesTTLs && t.HasTTLs():
 		return t.export(Export{Stage: NotExporting})
 	case e.Stage == NotExporting && t.ExportStage != NotExporting:
@@ -108,4 +109,12 @@ func (t *Tree) CheckExportable() error {
 		}
 	}
 	return nil
+}
+
+// LargestData returns the length of the longest data of a znode, which ZooKeeper's jute.maxbuffer must allow.
+func (t *Tree) LargestData() (bytes int) {
+	for z := range t.Znodes() {
+		bytes = max(bytes, len(z.Data))
+	}
+	return bytes
 }

@@ -20,7 +20,7 @@ func TestExportAwaitsPasswordsAndThenFreezes(t *testing.T) {
 	}
 
 	expect(Export{Stage: Frozen, Force: true}, NotExporting, 0)
-	expect(Export{Stage: Preparing}, Preparing, 1)
+	expect(Export{Stage: Preparing, ChecksPaths: true}, Preparing, 1)
 	if reopen("secret"); tree.Sessions[ann.session].Password != derived {
 		t.Fatal("the client does not get the password that ZooKeeper expects")
 	}
@@ -62,7 +62,7 @@ func TestSessionLimitCanBeChanged(t *testing.T) {
 func TestTreeThatZooKeeperCannotLoadIsNotFrozen(t *testing.T) {
 	tree := New()
 	tree.Apply(Load{Part: 1, Last: true, Nodes: []Znode{{Path: quotaRoot + "/zookeeper_limits"}}})
-	tree.Apply(Export{Stage: Preparing})
+	tree.Apply(Export{Stage: Preparing, ChecksPaths: true})
 	if got := tree.Apply(Export{Stage: Frozen, ChecksPaths: true}).(ExportStatus); got.Stage != NotExporting {
 		t.Errorf("the status is %+v", got)
 	}

@@ -130,3 +130,15 @@ func TestGraftRestoresKindsAndQuotas(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupDuringAProcedureIsUsable(t *testing.T) {
+	znodes := []Znode{{Path: "/a", Mzxid: 70}}
+	for _, command := range []any{StageGraft{ID: 1, Root: "/a", Part: 1, Last: true, Nodes: znodes}, Load{Part: 1, Zxid: 70, Nodes: znodes}} {
+		tree := New()
+		tree.Apply(command)
+		tree.PrepareBackup()
+		if z, exists := tree.Znode("/a"); !exists || z.Mzxid > tree.Zxid {
+			t.Errorf("after a %T, the backup has the zxid %d and the znode %+v", command, tree.Zxid, z)
+		}
+	}
+}

@@ -355,6 +355,20 @@ func (t *Tree) EndSessions() {
 	t.endSessions(append(t.UnfinishedSessions(), ordered.Keys(t.Sessions)...))
 }
 
+// PrepareBackup turns a copy of a tree into what a backup holds. It completes an undo that the ensemble is sure to
+// complete, and ends all sessions.
+func (t *Tree) PrepareBackup() {
+	for t.Staged.Phase == GraftApplying {
+		t.AdvanceGraft(AdvanceGraft{})
+	}
+	if t.LoadStatus.InProgress() { // Only the last part would have raised the zxid.
+		for z := range t.Znodes() {
+			t.Zxid = max(t.Zxid, z.Czxid, z.Mzxid, z.Pzxid)
+		}
+	}
+	t.EndSessions()
+}
+
 // FinishSessions deletes the ephemeral znodes that sessions have left at their end, with one zxid.
 func (t *Tree) FinishSessions() { t.endSessions(t.UnfinishedSessions()) }
 

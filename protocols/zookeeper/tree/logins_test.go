@@ -28,7 +28,7 @@ func transfer(t rapid.TB, tree *Tree, chunkBytes int) *Tree {
 }
 
 func TestEveryKindOfSnapshotCanBeTransferred(t *testing.T) {
-	for _, command := range []protocols.Command{Probe{}, LimitSessions{Max: 7}, Export{Stage: Preparing}, RecordLogin{Time: 1}} {
+	for _, command := range []protocols.Command{Probe{}, LimitSessions{Max: 7}, Export{Stage: Preparing, ChecksPaths: true}, RecordLogin{Time: 1}} {
 		for _, chunkBytes := range []int{100, 1 << 20} {
 			tree := New()
 			openSession(tree).within(1000, create("/a", 0))

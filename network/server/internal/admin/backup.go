@@ -126,7 +126,7 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 			znodes.Restore(snapshot)
 			header.LeftOut = znodes.ApplyWithGaps(commandsOf(uncommitted))
 			header.PartlyRestored = znodes.LoadStatus.InProgress()
-			znodes.EndSessions()
+			znodes.PrepareBackup()
 			header.Revision = uint64(znodes.Zxid)
 			return header, znodes
 		}

@@ -1,12 +1,15 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"time"
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -35,6 +38,7 @@ func (s *Service) previewSubtree(r *request, root string) (adminapi.RestoreResul
 	if err != nil {
 		return adminapi.RestoreResult{}, err
 	}
+	quota, bytesBefore := readQuota(r)
 	var listed []tree.GraftChange
 	result, err := graftSubtree(r, root, func(command protocols.Command) (protocols.Result, error) {
 		advance, isAdvance := command.(tree.AdvanceGraft)
@@ -45,6 +49,9 @@ func (s *Service) previewSubtree(r *request, root string) (adminapi.RestoreResul
 		listed = append(listed, changes[:min(len(changes), listedChangesMax-len(listed))]...)
 		return t.Staged.GraftStatus, nil
 	})
+	if err == nil && bytesBefore <= quota && quota < t.Bytes { // Beyond the quota, no more harm is done.
+		return result, quotaError(t.Bytes)
+	}
 	result.Changes = listed
 	persistent := 0
 	for z := range t.Znodes() {
@@ -54,6 +61,22 @@ func (s *Service) previewSubtree(r *request, root string) (adminapi.RestoreResul
 	}
 	result.Kept = max(0, persistent-(result.Count-result.Skipped))
 	return result, err
+}
+
+// readQuota returns the tree's quota, which is the largest number if it has none, and its size.
+func readQuota(r *request) (quota, bytes int64) {
+	var status zookeeper.Status
+	r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) {
+		if server, ok := protocols.As[*zookeeper.Server](node); ok {
+			status = server.Status()
+		}
+	})
+	return cmp.Or(status.TreeQuota, math.MaxInt64), status.TreeBytes
+}
+
+func quotaError(bytes int64) error {
+	message := fmt.Sprintf("the tree would have at least %d bytes, which exceeds its quota, so clients could take no more locks", bytes)
+	return adminapi.NewError(protocols.Conflict, message, "delete something, restore a smaller subtree, or raise the quota; see network/server/runbooks/tree-quota.md")
 }
 
 // graftSubtree stages the subtree from the backup in r's body, and then applies it. execute executes one command.
@@ -85,7 +108,12 @@ func graftSubtree(r *request, root string, execute func(protocols.Command) (prot
 // restore. It submits the last only if all of the backup is intact.
 func stageSubtree(r *request, part tree.StageGraft, submit func(protocols.Command) error) (count int, err error) {
 	bytes, hasRoot, submittedAt := 0, false, time.Now()
+	quota, treeBytes := readQuota(r)
+	staged, stagedMax := int64(0), max(quota, treeBytes)
 	flush := func() error {
+		if staged > stagedMax { // Every server holds these znodes beside its tree.
+			return quotaError(staged)
+		}
 		part.Part++
 		err := submit(part)
 		part.Nodes = nil
@@ -103,6 +131,7 @@ func stageSubtree(r *request, part tree.StageGraft, submit func(protocols.Comman
 			if tree.IsNeededFor(z.Path, part.Root) {
 				part.Nodes = append(part.Nodes, z)
 				bytes += z.Size()
+				staged += int64(z.QuotaBytes())
 			}
 			if tree.IsRestoredWith(z.Path, part.Root) {
 				count++

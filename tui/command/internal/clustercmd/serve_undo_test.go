@@ -117,6 +117,9 @@ func TestExportKeepsDataAndSessions(t *testing.T) {
 	s.mustSucceed("quorumlab cluster export $admin")
 	s.await("GET /readyz", "exported")
 	s.kill()
+	s.mustSucceed("mv version-2 aside; quorumlab serve --check --config zoo.cfg 2>&1 | grep 'export is gone' && mv aside version-2")
+	s.mustSucceed("touch log/version-2/log.fff; quorumlab data export . new 2>&1 | grep 'are newer'")
+	s.mustSucceed("quorumlab serve --check --config zoo.cfg 2>&1 | grep 'only current data' && rm log/version-2/log.fff")
 	s.mustSucceed("rm -r quorumlab log/quorumlab")
 	s.start(settings)
 	s.await("GET /readyz", "ok\n")
@@ -184,5 +187,24 @@ func TestEmptyBackupReplacesNoOther(t *testing.T) {
 	s.mustRun("kv put a precious")
 	s.mustSucceed("quorumlab cluster backup b $admin")
 	s.mustRun("kv delete a")
+	s.mustRun("kv put zookeeper/quota/a left")
 	s.mustSucceed("! quorumlab cluster backup b --force $admin && grep precious b")
+}
+
+func TestUndoBeyondTheQuotaIsRefused(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start(superDigestLine + "quorumlab.parameters.treeQuota=1200000\n")
+	s.await("GET /readyz", "ok\n")
+	k, _ := s.connect(zookeeper.ConnectRequest{})
+	create := func(path string) {
+		k.call(tree.Operation{Op: tree.Create, Path: path, Data: strings.Repeat("x", 800_000), ACL: tree.OpenACL()})
+	}
+	create("/a")
+	s.mustSucceed("quorumlab cluster backup saved $admin")
+	s.mustRun("kv delete a")
+	create("/b")
+	s.mustSucceed("quorumlab cluster restore saved --subtree /a $admin 2>&1 | grep 'exceeds its quota'")
+	s.mustRun("kv delete b")
+	s.mustSucceed("quorumlab cluster restore saved --subtree /a $admin")
 }

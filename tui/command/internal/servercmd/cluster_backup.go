@@ -89,18 +89,18 @@ func holdsData(name string) bool {
 // error has the exit code 3 if the backup may be incomplete. Such a backup is saved, but replaces no other.
 func (a *App) saveBackup(from io.Reader, name string) error {
 	var header adminapi.BackupHeader
-	var count int
+	var count, clientsCount int
 	isReplacement := holdsData(name)
 	replace := cli.ReplacePrivateFile
 	if name == standardStream {
 		name, replace = "the standard output", func(_ string, write func(io.Writer) error) error { return write(a.Out) }
 	}
 	if err := replace(name, func(w io.Writer) (err error) {
-		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
+		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), countClientsData(&clientsCount))
 		if err != nil || !isReplacement {
 			return err
 		}
-		if warning := cmp.Or(incompleteWarning(header), whyIrreplaceable(name, header, count)); warning != "" {
+		if warning := cmp.Or(incompleteWarning(header), whyIrreplaceable(name, header, clientsCount)); warning != "" {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is not replaced, because %s\n  hint: name another file", name, warning)}
 		}
 		return nil
@@ -121,7 +121,21 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 	return nil
 }
 
-// whyIrreplaceable says why a backup with the given header and number of entries must not replace the named file, or
+// countClientsData returns a function that adds to count the keys in a part of a backup, and its znodes except for the root
+// and /zookeeper.
+func countClientsData(count *int) func(adminapi.BackupHeader, adminapi.BackupPart) error {
+	return func(_ adminapi.BackupHeader, part adminapi.BackupPart) error {
+		*count += len(part.Puts)
+		for _, z := range part.Znodes {
+			if z.Path != "/" && !tree.IsInSubtree(z.Path, "/zookeeper") {
+				*count++
+			}
+		}
+		return nil
+	}
+}
+
+// whyIrreplaceable says why a backup with the given header and count of clients' data must not replace the named file, or
 // returns "". A scheduled job goes on after an ensemble has lost its disks and has been formed anew.
 func whyIrreplaceable(name string, header adminapi.BackupHeader, count int) string {
 	file, err := os.Open(name)
@@ -129,18 +143,15 @@ func whyIrreplaceable(name string, header adminapi.BackupHeader, count int) stri
 		return fmt.Sprint("it cannot be read: ", err)
 	}
 	defer file.Close()
-	emptyCount := 0
-	if nodeconfig.IsZooKeeper(header.Protocol) {
-		emptyCount = tree.New().Nodes.Count
-	}
-	former, formerCount, err := adminapi.ReadBackup(file, nil)
+	formerCount := 0
+	former, _, err := adminapi.ReadBackup(file, countClientsData(&formerCount)) // A damaged backup may still be the only one.
 	switch {
-	case err != nil: // It is no intact backup.
+	case former.Schema == 0: // It is no backup.
 	case former.Identity == "" && header.Identity != "":
 		return "it was not taken from a running ensemble, and may be of another one"
 	case former.Cluster != header.Cluster || former.Identity != header.Identity:
 		return "it is a backup of another ensemble"
-	case count <= emptyCount && formerCount > count:
+	case count == 0 && (formerCount > 0 || err != nil):
 		return "it has data, and the ensemble is empty"
 	}
 	return ""
@@ -183,11 +194,11 @@ func (a *App) printReplicaPositions(ctx context.Context, adminAddresses []string
 		case errs[i] != nil:
 			a.Hint("n%d  gives no backup: %s", i+1, strings.SplitN(errs[i].Error(), "\n", 2)[0])
 		case header.PartlyRestored:
-			a.Hint("n%d  epoch %s  revision %d  it has only a part of a restore or a migration", i+1, display.Term(header.Epoch), header.Revision)
+			a.Hint("n%d  epoch %s  revision %d  it has only a part of a restore or a migration", header.Node, display.Term(header.Epoch), header.Revision)
 		case incompleteWarning(header) != "":
-			a.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.Term(header.Epoch), header.Revision)
+			a.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", header.Node, display.Term(header.Epoch), header.Revision)
 		default:
-			a.Hint("n%d  epoch %s  revision %d", i+1, display.Term(header.Epoch), header.Revision)
+			a.Hint("n%d  epoch %s  revision %d", header.Node, display.Term(header.Epoch), header.Revision)
 		}
 	}
 	a.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")
@@ -236,6 +247,7 @@ func newClusterRestore(a *App) *cobra.Command {
 			return err
 		}
 		defer file.Close()
+		a.printBackupTime(header)
 		if subtree != "" {
 			return a.restoreSubtree(ctx, c, file, subtree, isDryRun)
 		}
@@ -281,6 +293,13 @@ func (a *App) restoreSubtree(ctx context.Context, c Cluster, backup io.ReaderAt,
 			"  hint: stop the client that owns it, and run this command again", cli.Plural(result.Skipped, "znode"), strings.Join(paths, " ")))
 	}
 	return nil
+}
+
+// printBackupTime lets an operator notice a file that is left from an earlier incident.
+func (a *App) printBackupTime(header adminapi.BackupHeader) {
+	if header.Time.Unix() > 0 {
+		a.Hint("the backup has the data as of %s", header.Time.UTC().Format(time.RFC3339))
+	}
 }
 
 // restoreError gives the error of a restore its exit code.

@@ -10,7 +10,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +19,6 @@ import (
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/offline"
 	"quorumlab/network/server/zkfolder"
-	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -125,6 +123,9 @@ func (f *dataFlags) findDeletion(ctx context.Context, name, root string) (int64,
 	}
 	for _, d := range suspects[:min(len(suspects), suspectsShown)] {
 		problem += fmt.Sprintf("\n    %s, from  %s", cli.Plural(d.Znodes, "znode"), describeChange(&d.First))
+		if d.MayBeTruncated {
+			problem += "\n      It may have begun earlier than this history does. Prefer another server's folder, or a backup."
+		}
 	}
 	return 0, Failure(fmt.Errorf("%s\n  hint: write %s@before:ZXID with the zxid of the first wrong change; quorumlab data log lists all changes", problem, name))
 }
@@ -200,6 +201,7 @@ func newDataVerify(f *dataFlags) *cobra.Command {
 			state, err := f.readBackup(args[0])
 			if err == nil {
 				fmt.Fprintf(f.Out, "intact, with %s at zxid %#x\n", cli.Plural(state.Tree.Nodes.Count, "znode"), state.Header.Revision)
+				f.printBackupTime(state.Header)
 			}
 			return err
 		},
@@ -358,6 +360,7 @@ func newDataBackup(f *dataFlags) *cobra.Command {
 }
 
 func newDataExport(f *dataFlags) *cobra.Command {
+	const defaultMaxBuffer = 0xfffff
 	return &cobra.Command{
 		Use: "export SOURCE FOLDER", Short: "Write a folder or a backup for Apache ZooKeeper, without a running ensemble",
 		Long: "Export writes the new subfolder version-2 of FOLDER. Copy it into the dataDir of every ZooKeeper server.\n" +
@@ -378,14 +381,19 @@ func newDataExport(f *dataFlags) *cobra.Command {
 			if !state.IsBackup && (state.IsBeforeGap || incompleteWarning(state.Header) != "") {
 				return Failure(errors.New("that state may be wrong or incomplete\n  hint: if there is no better one, save it with quorumlab data backup, and export that"))
 			}
-			if own := os.DirFS(filepath.Join(args[0], zkfolder.Subfolder)); !state.IsBackup && datadir.NewestFile(own, own) > state.Tree.Zxid {
-				return Failure(fmt.Errorf("ZooKeeper's own files in %s are newer than this server's\n  hint: keep the folder version-2, and start ZooKeeper on it", args[0]))
+			if newer := state.FindNewerZooKeeperFiles(); newer != "" && isFolder(args[0]) {
+				return Failure(fmt.Errorf("ZooKeeper's own files in %s are newer than this server's\n"+
+					"  hint: if ZooKeeper was started on an export, they are the current data, and it needs no other. If it was started by mistake, "+
+					"they lack this server's writes, so move the folders version-2 aside; see network/server/runbooks/server-down.md", newer))
 			}
 			folder, err := zkfolder.ExportOffline(args[1], state.Tree, int64(min(state.Header.Revision, math.MaxInt64)), state.Header.Time)
 			if err != nil {
 				return Failure(err)
 			}
 			f.Hint("%s: %s as of zxid %#x, without later writes, sessions or ephemeral znodes", folder, cli.Plural(state.Tree.Nodes.Count, "znode"), state.Header.Revision)
+			if largest := state.Tree.LargestData(); largest > defaultMaxBuffer {
+				f.Hint("a znode has %d bytes, so ZooKeeper does not start without -Djute.maxbuffer=%d", largest, 2*largest)
+			}
 			if state.Tree.HasTTLs() {
 				f.Hint("ZooKeeper needs extendedTypesEnabled=true, or it deletes the znodes that have a time to live")
 			}
