@@ -330,8 +330,8 @@ const (
 	// a snapshot to a follower. The follower will need all of the log after that snapshot.
 	snapshotDelayFactor = 8
 	// transferLogBytes is the most memory that the log takes for that purpose, unless the state takes more.
-	// A longer log would cost more to send than a new snapshot.
-	transferLogBytes = 256 << 20
+	// A longer log would cost more to send than a new snapshot, and a small server has no room for it.
+	transferLogBytes = 64 << 20
 	// minSnapshotDelay is the minimum number of transactions since the last saved snapshot for
 	// which a leader postpones log compaction while it sends a snapshot to a follower. Otherwise a
 	// busy leader could discard the transactions that the follower needs next, and the follower
