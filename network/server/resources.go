@@ -27,9 +27,10 @@ func memoryParameters(config *nodeconfig.Config, memoryBytes uint64) map[string]
 	values := map[string]string{"requestMemory": strconv.Itoa(max(requestMebibytesMin, config.DriverLimits().MaxRequestBytes>>20*2))}
 	if memoryBytes > 0 {
 		values["watchMemory"] = strconv.FormatUint(max(watchMebibytesMin, memoryBytes>>20/watchShare), 10)
-		disk := min(diskBytes(config.Data), diskBytes(cmp.Or(config.DataLog, config.Data)))
-		values["treeQuota"] = strconv.FormatUint(min(memoryBytes/treeShare, quotaForDisk(disk)), 10)
 	}
+	const memoryIfUnknown = 8 << 30
+	disk := min(diskBytes(config.Data), diskBytes(cmp.Or(config.DataLog, config.Data)))
+	values["treeQuota"] = strconv.FormatUint(min(cmp.Or(memoryBytes, memoryIfUnknown)/treeShare, quotaForDisk(disk)), 10)
 	return values
 }
 

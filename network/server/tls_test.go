@@ -138,6 +138,12 @@ func TestAuthorityChangesOnlyAsFarAsThePeerAllows(t *testing.T) {
 				c.Errorf("%+v: the certificate in use is from %s", step, leaf.Issuer.CommonName)
 			}
 		}
+		c.must(servers[2].stop())
+		stores := servers[1].server.peerIdentity().Stores
+		before := stores.Current()
+		if write(1, "A", "A"); stores.Current() != before {
+			c.Error("files are adopted although no peer has seen them")
+		}
 	})
 }
 

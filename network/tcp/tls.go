@@ -11,9 +11,11 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"quorumlab/network/keystore"
@@ -126,7 +128,7 @@ func (i *TLSIdentity) verifyPeer(conn net.Conn, id protocols.NodeID, cluster, ad
 
 // GuardReloads keeps i.Stores from changing to files with which the given node, at its address, would not accept itself.
 // Its peers usually have the same rules and trust store. A rule that the present files break too does not count. If running is
-// not nil, the files are also tried on the peers to which it is connected.
+// not nil, the files are also tried on its peers.
 func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string, running *Driver) {
 	verify := func(c *keystore.Credentials) (errs [3]error) {
 		chain, _ := x509.ParseCertificates(slices.Concat(c.Certificate.Certificate...)) // Package keystore has parsed them.
@@ -147,34 +149,46 @@ func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string,
 				return fmt.Errorf("the peers would refuse this node: %w", err)
 			}
 		}
-		if running == nil {
+		if running == nil || errors.Join(before[1:]...) != nil { // If all certificates have expired, one node must go first.
 			return nil
 		}
 		return running.tryCredentials(next)
 	})
 }
 
-// tryCredentials returns an error if a connected peer can be reached with the present credentials, but not with next.
+// tryCredentials returns an error unless some peer can be reached with next, and so can all that are reached with the
+// present credentials. Silence is no consent: the network may be down.
 func (d *Driver) tryCredentials(next *keystore.Credentials) error {
-	greet := func(id protocols.NodeID, credentials *keystore.Credentials) error {
-		config, identity := d.config, *d.config.TLS
-		identity.trial = credentials
-		config.TLS = &identity
-		ctx, cancel := context.WithTimeout(d.ctx, config.Limits.HandshakeTimeout)
-		defer cancel()
-		conn, _, err := config.dialAndGreet(ctx, id, d.addresses()[id], hello{IsProbe: true, Identity: d.Identity()})
-		if err == nil {
-			conn.Close()
-		}
-		return err
+	addresses := d.addresses()
+	ids := slices.Sorted(maps.Keys(addresses))
+	withPresent, withNext := make([]error, len(ids)), make([]error, len(ids))
+	var all sync.WaitGroup
+	for i, id := range ids {
+		all.Go(func() { withPresent[i] = d.greetWith(nil, id, addresses[id]) })
+		all.Go(func() { withNext[i] = d.greetWith(next, id, addresses[id]) })
 	}
-	for _, id := range d.linkedNodes() {
-		if err := greet(id, next); err != nil && greet(id, nil) == nil {
+	all.Wait()
+	for i, id := range ids {
+		if withNext[i] != nil && (withPresent[i] == nil || !slices.Contains(withNext, nil)) {
 			return fmt.Errorf("node %d cannot be reached with them: %w; to change the authority, first add the new one on all "+
-				"servers, then replace all certificates, and then remove the old one", id, err)
+				"servers, then replace all certificates, and then remove the old one", id, withNext[i])
 		}
 	}
 	return nil
+}
+
+// greetWith probes a peer with the given credentials, or with the present ones if they are nil.
+func (d *Driver) greetWith(credentials *keystore.Credentials, id protocols.NodeID, address string) error {
+	config, identity := d.config, *d.config.TLS
+	identity.trial = credentials
+	config.TLS = &identity
+	ctx, cancel := context.WithTimeout(d.ctx, probeTimeout)
+	defer cancel()
+	conn, _, err := config.dialAndGreet(ctx, id, address, hello{IsProbe: true, Identity: d.Identity()})
+	if err == nil {
+		conn.Close()
+	}
+	return err
 }
 
 // verifyChain checks that a chain, which is not empty, leads to a trusted certificate and allows
