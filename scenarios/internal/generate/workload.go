@@ -181,6 +181,9 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		lateInterval = max(lateInterval, d.liveness/lateProbesMax)
 	}
 	write(probes, d.quietEnd, d.faultsEnd+d.liveness, lateInterval, probeKeys, probeMix)
+	if probeMix == "{read: 1}" && d.protocol.Lab.Service == nil { // Otherwise the last writes may be those that a slow recovery has failed.
+		write(probes, max(d.quietEnd, d.faultsEnd+d.liveness*3/4), d.faultsEnd+d.liveness, lateInterval, "[probe]", "{write: 1}")
+	}
 }
 
 // steadyInterval returns the time between two operations of each of so many clients, at which a node that
