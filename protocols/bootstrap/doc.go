@@ -28,7 +28,8 @@
 // proposal, which is impossible in both directions at once. A new cluster therefore starts only
 // when all its initial members and its observers are up. The invariant "bootstrap-once" states the
 // guarantee. A node without peers has nobody to ask. If clients can have added others, it first waits
-// four seconds for a [Call] from them.
+// four seconds for a [Call] from them. Under a protocol with fixed nodes, a node also waits until a peer has recorded the
+// decision.
 //
 // # Other clusters
 //

@@ -46,6 +46,13 @@ func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	return unanimous && n.completeBootstrap(proposal, out)
 }
 
+// isForming reports whether the node must not start because its cluster is not formed yet. Under a protocol with fixed
+// nodes, one node can acknowledge writes alone. So a second must have recorded the cluster: otherwise the loss of
+// one disk would lead to a new cluster, in which nobody misses those writes.
+func (n *Node) isForming() bool {
+	return !n.Label.Complete || n.HasFixedNodes && len(n.Label.InitialDisks) > 1 && len(n.Label.Observations) == 0
+}
+
 // CallInterval is the longest pause between two calls to a node that is not connected (see Call).
 const CallInterval = maxStartDelay / 4
 
@@ -116,7 +123,7 @@ func (n *Node) peersAwaitData() bool {
 // retryBootstrap contacts all peers again if this node is still waiting for a new cluster to form.
 // Whenever the list of peers that have not answered changes, it reports that list.
 func (n *Node) retryBootstrap(out *protocols.Effects) {
-	if n.Label.Complete {
+	if !n.isForming() {
 		return
 	}
 	var missing []protocols.NodeID

@@ -306,7 +306,7 @@ func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 	if n.Phase == Refused {
 		return
 	}
-	if n.Phase == Starting && n.Label.Complete && n.mayStart() {
+	if n.Phase == Starting && !n.isForming() && n.mayStart() {
 		n.startInner(now, out)
 	}
 	for i := range n.Peers {

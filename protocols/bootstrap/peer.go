@@ -195,7 +195,7 @@ func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *
 	if n.LabelDirty {
 		n.saveLabel(out)
 	}
-	if !n.Label.Complete {
+	if n.isForming() {
 		out.Note(protocols.Note{Kind: Unreachable, Value: []protocols.NodeID{e.Peer}})
 		out.SetTimer(retryTimer, retryInterval, 2*retryInterval)
 	}
