@@ -350,25 +350,35 @@ func (s *server) startGuarded(ctx context.Context) error {
 	return cmp.Or(context.Cause(starting), err)
 }
 
-// loadTakeover loads this server's copy of ZooKeeper's data into the cluster.
+// loadTakeover loads this server's copy of ZooKeeper's data into the cluster. It starts over until the cluster has data,
+// because an operator's restore may interrupt it, and then be withdrawn.
 func (s *server) loadTakeover(ctx context.Context) {
-	t := s.takeover.Load()
-	if t == nil {
-		return
+	const retryInterval = 10 * time.Second
+	for t := s.takeover.Load(); t != nil; t = s.takeover.Load() {
+		s.log.Info("this server has the most advanced copy of ZooKeeper's data, and loads it", "zxid", fmt.Sprintf("%#x", t.offer.Zxid))
+		err := s.loadParts(ctx, t)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		s.log.Error("ZooKeeper's data cannot be loaded", "error", err)
+		if !tcp.Sleep(ctx, retryInterval) {
+			return
+		}
 	}
-	s.log.Info("this server has the most advanced copy of ZooKeeper's data, and loads it", "zxid", fmt.Sprintf("%#x", t.offer.Zxid))
+}
+
+// loadParts submits the parts of a copy, and returns an error if the cluster refuses one.
+func (s *server) loadParts(ctx context.Context, t *takeover) error {
 	for part := range t.parts {
 		if part.Last { // Only this part makes the takeover final.
 			if cause := t.guard.Check(); cause != nil {
 				s.stopForZooKeeper(ctx, cause)
-				return
+				return nil
 			}
 		}
 		if err := s.admin.LoadPart(ctx, part); err != nil {
-			if ctx.Err() == nil {
-				s.log.Error("ZooKeeper's data cannot be loaded", "error", err)
-			}
-			return
+			return err
 		}
 	}
+	return nil
 }

@@ -82,8 +82,12 @@ func (h *Host) onReply(server *zookeeper.Server, reply protocols.Reply, out *pro
 		return
 	}
 	h.Parts = h.Parts[1:]
-	if status.Error != "" || len(h.Parts) == 0 {
+	if offer := server.Options.Offer; !offer.HasData {
 		h.Parts = nil
+	} else if status.Error != "" {
+		h.Parts = partsOfCopy(offer.Zxid)
+	}
+	if len(h.Parts) == 0 {
 		out.CancelTimer(timerLoad)
 	}
 }

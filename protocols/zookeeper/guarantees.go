@@ -83,7 +83,7 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 			g.Waived = append(g.Waived, "liveness", "convergence")
 		}
 		// A server sends a probe in each tick.
-		g.Capacities = map[string]int{"Server.Probes": int(config.ReadParameters(nil).Number("maxSessionTimeout", 1))/3 + 1}
+		put(&g.Capacities, "Server.Probes", int(config.ReadParameters(nil).Number("maxSessionTimeout", 1))/3+1)
 		if config.Parameters["operationsPerEntry"] == "1" && config.Parameters["requestBudget"] == "20" {
 			g.Capacities["Server.Queue"] = pipelinedRequestsMax // With the least of both, a server falls behind its clients.
 		}

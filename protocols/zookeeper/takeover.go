@@ -26,7 +26,8 @@ import (
 // ends up with one of the two, whole.
 
 // TakeoverChosen is the note of the server whose copy of ZooKeeper's data is to be loaded. Its host must
-// then submit that copy as tree.PackedLoad commands. Text describes the copies unless all voters confirm this one.
+// then submit that copy as tree.PackedLoad commands, and start over if one is refused. Text
+// describes the copies unless all voters confirm this one.
 const TakeoverChosen protocols.NoteKind = "takeover-chosen"
 
 // TakeoverRefused is the note of a server that has heard from all voters, and finds that no copy can be
@@ -94,6 +95,7 @@ func (s *Server) awaitsTakeover() bool {
 func (s *Server) decideOnCopy(out *protocols.Effects) {
 	decision := s.CopyDecision
 	switch {
+	case s.tree().Procedure() == tree.Restoring: // If that is withdrawn, this copy must still count.
 	case !s.tree().CanTakeOver():
 		s.endTakeover(out)
 		return

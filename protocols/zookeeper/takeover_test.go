@@ -266,3 +266,15 @@ func TestCopyThatComesTooLateIsReported(t *testing.T) {
 		}
 	}
 }
+
+// A server that denied having a copy would let another load an older one.
+func TestCopyStillCountsAfterAWithdrawnRestore(t *testing.T) {
+	b := newTakeoverFixture(t, copyAt(7))
+	for _, command := range []protocols.Command{tree.Load{Backup: "b", Part: 1}, tree.Withdraw{}} {
+		b.log.Replica.Apply(command)
+		b.passTicks(2)
+	}
+	if offer := b.server.Offers[2]; offer.Zxid != 7 {
+		t.Errorf("the server offers %+v", offer)
+	}
+}
