@@ -41,6 +41,8 @@ func sweepValues(replicator protocols.Protocol) map[string]string {
 		"counterMax": "300 4294967295",
 		// A tree is large, and must arrive before the next snapshot replaces it.
 		"part": "2000 65536",
+		// A server that gets a snapshot must disconnect its clients. With fewer slots, a healthy learner of Paxos needs one.
+		"retain": "16 16 200",
 		// With other values, primary-backup may lose acknowledged writes, and the log of Paxos fills up.
 		"replication": "sync", "wait": "all", "slots": "0",
 	})

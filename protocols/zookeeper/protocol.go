@@ -132,6 +132,8 @@ func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 		switch all[i].Name {
 		case "counterMax": // All clients reconnect in each epoch, which takes that many zxids.
 			all[i].SwarmValues = []string{"300"}
+		case "retain": // A healthy learner must not need a snapshot.
+			all[i].SwarmValues = []string{"16"}
 		case "part": // A tree is large, and must arrive before the next snapshot replaces it.
 			all[i].SwarmValues = []string{"2000"}
 		}

@@ -55,6 +55,8 @@ func (s *Server) admitUnauthenticated(now time.Duration, client protocols.NodeID
 	known, isOpen := s.tree().Sessions[connect.Session]
 	isResuming := connect.Session > 0
 	isOwner := isOpen && known.Accepts(connect.Password)
+	// The session's old timeout may be shorter than that by which the tick closes this connection.
+	isConfirmed := c.IsRenewed && s.LeaderConfirmedAt > c.RenewedAt && now-s.LeaderConfirmedAt <= time.Duration(known.Timeout)*time.Millisecond/3
 	switch {
 	case isResuming && !isOwner:
 		if s.LeaderConfirmedAt > c.ConnectedAt { // Until then, this server's tree may be behind.
@@ -64,7 +66,7 @@ func (s *Server) admitUnauthenticated(now time.Duration, client protocols.NodeID
 		s.onRenewSession(now, s.Self, RenewSession{Session: connect.Session, Secret: c.Secret}, out)
 	case isResuming && !c.IsRenewed && s.Leader != 0:
 		out.Send(s.Leader, RenewSession{Session: connect.Session, Secret: c.Secret})
-	case !isResuming, c.IsRenewed && s.LeaderConfirmedAt > c.RenewedAt:
+	case !isResuming, isConfirmed:
 		if isResuming { // Until the login, the leader expires the session by its old timeout.
 			c.ConnectRequest.Timeout = min(connect.Timeout, known.Timeout)
 			c.Timeout = time.Duration(c.ConnectRequest.Timeout) * time.Millisecond

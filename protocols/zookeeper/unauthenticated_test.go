@@ -129,3 +129,19 @@ func TestSessionLivesDuringASlowLogin(t *testing.T) {
 		t.Errorf("the log gets %+v", b.log.Held)
 	}
 }
+
+// The session may have expired during the pause, although the longer timeout that the client asks for has not.
+func TestPausedServerConfirmsItsLeaderBeforeAPromise(t *testing.T) {
+	b := newFixture(t)
+	session := b.connect(5, "a")
+	b.step(protocols.Received{From: 6, Message: ConnectRequest{Timeout: 30_000, Secret: "b", Session: session.Session, Password: "a", NeedsLogin: true}})
+	b.passTicks(1)
+	b.now += 15 * b.server.Options.Tick
+	if b.passTicks(1); len(b.got[6]) > 0 {
+		t.Fatalf("got %+v", b.got[6])
+	}
+	b.passTicks(1)
+	if got := b.next(6).(ConnectResponse); got.Session != session.Session {
+		t.Errorf("got %+v", got)
+	}
+}
