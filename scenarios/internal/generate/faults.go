@@ -133,6 +133,9 @@ func (d *draft) choosePatterns(run *spec.Run) {
 		}
 	}
 	d.hasAddedLoad = slices.ContainsFunc(settings.Patterns, swarm.AddsLoad)
+	if d.hasAddedLoad && run.Liveness > 0 && !d.isFixed("liveness") {
+		d.allowForLargeSnapshot(run)
+	}
 	if len(settings.Patterns) == 0 {
 		settings.Patterns = nil
 		return
@@ -142,6 +145,23 @@ func (d *draft) choosePatterns(run *spec.Run) {
 		settings.Every.Max = max(d.timeout, settings.Every.Min)
 		settings.Length.Max = 3 * d.timeout
 		settings.MaxDown = len(run.Cluster.Nodes)
+	}
+}
+
+// addedLoadChunks is the number of chunks in a snapshot with the values of added clients, if chunks are as small as
+// generated runs make them.
+const addedLoadChunks = 400
+
+// allowForLargeSnapshot lengthens the time for recovery, and the probes in it, by a round trip for each of those chunks.
+// Raft sends the next only after an answer.
+func (d *draft) allowForLargeSnapshot(run *spec.Run) {
+	transfer := addedLoadChunks * 2 * d.delayMax
+	run.Liveness += transfer
+	run.Until += transfer
+	for i := range run.Random {
+		if load := &run.Random[i]; load.Until >= d.faultsEnd+d.liveness {
+			load.Until += transfer
+		}
 	}
 }
 
