@@ -118,7 +118,7 @@ func (m *livenessMonitor) beginHandshake(application, server protocols.NodeID, n
 	m.handshakes[application] = handshake{server: server, start: now}
 	hasFailed := previous.isRefused || now-previous.start >= latenciesPerRequest*m.timing.usualResponse
 	if isOpen && hasFailed && previous.start >= m.start && m.isWatched(previous.server) && m.hasHealthyLinks() {
-		m.fail(obligation{duty: serveConnection, node: previous.server}, previous.start, now)
+		m.fail(obligation{duty: serveConnection, node: previous.server}, previous.start, now, false)
 	}
 }
 

@@ -305,9 +305,11 @@ func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
 		return
 	}
 	if !m.hasCause(a, now) {
-		m.fail(m.obligationOf(a), max(a.start, a.overtakenAt), now)
+		// A lost message makes a transaction keep its locks. That may be an earlier attempt at the same request.
+		followsLoss := len(a.keys) > 0 && (a.isContended || a.isRetry) && a.start < m.lossAt+m.timing.timeout
+		m.fail(m.obligationOf(a), max(a.start, a.overtakenAt), now, followsLoss)
 		if isInCore {
-			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a.start, now)
+			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a.start, now, followsLoss)
 			if !a.isContended && m.isUndisturbed(a.start) && !m.mayBeDueToReordering(a, now) {
 				m.steady.owe(obligation{duty: explainFailure, node: a.node}, a.start, now)
 			}
@@ -390,10 +392,11 @@ func (m *livenessMonitor) startOfOutage(start time.Duration) time.Duration {
 	return start
 }
 
-// fail records a request that began at the time start, and has not been served.
-func (m *livenessMonitor) fail(o obligation, start, now time.Duration) {
+// fail records a request that began at the time start, and has not been served. Only the long limit applies if a message
+// was lost since then, or if followsLoss says that an earlier loss explains the failure.
+func (m *livenessMonitor) fail(o obligation, start, now time.Duration, followsLoss bool) {
 	m.recovery.owe(o, m.startOfOutage(start), now).failures++
-	if start >= max(m.steadySince, m.lossAt) {
+	if start >= max(m.steadySince, m.lossAt) && !followsLoss {
 		m.steady.owe(o, start, now).failures++
 	}
 }
