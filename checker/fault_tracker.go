@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/steprule"
 	"quorumlab/sim"
 )
 
@@ -153,6 +154,9 @@ func (l *DiskLoss) update(w *sim.World, step *sim.Step) {
 		return
 	}
 	l.isRead = l.isRead || step.Choice.Kind == sim.Restart && step.Node == l.Node
+	if filter, ok := protocols.As[steprule.Filter](node); ok && filter.Withholds(protocols.TimerFired{}) {
+		return // The wrapped node is not running, so it has repaired nothing.
+	}
 	if r, ok := protocols.As[protocols.Repairable](node); ok && !r.Repaired() {
 		l.RepairedAt = sim.Forever
 		l.isNoticed = l.isRead
