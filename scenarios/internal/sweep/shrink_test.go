@@ -318,7 +318,10 @@ func TestShrinkOfASwarm(t *testing.T) {
 // The requests of ZooKeeper's fuzzers are in no script, and shrink all the same.
 func TestShrinkOfAFuzzersRequests(t *testing.T) {
 	r := catalogRunner(t)
-	report := mustSweep(t, r, Options{Protocols: []string{"zookeeper"}, From: 1, To: 50, Budget: time.Hour, Mutant: "zookeeper-multi-in-parts"})
+	report := mustSweep(t, r, Options{
+		Protocols: []string{"zookeeper"}, From: 1, To: 50, Budget: time.Hour, Mutant: "zookeeper-multi-in-parts",
+		Overrides: []string{"parameters.fuzzFeatures=multi"}, // Other applications find this bug too.
+	})
 	if len(report.Failed) == 0 {
 		t.Fatal("no run fails")
 	}
