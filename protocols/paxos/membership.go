@@ -144,9 +144,11 @@ func (n *Node) isValidMembership(members []protocols.NodeID) bool {
 // list for them. Otherwise they could never choose their own readmission. The leader must have heard from
 // a new member, because on a real server only the initial members begin with disk 0.
 func (n *Node) knowsDisksOfQuorum(members []protocols.NodeID) bool {
-	count := 0
+	count, latest := 0, n.latestConfiguration()
 	for p, id := range n.Nodes {
-		isKnown := n.latestConfiguration().Voters&bit(p) != 0
+		// An earlier change may have added this node without having heard from it.
+		hasPromised := n.Proposer.Responders&bit(p) != 0 && n.Proposer.Disks[p] == n.Disks[p]
+		isKnown := latest.Voters&bit(p) != 0 && (latest.DecidedIn == 0 || n.Disks[p] != 0 || hasPromised || p == n.Position)
 		if n.Proposer.AckedRound[p] > 0 {
 			isKnown = n.Proposer.AckedDisk[p] == n.Disks[p]
 		}
