@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -151,6 +152,21 @@ func TestHangupReloads(t *testing.T) {
 	case <-time.After(testTimeout):
 		t.Fatal("the node did not dial its new peer")
 	}
+}
+
+func TestReloadDoesNotStartOnAFolderThatHasLostItsLog(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		logs := filepath.Join(c.TempDir(), "logs")
+		s := c.add(1, "raft", "dataLog: "+logs).start()
+		s.put()
+		c.must(os.Rename(logs, logs+".unmounted"))
+		s.addPeer()
+		c.wantText(s.server.requestReload(c.Context()), "the disk cannot be used")
+		s.wantFailure("the disk cannot be used")
+		if _, err := os.Stat(logs); err == nil {
+			c.Error("the refused start has created a folder for the log")
+		}
+	})
 }
 
 // The main loop chooses at random among the events that are ready, so the test is repeated.

@@ -18,6 +18,8 @@ type crowdedFS struct {
 	wal.OS
 	dir          string
 	snapshotsMax int
+	// refusesFiles makes it refuse to create files, too, as XFS does.
+	refusesFiles bool
 }
 
 func (c *crowdedFS) countSnapshots() int {
@@ -29,7 +31,12 @@ func (c *crowdedFS) isFull(int64) bool { return c.countSnapshots() > c.snapshots
 
 func (c *crowdedFS) Open(name string) (wal.File, error) { return c.wrap(c.OS.Open(name)) }
 
-func (c *crowdedFS) Create(name string) (wal.File, error) { return c.wrap(c.OS.Create(name)) }
+func (c *crowdedFS) Create(name string) (wal.File, error) {
+	if c.refusesFiles && c.isFull(0) {
+		return nil, syscall.ENOSPC
+	}
+	return c.wrap(c.OS.Create(name))
+}
 
 func (c *crowdedFS) wrap(file wal.File, err error) (wal.File, error) {
 	return crowdedFile{file, c}, err
@@ -73,6 +80,19 @@ func TestFullDiskCostsOnlyHistory(t *testing.T) {
 				t.Errorf("%d snapshots are left, the damage is %q, and a write gives %v", files.countSnapshots(), disk.DescribeDamage(), err)
 			}
 		})
+	}
+}
+
+func TestFullDiskThatRefusesFilesCostsOnlyHistory(t *testing.T) {
+	retention := wal.Retention{Snapshots: math.MaxInt}
+	files := &crowdedFS{dir: writeGenerations(t, retention), snapshotsMax: math.MaxInt, refusesFiles: true}
+	retention.IsDiskShort = files.isFull
+	store, listener, _ := recoverStore(t, files.dir, wal.Options{Codec: recordCodec(t), FS: files, Retention: retention})
+	defer store.Close()
+	files.snapshotsMax = 3
+	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{compactBefore(59)}})
+	if err := listener.await(1); err != nil {
+		t.Error(err)
 	}
 }
 
