@@ -155,6 +155,9 @@ func (l *DiskLoss) update(w *sim.World, step *sim.Step) {
 	}
 	l.isRead = l.isRead || step.Choice.Kind == sim.Restart && step.Node == l.Node
 	if filter, ok := protocols.As[steprule.Filter](node); ok && filter.Withholds(protocols.TimerFired{}) {
+		if l.isRead && !l.isNoticed {
+			l.RepairedAt = sim.Forever
+		}
 		return // The wrapped node is not running, so it has repaired nothing.
 	}
 	if r, ok := protocols.As[protocols.Repairable](node); ok && !r.Repaired() {

@@ -181,7 +181,7 @@ func (m *livenessMonitor) isWatched(id protocols.NodeID) bool {
 // observeNetwork notices what the scenario's own links lose, and connections that turn out to be broken.
 func (m *livenessMonitor) observeNetwork(step *sim.Step) {
 	if step.Choice.Kind == sim.Duplicate {
-		m.duplicatedAt = step.Time
+		m.observeDuplicate(step.Choice.Node, step.Choice.Peer)
 	}
 	from, to := step.Choice.Node, step.Choice.Peer
 	if e, ok := step.Event.(protocols.Disconnected); ok && len(m.run.Faults.spans) > 0 { // Otherwise its peer had not started yet.

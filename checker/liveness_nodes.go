@@ -122,6 +122,19 @@ func (m *livenessMonitor) beginHandshake(application, server protocols.NodeID, n
 	}
 }
 
+// sampleHandshakes is like checkWait, for the applications that have got no answer at all and have not asked again.
+func (m *livenessMonitor) sampleHandshakes(now time.Duration) {
+	for application := protocols.NodeID(len(m.nodes) + 1); int(application) <= len(m.state.World.Nodes); application++ {
+		h, isOpen := m.handshakes[application]
+		if !isOpen || h.isRefused || h.start < m.start || now-h.start < m.recovery.limit {
+			continue
+		}
+		if m.mustServe(h.server) && m.hasHealthyLinks() && m.state.isRunning(application) && m.state.areConnected(application, h.server) {
+			m.recovery.owe(obligation{duty: answerInTime, node: h.server}, h.start, now)
+		}
+	}
+}
+
 // observeAnswer records a server's message to an application.
 func (m *livenessMonitor) observeAnswer(step *sim.Step, send *protocols.Send) {
 	_, isAccepted := send.Message.(protocols.Handshake)
@@ -291,6 +304,7 @@ func (m *livenessMonitor) sample(now time.Duration) {
 		}
 	}
 	if !m.run.Real {
+		m.sampleHandshakes(now)
 		m.sampleTransactions(now)
 		m.sampleTraffic(now)
 		m.recovery.update(obligation{duty: adoptVoters}, !m.hasHealthyLinks() || m.hasWantedVoters(), now, now)

@@ -37,8 +37,10 @@ type attempt struct {
 	isOwed bool
 	// isContended is true if another request may hold one of its locks, or may make an application start over.
 	isContended bool
-	isRetry     bool
-	isOpen      bool
+	// mayBeVotedTwice is true if the network has duplicated a message to a participant that checks one of its conditions.
+	mayBeVotedTwice bool
+	isRetry         bool
+	isOpen          bool
 }
 
 // keyUse describes the requests that have locked a key.
@@ -57,8 +59,6 @@ type requestTracker struct {
 	// attempts holds the latest attempt of client i at index i-1.
 	attempts []attempt
 	keys     map[string]*keyUse
-	// duplicatedAt is when the network last duplicated a message.
-	duplicatedAt time.Duration
 	// valueBytes holds the size of the largest write to each key, if that is large.
 	valueBytes map[string]int
 	// busyUntil is when the links and disks would have carried all requests so far, one after another.
@@ -329,9 +329,22 @@ func (m *livenessMonitor) mayBeDueToReordering(a *attempt, now time.Duration) bo
 		return m.hasGivenUpTooSoon(a, now, m.timing.reordering)
 	}
 	// Only a participant's first NO says that a condition has failed, and its answer to a duplicate may arrive before that.
-	transaction, _ := a.command.(kv.Transaction)
-	return a.refusal == protocols.Aborted && m.duplicatedAt >= a.start &&
-		slices.ContainsFunc(transaction.Commands, func(c kv.Command) bool { return c.Failed(kv.Result{}) })
+	return a.refusal == protocols.Aborted && a.mayBeVotedTwice
+}
+
+// observeDuplicate records that the network has duplicated a message between two servers.
+func (m *livenessMonitor) observeDuplicate(from, to protocols.NodeID) {
+	if m.guarantees.Owner == nil {
+		return
+	}
+	isConditionAtReceiver := func(c kv.Command) bool { return c.Failed(kv.Result{}) && m.guarantees.Owner(c.Key) == to }
+	for i := range m.attempts {
+		a := &m.attempts[i]
+		transaction, _ := a.command.(kv.Transaction)
+		if a.isOpen && a.node == from && slices.ContainsFunc(transaction.Commands, isConditionAtReceiver) {
+			a.mayBeVotedTwice = true
+		}
+	}
 }
 
 // hasMissedLeader reports whether only the leader could have served an attempt, and the client has asked another node.

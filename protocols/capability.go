@@ -165,13 +165,6 @@ type DurableClaim interface {
 	CheckDurable(durable Disk) i18n.Message
 }
 
-// Release is the value of a Note with which a wrapper passes on, in the same step, the messages that it has held back.
-// Their claims concern an earlier state of the disk, so only runs without the wrapper verify them.
-type Release interface {
-	// ReleasedTo returns the receiver of those messages.
-	ReleasedTo() NodeID
-}
-
 // Advisory is a Message that affects only liveness, such as a hint about which node should become
 // the next candidate. The model checker may explore fewer delivery orders for such messages.
 type Advisory interface {

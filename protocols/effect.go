@@ -18,6 +18,32 @@ type Effect interface{ isEffect() }
 // sending a message or writing to disk.
 type Effects []Effect
 
+// AsIssued returns the effects as if no wrapper delayed messages: with those that it holds back, and without those that
+// it releases. Only the state in which a node has issued a message can justify it. The result may share memory with e.
+func (e Effects) AsIssued() Effects {
+	first := slices.IndexFunc(e, func(effect Effect) bool {
+		note, ok := effect.(Note)
+		return ok && (note.Kind == SendDeferred || note.Kind == SendReleased)
+	})
+	if first < 0 {
+		return e
+	}
+	issued := slices.Clone(e[:first])
+	for i := first; i < len(e); i++ {
+		note, _ := e[i].(Note)
+		send, hasSend := note.Value.(Send)
+		switch {
+		case note.Kind == SendDeferred && hasSend:
+			issued = append(issued, send)
+		case note.Kind == SendReleased:
+			i++
+		default:
+			issued = append(issued, e[i])
+		}
+	}
+	return issued
+}
+
 // Send sends a message to a peer.
 type Send struct {
 	// To is the receiver. It must not be the sender.

@@ -56,6 +56,10 @@ const (
 	// Started reports that a wrapper now passes the event Recovered to the node inside it. The remaining
 	// effects of the step are those of a starting node.
 	Started NoteKind = "started"
+	// SendDeferred stands in the place of a Send that a wrapper holds back. Value is that Send.
+	SendDeferred NoteKind = "send-deferred"
+	// SendReleased reports that the next effect is a Send that a wrapper has held back until now.
+	SendReleased NoteKind = "send-released"
 	// Halted reports that the node stops working until it is restarted. Text gives the reason.
 	Halted NoteKind = "halted"
 	// VotesLost reports that the node's disk has lost its promises and votes. The node counts as a new

@@ -352,14 +352,18 @@ func TestServerMustAcceptConnections(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario, err := lab.Parse("closed", strings.NewReader("{name: closed, protocol: zookeeper-closed, applications: {lock: [a]}, until: 60s, liveness: {within: 20s}}"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	isFound := func(v verdict.Verdict) bool {
-		return v.Status == verdict.Violated && v.Detail.Has("check.liveness.no-connection")
-	}
-	if verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1}); !slices.ContainsFunc(verdicts, isFound) {
-		t.Errorf("the verdicts are %+v", verdicts)
+	for settings, messageID := range map[string]string{
+		"":                           "check.liveness.no-connection",
+		", parameters: {ttl: 10000}": "check.liveness.late", // The application never asks again.
+	} {
+		text := "{name: closed, protocol: zookeeper-closed, applications: {lock: [a]}, until: 60s, liveness: {within: 20s}" + settings + "}"
+		scenario, err := lab.Parse("closed", strings.NewReader(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		isFound := func(v verdict.Verdict) bool { return v.Status == verdict.Violated && v.Detail.Has(messageID) }
+		if verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1}); !slices.ContainsFunc(verdicts, isFound) {
+			t.Errorf("%s: the verdicts are %+v", text, verdicts)
+		}
 	}
 }

@@ -1,8 +1,6 @@
 package invariant
 
 import (
-	"slices"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
@@ -19,18 +17,8 @@ func (m *forceOrderMonitor) onSend(s *Set, send protocols.Send) {
 	if !ok || !m.beginCheck() {
 		return
 	}
-	if missing := claim.CheckDurable(s.view.Durable(s.step.Node)); !missing.IsZero() && !releasesTo(s.step.Effects, send.To) {
+	if missing := claim.CheckDurable(s.view.Durable(s.step.Node)); !missing.IsZero() {
 		m.violate(s, i18n.New("invariant.force-order.unsynced", "Node", s.nodeName(s.step.Node), "To", s.nodeName(send.To),
 			"Message", s.narrator().Value(send.Message), "Reason", missing))
 	}
-}
-
-// releasesTo reports whether a step passes on earlier messages to a node. Their sender may rightly have forgotten since
-// what they claim, such as a transaction that has ended.
-func releasesTo(effects protocols.Effects, to protocols.NodeID) bool {
-	return slices.ContainsFunc(effects, func(effect protocols.Effect) bool {
-		note, _ := effect.(protocols.Note)
-		release, ok := note.Value.(protocols.Release)
-		return ok && release.ReleasedTo() == to
-	})
 }

@@ -199,8 +199,8 @@ func (s *Set) checkNodeStep(node protocols.NodeID) {
 		s.recordBoot(node, &e.Disk)
 		s.summary.started = true
 	}
-	for i := range s.step.Effects {
-		switch e := s.step.Effects[i].(type) {
+	for _, effect := range s.step.Effects.AsIssued() {
+		switch e := effect.(type) {
 		case protocols.Note:
 			s.currentNote, s.summary.hasNoteOrReply = e, true
 			s.summary.started = s.summary.started || e.Kind == protocols.Started

@@ -96,6 +96,7 @@ func (c *stepRuleChecker) checkStep(s *Set, id protocols.NodeID) {
 	if n.hasFilter {
 		filter, _ := protocols.As[steprule.Filter](outer)
 		step.Withheld = filter.Withholds(step.Event)
+		step.Effects = step.Effects.AsIssued()
 	}
 	n.observer.Observe(step)
 	if n.synced = nil; step.Synced {

@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/steprule"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/fuzzer"
 	"quorumlab/protocols/zookeeper/tree"
@@ -164,15 +163,8 @@ func (c *Checker) observeServer(s *server, node protocols.Node) {
 	}
 	before := s.zxid
 	s.advanceClock(c.step.Clock)
-	if filter, ok := protocols.As[steprule.Filter](node); ok {
-		leader := s.node.Leader
-		s.isLeaderLinkClosed = leader != 0 && leader != s.id && filter.Withholds(protocols.Received{From: leader})
-	}
-	if s.isLeaderLinkClosed {
-		s.lastForward = s.clock
-	}
 	c.onEvent(s)
-	for _, effect := range c.step.Effects {
+	for _, effect := range c.step.Effects.AsIssued() {
 		switch e := effect.(type) {
 		case protocols.Note:
 			c.onNote(s, &e)

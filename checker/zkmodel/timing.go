@@ -37,8 +37,6 @@ type serverClock struct {
 	lastContact time.Duration
 	// renewed holds, at a leader, when it last learned that the client of each session was alive.
 	renewed map[int64]time.Duration
-	// isLeaderLinkClosed is true if a wrapper holds back the messages to the leader, so that no step shows them.
-	isLeaderLinkClosed bool
 	// lastForward is when the server last forwarded operations to its leader.
 	lastForward time.Duration
 	// hasUndeliveredForward is true if the server has forwarded operations to its leader at
@@ -219,7 +217,7 @@ func (c *Checker) checkTick(s *server, before int64) {
 // since the last one, and of no client that has been silent for its whole session timeout.
 func (c *Checker) checkTouches(s *server) {
 	var touched []int64
-	for _, effect := range c.step.Effects {
+	for _, effect := range c.step.Effects.AsIssued() {
 		if send, ok := effect.(protocols.Send); ok {
 			if touch, ok := send.Message.(zookeeper.TouchSessions); ok && send.To == s.leader {
 				touched = touch.Sessions
@@ -235,7 +233,7 @@ func (c *Checker) checkTouches(s *server) {
 		switch conn.isTouchDue = false; {
 		case isDue && s.isLeader():
 			s.renewed[conn.session] = max(conn.lastHeard, s.leaderSince)
-		case isDue && !s.isLeaderLinkClosed && !slices.Contains(touched, conn.session):
+		case isDue && !slices.Contains(touched, conn.session):
 			c.violate(i18n.New("zkmodel.not-touched", "Server", c.name(s.id), "Client", c.name(conn.client)))
 		case silence > timeout && slices.Contains(touched, conn.session):
 			c.violate(i18n.New("zkmodel.wrongly-touched", "Server", c.name(s.id), "Client", c.name(conn.client), "Silence", silence))

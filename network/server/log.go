@@ -53,6 +53,7 @@ func (s *server) logIgnoredSettings() {
 // to an operator, such as a change of role. If the node reports that its history has diverged from
 // its peers', observeNotes also saves a backup of the node's data.
 func (s *server) observeNotes(step tcp.Step) {
+	s.observeTakeover(step.Node)
 	for _, effect := range step.Effects {
 		note, ok := effect.(protocols.Note)
 		if !ok {

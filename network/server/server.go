@@ -121,6 +121,8 @@ type server struct {
 	takeover atomic.Pointer[takeover]
 	// takeoverChosen receives a value when the nodes have decided that this node loads its copy.
 	takeoverChosen chan struct{}
+	// isCopyChosen is true while that choice stands.
+	isCopyChosen atomic.Bool
 	// savedPeers holds the addresses that are in the data folder.
 	savedPeers map[protocols.NodeID]string
 	// peerChanges holds the latest change of the members, until the main goroutine has saved it.

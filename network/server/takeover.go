@@ -21,6 +21,7 @@ import (
 	"quorumlab/network/server/zkfolder"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
+	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
@@ -350,7 +351,15 @@ func (s *server) startGuarded(ctx context.Context) error {
 	return cmp.Or(context.Cause(starting), err)
 }
 
-// loadTakeover loads this server's copy of ZooKeeper's data into the cluster. It starts over until the cluster has data,
+// observeTakeover keeps s.isCopyChosen current while the server has a copy.
+func (s *server) observeTakeover(node protocols.Node) {
+	if s.takeover.Load() != nil {
+		service, isStarted := protocols.As[*zookeeper.Server](node)
+		s.isCopyChosen.Store(isStarted && service.IsCopyChosen())
+	}
+}
+
+// loadTakeover loads this server's copy of ZooKeeper's data into the cluster. It starts over while this copy is chosen,
 // because an operator's restore may interrupt it, and then be withdrawn.
 func (s *server) loadTakeover(ctx context.Context) {
 	const retryInterval = 10 * time.Second
@@ -361,7 +370,7 @@ func (s *server) loadTakeover(ctx context.Context) {
 			return
 		}
 		s.log.Error("ZooKeeper's data cannot be loaded", "error", err)
-		if !tcp.Sleep(ctx, retryInterval) {
+		if !tcp.Sleep(ctx, retryInterval) || !s.isCopyChosen.Load() {
 			return
 		}
 	}

@@ -140,9 +140,6 @@ type Link struct {
 	Serial uint64
 }
 
-// ReleasedTo implements protocols.Release.
-func (l Link) ReleasedTo() protocols.NodeID { return l.Peer }
-
 // Claim is a peer's statement of the cluster to which it belongs.
 type Claim struct {
 	// Peer is the node that makes the statement.

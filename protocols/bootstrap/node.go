@@ -362,8 +362,7 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 			}
 			if p := n.peer(e.To); !p.IsOpen {
 				p.Held, p.NeedsContact, heldAny = append(p.Held, e.Message), true, true
-				*out = slices.Delete(*out, i, i+1)
-				i--
+				(*out)[i] = protocols.Note{Kind: protocols.SendDeferred, Value: e}
 			} else if p.ReportedWrites != n.Writes {
 				*out = slices.Insert(*out, i, n.reportProgress(p))
 				i++

@@ -238,6 +238,7 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 		*out = append(*out, n.reportProgress(p))
 	}
 	for _, message := range p.Held {
+		out.Note(protocols.Note{Kind: protocols.SendReleased})
 		out.Send(p.ID, message)
 	}
 	p.Held = nil

@@ -55,7 +55,7 @@ func wrap(name string, inner protocols.Protocol) protocols.Protocol {
 	if inner.Lab.Messages != nil {
 		p.Lab.Messages = append(slices.Clone(inner.Lab.Messages), Hello{}, Progress{})
 	}
-	p.Lab.OtherNotes = append(inner.Notes(), OtherMembers, OtherCluster, Disputed, Unreachable)
+	p.Lab.OtherNotes = append(inner.Notes(), OtherMembers, OtherCluster, Disputed, Unreachable, protocols.SendDeferred, protocols.SendReleased)
 	if !slices.Contains(p.Lab.OtherNotes, protocols.Halted) {
 		p.Lab.OtherNotes = append(p.Lab.OtherNotes, protocols.Halted)
 	}

@@ -94,8 +94,7 @@ func TestActivity(t *testing.T) {
 			sessions.Apply(0, 0, Expire{Clients: expired})
 		}
 	}
-	// Seen first in tick 1, silent for more than 4 ticks in tick 6; not named
-	// again until tick 11.
+	// Seen first in tick 1, silent for more than 4 ticks in tick 6.
 	if want := []EndedSession{{1, 1}, {3, 1}}; !slices.Equal(expired, want) {
 		t.Errorf("expired %v, want %v", expired, want)
 	}
@@ -118,5 +117,28 @@ func TestSessionsAreBounded(t *testing.T) {
 	snapshot := sessions.Snapshot().(sessionsSnapshot)
 	if len(snapshot.Open) != 100 || len(snapshot.Ended) < 90*EndedPerSession || sessions.Forgotten < 45_000 {
 		t.Errorf("%d open, %d ended, forgotten %d", len(snapshot.Open), len(snapshot.Ended), sessions.Forgotten)
+	}
+}
+
+func TestOneExpiryIsReplicatedAtATime(t *testing.T) {
+	sessions := NewSessions(&counter{})
+	var activity IdleTracker
+	var commands []Expire
+	for client := protocols.ClientID(1); client <= 50; client++ {
+		sessions.Apply(client, 1, "add")
+		if expire, isDue := activity.Tick(sessions, 2); isDue {
+			commands = append(commands, expire)
+		}
+	}
+	if len(commands) != 1 {
+		t.Fatalf("%d commands wait for the log", len(commands))
+	}
+	sessions.Apply(0, 0, commands[0])
+	for range 4 {
+		expire, _ := activity.Tick(sessions, 2)
+		sessions.Apply(0, 0, expire)
+	}
+	if len(sessions.Open) > 0 {
+		t.Errorf("%d idle sessions are left", len(sessions.Open))
 	}
 }

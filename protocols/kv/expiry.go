@@ -2,6 +2,7 @@ package kv
 
 import (
 	"maps"
+	"slices"
 
 	"quorumlab/protocols"
 )
@@ -23,10 +24,16 @@ const maxExpired = 256
 // have had a request executed since e was proposed.
 func (s *Sessions) expire(e Expire) {
 	for _, idle := range e.Clients {
-		if at := s.find(idle.Client); at >= 0 && s.Open[at].Request == idle.Request {
-			s.end(at)
+		if s.isIdleSince(idle) {
+			s.end(s.find(idle.Client))
 		}
 	}
+}
+
+// isIdleSince reports whether a client's session is open, and has had no request after the given one.
+func (s *Sessions) isIdleSince(last EndedSession) bool {
+	at := s.find(last.Client)
+	return at >= 0 && s.Open[at].Request == last.Request
 }
 
 // IdleTracker lets a leader find the clients that have been idle for too long. It is not
@@ -38,6 +45,8 @@ type IdleTracker struct {
 	// LastActive holds, for each client with a session, the value of Now when the client was last
 	// active.
 	LastActive map[protocols.ClientID]uint64
+	// Expiring lists the sessions in the last command of Tick.
+	Expiring []EndedSession `cost:"256"` // This is maxExpired.
 }
 
 // Touch records that a client is active, if it has an open session.
@@ -56,12 +65,15 @@ func (t *IdleTracker) markActive(client protocols.ClientID) {
 }
 
 // Tick advances the tracker's clock by one tick, and looks for client sessions that have been idle
-// for more than maxIdleTicks. If there are any, it returns a command that ends them, and true. It
-// also resets their idle time, so that they are not reported again while the command is being
-// replicated.
+// for more than maxIdleTicks. If there are any, it returns a command that ends them, and true. The
+// leader must propose it. There is no further command while that one could still end a session:
+// on a slow log they would pile up, and crowd out the clients.
 func (t *IdleTracker) Tick(sessions *Sessions, maxIdleTicks uint64) (Expire, bool) {
 	t.Now++
 	var expire Expire
+	if slices.ContainsFunc(t.Expiring, sessions.isIdleSince) {
+		return expire, false
+	}
 	for _, session := range sessions.Open {
 		heard, known := t.LastActive[session.Client]
 		if known && t.Now-heard <= maxIdleTicks {
@@ -78,5 +90,6 @@ func (t *IdleTracker) Tick(sessions *Sessions, maxIdleTicks uint64) (Expire, boo
 	if len(t.LastActive) > len(sessions.Open) || len(expire.Clients) == maxExpired { // Some sessions may have ended.
 		maps.DeleteFunc(t.LastActive, func(client protocols.ClientID, _ uint64) bool { return sessions.find(client) < 0 })
 	}
+	t.Expiring = expire.Clients
 	return expire, len(expire.Clients) > 0
 }

@@ -142,15 +142,18 @@ func (n *Node) isValidMembership(members []protocols.NodeID) bool {
 
 // knowsDisksOfQuorum reports whether enough of the given members could vote with the disks that a change would
 // list for them. Otherwise they could never choose their own readmission. The leader must have heard from
-// a new member, because on a real server only the initial members begin with disk 0.
+// them lately, because a silent node may have any disk by now.
 func (n *Node) knowsDisksOfQuorum(members []protocols.NodeID) bool {
-	count, latest := 0, n.latestConfiguration()
+	proposer := &n.Proposer
+	count := 0
 	for p, id := range n.Nodes {
-		// An earlier change may have added this node without having heard from it.
-		hasPromised := n.Proposer.Responders&bit(p) != 0 && n.Proposer.Disks[p] == n.Disks[p]
-		isKnown := latest.Voters&bit(p) != 0 && (latest.DecidedIn == 0 || n.Disks[p] != 0 || hasPromised || p == n.Position)
-		if n.Proposer.AckedRound[p] > 0 {
-			isKnown = n.Proposer.AckedDisk[p] == n.Disks[p]
+		hasListedDisk := proposer.Responders&bit(p) != 0 && proposer.Disks[p] == n.Disks[p]
+		if proposer.AckedRound[p] > 0 {
+			hasListedDisk = proposer.AckedDisk[p] == n.Disks[p]
+		}
+		isKnown := hasListedDisk && proposer.Silence[p] <= n.Options.ElectionTimeout
+		if p == n.Position {
+			isKnown = n.Incarnation.Disk == n.Disks[p]
 		}
 		if isKnown && slices.Contains(members, id) {
 			count++

@@ -136,11 +136,7 @@ func (o *observer) checkStep(after *observedState) {
 		o.checkLeader()
 	}
 	o.trackReads(from, message)
-	grant := o.grant
 	o.checkEffects()
-	if s.Withheld {
-		o.grant = grant // A heartbeat that a wrapper sends late begins no lease.
-	}
 	if after.leaseExpiry > b.leaseExpiry {
 		isGranted := after.leaseExpiry <= s.Clock || o.holdsLeaseUntil(after.leaseExpiry)
 		steprule.Require(s, steprule.LeaseGrant, isGranted && after.leaseExpiry <= s.Clock+n.Options.HolderLease, "steprule.lease.no-quorum", after.leaseExpiry, 0)

@@ -82,7 +82,7 @@ func (h *Host) onReply(server *zookeeper.Server, reply protocols.Reply, out *pro
 		return
 	}
 	h.Parts = h.Parts[1:]
-	if offer := server.Options.Offer; !offer.HasData {
+	if offer := server.Options.Offer; !offer.HasData || status.Error != "" && !server.IsCopyChosen() {
 		h.Parts = nil
 	} else if status.Error != "" {
 		h.Parts = partsOfCopy(offer.Zxid)
@@ -105,7 +105,7 @@ func (h *Host) onNote(server *zookeeper.Server, note *protocols.Note, out *proto
 // partsOfCopy returns the commands that load the copy with the given zxid. It has a session whose client is gone.
 func partsOfCopy(zxid int64) []tree.PackedLoad {
 	const session, partBytes = 1 << 56, 150
-	head := tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup, zxid), Zxid: zxid}
+	head := tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup, zxid), Zxid: zxid, ProtectsWrites: true}
 	draft := tree.NewDraft()
 	draft.OpenSession(tree.LoadedSession{ID: session, Password: tree.DerivedPassword(session), Timeout: 500})
 	err := draft.Put(append(subtree(loadedRoot, head.Backup), tree.Znode{Path: "/ephemeral", Session: session}), zxid)

@@ -61,7 +61,7 @@ func newTreeReport(server *zookeeper.Server) TreeReport {
 	t := server.StateMachine().(*tree.Tree)
 	hash := fnv.New64a()
 	fmt.Fprint(hash, t.Zxid, t.Nodes.Count, tree.SumChanges(t.Znodes()), t.Sessions, t.LoadStatus, t.ExportStage, t.SessionsMax)
-	fmt.Fprint(hash, t.Staged.GraftStatus, t.Staged.Nodes.Count, t.Logins.Recorded, t.Logins.Entries.Count)
+	fmt.Fprint(hash, t.Staged.GraftStatus, t.Staged.Nodes.Count, t.Logins.Recorded, t.Logins.Entries.Count, len(t.SavedBuiltins))
 	if !t.LoadStatus.InProgress() {
 		fmt.Fprint(hash, t.Bytes)
 	}

@@ -152,8 +152,8 @@ type Filter interface {
 }
 
 // Step is one step of a node, and collects the results of checking it. If the node is wrapped,
-// Event and Effects are those of the outermost wrapper, which may have its own messages and timers,
-// and may send the node's messages late.
+// Event and Effects are those of the outermost wrapper, which may have its own messages and timers.
+// A message that it holds back is among the Effects of the step in which the node has issued it.
 type Step struct {
 	// Node is the observed node after the step.
 	Node Observable

@@ -173,11 +173,11 @@ func (m Touch) handleAtLeader(n *Node, _ int, _ *protocols.Effects) {
 // expireSessions proposes to end the sessions whose clients have been silent for too long. Only a
 // leader does so, through the log, so that all nodes agree on which sessions have ended.
 func (n *Node) expireSessions(out *protocols.Effects) {
-	if n.Phase != Broadcast || n.Options.SessionTimeout == 0 {
+	if n.Phase != Broadcast || n.Options.SessionTimeout == 0 || n.isHandingOver() {
 		return
 	}
 	if command, due := n.Leading.Activity.Tick(&n.Sessions, n.Options.SessionTimeout); due {
-		n.broadcast(0, 0, command, out) // During a handover this is left to the next leader.
+		n.broadcast(0, 0, command, out)
 	}
 }
 

@@ -390,8 +390,7 @@ func (o *observer) checkReads(s *steprule.Step, n *Node, after *observedState) {
 // before, and must not be able to use it again after a crash.
 func (o *observer) checkAttempt(s *steprule.Step, attempt uint64) {
 	incarnation := metaOf(s.Durable()).Incarnation
-	isNew := attempt > o.lastAttempt || s.Withheld // A filter may release a message after later ones to other peers.
-	isUnique := isNew && attempt>>32 == uint64(s.Node.(*Node).Incarnation) && attempt>>32 <= uint64(incarnation)
+	isUnique := attempt > o.lastAttempt && attempt>>32 == uint64(s.Node.(*Node).Incarnation) && attempt>>32 <= uint64(incarnation)
 	steprule.Require(s, steprule.Recovery, isUnique, "steprule.attempt", attempt, incarnation)
 	o.lastAttempt = max(o.lastAttempt, attempt)
 }

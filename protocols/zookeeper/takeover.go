@@ -26,7 +26,7 @@ import (
 // ends up with one of the two, whole.
 
 // TakeoverChosen is the note of the server whose copy of ZooKeeper's data is to be loaded. Its host must
-// then submit that copy as tree.PackedLoad commands, and start over if one is refused. Text
+// then submit that copy as tree.PackedLoad commands, and start over if one is refused while Server.IsCopyChosen. Text
 // describes the copies unless all voters confirm this one.
 const TakeoverChosen protocols.NoteKind = "takeover-chosen"
 
@@ -90,7 +90,7 @@ func (s *Server) awaitsTakeover() bool {
 	return s.tree().CanTakeOver() && slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool { return s.Offers[id].HasData })
 }
 
-// decideOnCopy reports, once each, that this server's copy is to be loaded, that none can be, or that it has
+// decideOnCopy reports, whenever that becomes true, that this server's copy is to be loaded, that none can be, or that it has
 // come too late.
 func (s *Server) decideOnCopy(out *protocols.Effects) {
 	decision := s.CopyDecision
@@ -105,6 +105,9 @@ func (s *Server) decideOnCopy(out *protocols.Effects) {
 			decision = TakeoverChosen
 		case 0:
 			decision = TakeoverRefused
+		default:
+			s.CopyDecision = ""
+			return
 		}
 	}
 	if decision != s.CopyDecision {
@@ -112,6 +115,9 @@ func (s *Server) decideOnCopy(out *protocols.Effects) {
 		out.Note(protocols.Note{Kind: decision, Text: s.describeDifferences()})
 	}
 }
+
+// IsCopyChosen reports whether this server's copy is still to be loaded. An observer's late offer may change that.
+func (s *Server) IsCopyChosen() bool { return s.CopyDecision == TakeoverChosen }
 
 // endTakeover forgets all copies, because the tree has data. Otherwise they would be awaited again if
 // clients deleted all znodes.

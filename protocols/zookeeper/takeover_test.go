@@ -82,6 +82,19 @@ func TestMostAdvancedCopyIsChosen(t *testing.T) {
 	}
 }
 
+func TestChosenCopyYieldsToAnObserversNewerOne(t *testing.T) {
+	b := newTakeoverFixture(t, copyAt(7))
+	b.step(protocols.Received{From: 1, Message: copyAt(6)})
+	b.step(protocols.Received{From: 3, Message: copyAt(6)})
+	b.tick()
+	wasChosen := b.server.IsCopyChosen()
+	b.step(protocols.Received{From: 4, Message: copyAt(8)})
+	b.tick()
+	if !wasChosen || b.server.IsCopyChosen() {
+		t.Errorf("the copy is chosen: %t, and then %t", wasChosen, b.server.IsCopyChosen())
+	}
+}
+
 func TestCopiesAreCompared(t *testing.T) {
 	const second, refused = 1 << 32, 0
 	sound, holed := copyOf(10, 3), copyOf(5, 3)

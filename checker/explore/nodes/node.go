@@ -352,10 +352,14 @@ func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emi
 		c.Up, c.Node, c.Timers, c.TimerTicks, c.Spec = false, nil, nil, nil, nil
 		return emitted
 	}
+	for _, effect := range sent.AsIssued() {
+		if e, sends := effect.(protocols.Send); sends {
+			m.checkDurableClaim(c, e.Message, o)
+		}
+	}
 	for _, effect := range sent {
 		switch e := effect.(type) {
 		case protocols.Send:
-			m.checkDurableClaim(c, e.Message, o)
 			o.addSend(m.packSend(e))
 		case protocols.SetTimer:
 			o.timers |= m.timerClass(c.ID, e.Timer)

@@ -90,6 +90,7 @@ func (m *Model) checkStepRules(c *nodeState, step *steprule.Step, o *transition)
 	}
 	if filter, ok := protocols.As[steprule.Filter](c.Node); ok {
 		step.Withheld = filter.Withholds(step.Event)
+		step.Effects = step.Effects.AsIssued()
 	}
 	step.Node, step.Synced = node, len(c.Disk.Pending) == 0
 	step.Durable = func() protocols.Disk { return c.Disk.Durable }

@@ -45,7 +45,7 @@ func (o *observer) Observe(s *steprule.Step) {
 	isE3PC := n.Settings.Termination == terminationE3PC
 	o.processes.CheckValues(s, isE3PC)
 	o.leaders.CheckValues(s, true)
-	if isE3PC && !s.Withheld { // A filter may release messages about a transaction that has ended since.
+	if isE3PC {
 		checkSentBallots(s)
 	}
 	switch _, message := s.Received(); m := message.(type) {

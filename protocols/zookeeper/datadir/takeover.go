@@ -29,7 +29,7 @@ func (d *Data) Takeover() (iter.Seq[tree.PackedLoad], error) {
 		}
 	}
 	// The tree must not mix the parts of different copies that end at the same zxid.
-	head := tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.rank(), d.digests.own>>44), Zxid: d.Zxid, Time: d.Time}
+	head := tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.rank(), d.digests.own>>44), Zxid: d.Zxid, Time: d.Time, ProtectsWrites: true}
 	var nodes []tree.Znode
 	for _, path := range d.listEphemerals() {
 		session := d.nodes[path].session

@@ -79,6 +79,9 @@ type Load struct {
 	Nodes []Znode
 	// Sessions holds sessions to open. Each must come before its ephemeral znodes, or in the same part.
 	Sessions []LoadedSession
+	// ProtectsWrites keeps a takeover from replacing what others have written, and makes an abandoned load put the
+	// built-in znodes back. Old logs of format 7 lack it, and have the first rule from their first budget on.
+	ProtectsWrites bool
 }
 
 // Restore is the command that loads the last part of a backup, and says where the zxids continue.
@@ -192,9 +195,12 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 	case same && l.Part <= t.LoadStatus.Parts:
 		return t.LoadStatus
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
-	case t.Budget > 0 && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver(): // Logs of format 7 lack this rule before the first budget.
+	case (l.ProtectsWrites || t.Budget > 0) && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver():
 		return refused(OtherData, "the cluster has already been written to")
 	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == builtinCount):
+		if l.ProtectsWrites && !t.LoadStatus.InProgress() {
+			t.SavedBuiltins = slices.Collect(t.Znodes())
+		}
 		t.clear()
 	case t.CanLoad():
 		return refused(PartMissing, "the cluster lacks an earlier part of this backup")
@@ -209,13 +215,14 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 		err = t.addPacked(packed)
 	}
 	if err != nil {
-		t.clear()
+		t.abandonLoad()
 		return refused(InvalidPart, err.Error())
 	}
 	t.LoadStatus = LoadStatus{Backup: l.Backup, Parts: l.Part, Done: l.Last}
 	if !l.Last {
 		return t.LoadStatus
 	}
+	t.SavedBuiltins = nil
 	t.countBytes()
 	t.Zxid = max(t.Zxid, l.Zxid, floor)
 	if floor == 0 { // Rounding up would give two restores with different floors the same zxids.
@@ -240,7 +247,22 @@ func (t *Tree) clear() {
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
 	empty.Budget, empty.SessionsMax = t.Budget, t.SessionsMax
 	empty.Logins = t.Logins
+	empty.SavedBuiltins = t.SavedBuiltins
 	*t = *empty
+}
+
+// abandonLoad removes what has been loaded. The root gets its former ACL back, which may be all that keeps clients out.
+func (t *Tree) abandonLoad() {
+	t.clear()
+	for _, z := range t.SavedBuiltins {
+		if fresh, exists := t.node(z.Path); exists {
+			saved := nodeOf(&z)
+			saved.Children = fresh.Children
+			t.Nodes.Set(nodeKey(z.Path), saved.pack())
+		}
+	}
+	t.SavedBuiltins = nil
+	t.countBytes()
 }
 
 // addZnodes adds the znodes of a backup to the tree. It returns an error if a znode is invalid,

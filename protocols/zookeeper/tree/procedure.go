@@ -49,7 +49,7 @@ func (t *Tree) withdraw() {
 	case Exporting:
 		t.export(Export{Stage: NotExporting})
 	case Restoring:
-		t.clear()
+		t.abandonLoad()
 	default:
 		t.Staged = StagedGraft{}
 	}

@@ -63,7 +63,7 @@ type SnapshotPart struct {
 	Bytes int64
 }
 
-// ExtendedSnapshot is the snapshot of a tree whose ExportStage, SessionsMax, Logins or Staged is set.
+// ExtendedSnapshot is the snapshot of a tree whose ExportStage, SessionsMax, Logins, Staged or SavedBuiltins is set.
 type ExtendedSnapshot struct {
 	// Base holds the znodes and sessions. In the last part of a split snapshot it has only its Zxid.
 	Base Snapshot
@@ -75,6 +75,8 @@ type ExtendedSnapshot struct {
 	Logins ReplayCache
 	// Staged is Tree.Staged. In that part it lacks the znodes.
 	Staged StagedGraft
+	// SavedBuiltins is Tree.SavedBuiltins.
+	SavedBuiltins []Znode
 }
 
 // Size returns the approximate size in bytes of the snapshot's znodes, sessions and logins.
@@ -84,8 +86,8 @@ func (s ExtendedSnapshot) Size() int {
 
 // Snapshot returns the tree's state as a Snapshot, or if need be as an ExtendedSnapshot.
 func (t *Tree) Snapshot() protocols.Record {
-	if t.ExportStage != NotExporting || t.SessionsMax != 0 || t.Logins.Entries.Count > 0 || t.Staged.Phase != 0 {
-		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax, t.Logins.clone(), t.Staged.clone()}
+	if t.ExportStage != NotExporting || t.SessionsMax != 0 || t.Logins.Entries.Count > 0 || t.Staged.Phase != 0 || len(t.SavedBuiltins) > 0 {
+		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax, t.Logins.clone(), t.Staged.clone(), t.SavedBuiltins}
 	}
 	return t.BaseSnapshot()
 }
@@ -106,6 +108,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 		t.ExportStage, t.SessionsMax = extended.ExportStage, extended.SessionsMax
 		t.Logins = extended.Logins.clone()
 		t.Staged = extended.Staged.clone()
+		t.SavedBuiltins = extended.SavedBuiltins
 		return
 	}
 	if snapshot == nil {

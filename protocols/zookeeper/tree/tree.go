@@ -45,6 +45,8 @@ type Tree struct {
 	Bytes int64
 	// Staged is the latest subtree that an operator has sent to be restored.
 	Staged StagedGraft
+	// SavedBuiltins holds the built-in znodes from before the load that is in progress. Snapshots share it.
+	SavedBuiltins []Znode
 }
 
 // New returns a tree that has only the root and ZooKeeper's built-in znodes below /zookeeper.

@@ -133,7 +133,7 @@ func (d *draft) choosePatterns(run *spec.Run) {
 		}
 	}
 	d.hasAddedLoad = slices.ContainsFunc(settings.Patterns, swarm.AddsLoad)
-	if d.hasAddedLoad && run.Liveness > 0 && !d.isFixed("liveness") {
+	if d.hasAddedLoad && d.hasSmallChunks() && run.Liveness > 0 && !d.isFixed("liveness") {
 		d.allowForLargeSnapshot(run)
 	}
 	if len(settings.Patterns) == 0 {
@@ -148,12 +148,20 @@ func (d *draft) choosePatterns(run *spec.Run) {
 	}
 }
 
+// hasSmallChunks reports whether the run sends snapshots in many small chunks.
+func (d *draft) hasSmallChunks() bool {
+	return slices.ContainsFunc(d.combined.Parameters, func(p protocols.Parameter) bool {
+		value := d.parameters[p.Name]
+		return value != p.Default && slices.Contains(strings.Fields(d.protocol.Lab.SweepTransferValues[p.Name]), value)
+	})
+}
+
 // addedLoadChunks is the number of chunks in a snapshot with the values of added clients, if chunks are as small as
 // generated runs make them.
 const addedLoadChunks = 400
 
 // allowForLargeSnapshot lengthens the time for recovery, and the probes in it, by a round trip for each of those chunks.
-// Raft sends the next only after an answer.
+// The next is sent only after an answer.
 func (d *draft) allowForLargeSnapshot(run *spec.Run) {
 	transfer := addedLoadChunks * 2 * d.delayMax
 	run.Liveness += transfer

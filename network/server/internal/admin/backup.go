@@ -231,7 +231,7 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 // each checksummed part of the backup. The parts that an earlier attempt has written to the existing
 // tree are skipped. The cluster accepts no clients until it has all parts.
 func (s *Service) restoreTree(r *request, existing *tree.Tree) (result adminapi.RestoreResult, err error) {
-	var load tree.Load
+	load := tree.Load{ProtectsWrites: true}
 	var skipped int64
 	progress := existing.LoadStatus
 	_, result.Count, err = adminapi.ReadBackup(r.Body, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
