@@ -158,6 +158,8 @@ type LargeReply struct {
 	To int
 	// Subject is what the peer has asked for.
 	Subject Subject
+	// LastSlot is the last slot in the reply, if that has chosen values, and otherwise 0.
+	LastSlot uint64
 	// Window holds the reply until the peer asks for something else, and sets the size of the next.
 	Window flow.Window
 	// Round is the round of heartbeats that preceded the last copy, if this node led then.
@@ -207,6 +209,7 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 		r.Window.Ack(now, 0, n.Options.electionTimeout())
 		r.Window.Add(now, 0, bytes)
 		r.Subject = subject
+		r.LastSlot = 0
 		r.Age = 0
 	case proposer.Stage >= Recovering && r.Round <= proposer.Round:
 		if proposer.AckedRound[to] <= r.Round {
@@ -223,6 +226,20 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 	r.Copy++
 	r.MayBeInLink = true
 	return true
+}
+
+// admitLearn is admitReply for chosen values. A peer that gets a few of them in another way asks for the rest again.
+// That request does not show that the last reply has arrived, so it counts as a repetition.
+func (n *Node) admitLearn(now time.Duration, to int, reply *Learn, out *protocols.Effects) bool {
+	subject, bytes := Subject{Slot: reply.First}, wireSize(reply.Values)
+	if r := n.largeReplyTo(to, false); r != nil && reply.First <= r.LastSlot {
+		subject = r.Subject
+	}
+	isAdmitted := n.admitReply(now, to, subject, bytes, out)
+	if isAdmitted && flow.MaxTransmission(bytes) > 0 {
+		n.largeReplyTo(to, false).LastSlot = reply.First + uint64(len(reply.Values)) - 1
+	}
+	return isAdmitted
 }
 
 // handle echoes a Probe.
