@@ -285,6 +285,9 @@ func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration
 	if !m.mustServe(a.node) || m.state.Health.LinksDegraded {
 		return
 	}
+	if isServed && m.hasServed && a.isContended && m.isOptimisticWrite(a) {
+		return // The wait is that of several attempts, which conflicts have failed.
+	}
 	if isServed || !m.hasServed {
 		m.recovery.owe(obligation{duty: answerInTime, node: a.node}, since, now)
 	} else {
