@@ -1,6 +1,9 @@
 package paxos
 
-import "quorumlab/protocols"
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
+)
 
 // Two logs must never be considered equal just because they have the same slots. No run of
 // the protocol produces such logs as long as disks keep their data. But a node may get an
@@ -37,8 +40,8 @@ func (n *Node) detectDivergence(from int, slot uint64, peerChecksum protocols.No
 	n.stepDown("its log diverges from the others'", out)
 	n.resetElectionTimer(out)
 	out.Note(protocols.Note{Kind: protocols.Diverged, Slot: slot})
-	n.Leader, n.DivergedFrom, n.Incoming = 0, n.Nodes[from], IncomingSnapshot{From: from}
-	out.Send(n.DivergedFrom, LearnRequest{})
+	n.Leader, n.DivergedFrom, n.Incoming = 0, n.Nodes[from], IncomingSnapshot{From: from, ConflictSlot: slot}
+	out.Send(n.DivergedFrom, LearnRequest{Last: slot})
 	return true
 }
 
@@ -50,6 +53,14 @@ func (n *Node) shouldHandle(e protocols.Received) bool {
 	return n.DivergedFrom == 0 || part && e.From == n.DivergedFrom
 }
 
+// abandonSlowRepair runs when a message arrives. A node whose log has diverged allows for a thin link only while no
+// other peer addresses it, since that peer may need its vote, or may be a new leader.
+func (n *Node) abandonSlowRepair(sender protocols.NodeID) {
+	if n.DivergedFrom != 0 && sender != n.DivergedFrom && n.Incoming.Age > n.transferTimeout() {
+		n.DivergedFrom, n.Incoming = 0, IncomingSnapshot{}
+	}
+}
+
 // divergedOnTick runs periodically on a node whose log was found to conflict with a peer's. It
 // repeats the request for that peer's snapshot. If the transfer is idle for too long, the node
 // resumes with its old log, and will detect the conflict again.
@@ -57,10 +68,10 @@ func (n *Node) divergedOnTick(out *protocols.Effects) {
 	r := &n.Incoming
 	r.Age++
 	switch {
-	case r.Age > n.transferTimeout():
+	case r.Age > n.transferTimeout()+n.Options.intervals(flow.MaxTransmission(n.Options.SnapshotPartBytes)):
 		n.DivergedFrom, n.Incoming = 0, IncomingSnapshot{}
 	case r.Age > 1 && r.Slot == 0:
-		out.Send(n.DivergedFrom, LearnRequest{})
+		out.Send(n.DivergedFrom, LearnRequest{Last: r.ConflictSlot})
 	case r.Age > 1:
 		out.Send(n.DivergedFrom, SnapshotRequest{Slot: r.Slot, Part: r.Assembly.Next()})
 	}

@@ -228,6 +228,7 @@ type LearnRequest struct {
 	// From is the first slot that the sender lacks. The value 0 requests a snapshot in any case.
 	From uint64
 	// Last is the last slot that the sender lacks before a proposal of its leader, or 0 if it has none.
+	// If From is 0, it is the last slot that the snapshot should replace.
 	Last uint64
 }
 

@@ -43,6 +43,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	switch e := event.(type) {
 	case protocols.Received:
 		position, known := n.positionOf(e.From)
+		if known {
+			n.abandonSlowRepair(e.From)
+		}
 		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.shouldHandle(e) && !n.DiskHealth.Stalled && n.isWellFormed(e.Message) {
 			m.handle(n, now, position, out)
 		}
