@@ -33,3 +33,16 @@ func TestLogIsNotKeptForAStalledFollower(t *testing.T) {
 		}
 	}
 }
+
+func TestIdleLeaderReleasesTheLogThatAFollowerHasFetched(t *testing.T) {
+	n := &Node{Options: Options{ElectionTicks: 5, Tick: 50 * time.Millisecond, RetainEntries: 2}, CommitIndex: 9}
+	n.Peers = []Progress{{Match: 9, Next: 10, LagMax: 20}}
+	n.Meta.LastSnapshot = Position{1, 8}
+	for index := range uint64(9) {
+		n.Log.Entries = append(n.Log.Entries, Entry{At: Position{1, index + 1}})
+	}
+	n.releaseFetchedLog()
+	if n.Log.Base.Index != 6 {
+		t.Errorf("the log begins after %d, and not two entries before the snapshot", n.Log.Base.Index)
+	}
+}
