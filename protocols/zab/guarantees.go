@@ -16,7 +16,7 @@ func sweepValues() map[string]string {
 		"syncLimit":      "2 2 2 3 3 5 5 20",
 		"initLimit":      "4 5 10",
 		"finalizeWait":   "tick 0s 2ms 10ms 10ms",
-		"counterMax":     "3 5 25 4294967295 4294967295 4294967295 4294967295",
+		"counterMax":     "8 5 25 4294967295 4294967295 4294967295 4294967295",
 		"snapCount":      "0 1 2 3 8 20 10000",
 		"commitLogCount": "0 1 3 10 500",
 		"sessionTimeout": "0 5 20 600 600",
