@@ -171,6 +171,8 @@ func (n *nodeCost) record(name string, value int) {
 
 // costMonitor checks property.BoundedCost.
 type costMonitor struct {
+	// doubt describes a log whose growth a fault has excused, although no reachable node lagged behind.
+	doubt   i18n.Message
 	setup   *sim.Setup
 	state   func() *Recording
 	faults  *FaultTracker
@@ -314,6 +316,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	}
 	state := m.state()
 	canCompactLog := m.canCompactLog(state, id, step.Time)
+	isNeeded := step.Time-n.appliedAt >= samplesPerPeriod*m.timeout || m.mayAnyNeedLog(state, id) // Without a quorum, it applies nothing.
 	// Faults that come and go may have kept the node from learning what was committed, although none lasts now.
 	wasDisturbed := n.stalledSamples > samplesPerPeriod/2 && m.faults.changedAt > step.Time-samplesPerPeriod*m.timeout
 	n.stalledSamples = 0
@@ -338,6 +341,9 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		}
 		g.endPeriod(step.Time, n.events > 0)
 		g.isAboveLimit = g.floor-m.spareLength() > m.lengthsMax[id-1][g.name]
+		if isLog && g.isAboveLimit && !isNeeded && g.overall.isGrowing(g.floor) {
+			m.doubt = i18n.New("check.bounded-cost.unneeded", "Node", m.setup.Name(id), "Field", g.name, "Time", roundTime(step.Time))
+		}
 		if isLog && (n.periodsOfGrace > 0 || !canCompactLog || wasDisturbed) {
 			g.excusedLength = g.floor
 			continue
@@ -360,6 +366,18 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 // links take to transfer that. A shard's log is its own.
 func (m *costMonitor) canCompactLog(state *Recording, id protocols.NodeID, now time.Duration) bool {
 	return m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.healthyCore(now).nodes, id)
+}
+
+// mayAnyNeedLog reports whether the given node, or a running one that it reaches, has not got beyond the end of its previous period.
+func (m *costMonitor) mayAnyNeedLog(state *Recording, id protocols.NodeID) bool {
+	for i := range m.nodes {
+		other := protocols.NodeID(i + 1)
+		isReached := other == id || state.isRunning(other) && state.areConnected(id, other)
+		if isReached && m.nodes[i].applied <= m.nodes[id-1].newestAtPeriodEnd {
+			return true
+		}
+	}
+	return false
 }
 
 // isAnyCatchingUp is called at the end of a period of the node n. It reports whether a healthy node lags behind another by
@@ -489,6 +507,10 @@ func (m *costMonitor) Verdicts() []Verdict {
 			v.Status, v.Exercised = verdict.Unknown, 0
 			v.Detail = i18n.New("check.bounded-cost.still-growing", "Node", m.setup.Name(protocols.NodeID(i+1)), "Field", name)
 		}
+	}
+	if v.Status == verdict.Holds && !m.doubt.IsZero() {
+		v.Status, v.Exercised = verdict.Unknown, 0
+		v.Detail = m.doubt
 	}
 	return []Verdict{v}
 }

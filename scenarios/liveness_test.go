@@ -372,3 +372,23 @@ func TestServerMustAcceptConnections(t *testing.T) {
 		}
 	}
 }
+
+func TestBriefDelayDoesNotHideALeak(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("delay", strings.NewReader(`{name: delay, protocol: raft, parameters: {snapshot: 5, retain: 2}, until: 240s,
+		clients: [{at: n1, retry: all}], workload: {random: {rate: 30/m, mix: {write: 1}}}, expect: {all: {bounded-cost: holds}},
+		timeline: [{at: 3s, crash: a-follower, for: 135s}, {at: 79s, links: {delay: 20ms}, for: 4s}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, mutant := range []string{"", "raft-keeps-log-for-absent-follower"} {
+		for _, v := range verdictsOf(t, lab, scenario, runner.Options{Seed: 1, Mutant: mutant}) {
+			if v.Property == property.BoundedCost && (v.Status == verdict.Holds) != (mutant == "") {
+				t.Errorf("with the mutant %q it is %v: %s", mutant, v.Status, render.English(v.Detail))
+			}
+		}
+	}
+}

@@ -56,6 +56,7 @@ check.lost.count:
 check.bounded-cost.length: "At {{.Node}}, {{.Field}} has grown steadily, from {{.Before}} elements at {{.From}} to {{.After}} at {{.To}}."
 check.bounded-cost.messages: "{{.Node}} sends more and more messages that no request explains: in every {{.Timeout}}, at least {{.Before}} at {{.From}}, and at least {{.After}} at {{.To}}."
 check.bounded-cost.still-growing: "At {{.Node}}, {{.Field}} was still growing at the end, but within what the settings or the faults explain. Let the nodes take snapshots sooner, or run for longer."
+check.bounded-cost.unneeded: "At {{.Node}}, {{.Field}} had grown beyond its limit by {{.Time}}, although no reachable node lagged behind. A fault may explain that; try the run without it."
 check.bounded-cost.too-short: "No node ran for {{.For}} at normal speed, with requests from clients, with a healthy quorum and without a restart, which a leak needs to show."
 check.node.status: "{{.Node}}: {{.Facts}}."
 check.node.down: "down"
