@@ -34,13 +34,13 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 	}
 	options.reportProgress("shrink", 0, 0)
 	smallest := shrink.Minimize(ops, func(part []Operation) bool {
-		if ctx.Err() != nil || !containsAllWriters(part, ops) {
+		if ctx.Err() != nil {
 			return false
 		}
-		_, status := findSequentialOrder(part, initial, b.withLimit(b.limit/firstPassDivisor))
+		_, status := findSequentialOrder(dropUnexplained(part, ops), initial, b.withLimit(b.limit/firstPassDivisor))
 		return status == verdict.Violated
 	}, shrink.Options{MaxTests: maxSequentialShrinkTests})
-	counterexample := History(smallest.Items)
+	counterexample := History(dropUnexplained(smallest.Items, ops))
 	return Result{Status: verdict.Violated, Counterexample: counterexample, Explanation: explainSequential(counterexample)}, nil
 }
 
@@ -48,25 +48,31 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 // a counterexample.
 const maxSequentialShrinkTests = 2000
 
-// containsAllWriters reports whether a consistency violation among the operations in `subset` also
-// proves one in the full history, `all`. That is so if the subset contains every write that could
-// explain one of its responses. Such writes are those of a value that an operation in the subset
-// observed and, if the subset has a failed CAS, all writes to that key.
-func containsAllWriters(subset, all []Operation) bool {
+// dropUnexplained returns the largest part of subset in which a violation also proves one in the full history, `all`.
+// That part contains every write that could explain one of its responses: those of a value that it has observed and,
+// if it has a failed CAS, all writes to that key.
+func dropUnexplained(subset, all []Operation) []Operation {
 	there, missingValues, missingKeys := History(subset).idSet(), map[keyValue]bool{}, map[string]bool{}
 	for i := range all {
 		if in, writes := all[i].writtenValue(); writes && !there[all[i].ID] {
 			missingValues[keyValue{all[i].Key, in}], missingKeys[all[i].Key] = true, true
 		}
 	}
+	var kept []Operation
 	for i := range subset {
 		o := &subset[i]
 		v, observes := o.observedValue()
-		if o.Outcome == OK && (observes && missingValues[keyValue{o.Key, v}] || o.isFailedComparison() && missingKeys[o.Key]) {
-			return false
+		isUnexplained := observes && missingValues[keyValue{o.Key, v}] || o.isFailedComparison() && missingKeys[o.Key]
+		if !isUnexplained {
+			kept = append(kept, *o)
+		} else if in, writes := o.writtenValue(); writes {
+			missingValues[keyValue{o.Key, in}], missingKeys[o.Key] = true, true
 		}
 	}
-	return true
+	if len(kept) < len(subset) { // A dropped CAS may have explained an earlier operation.
+		return dropUnexplained(kept, all)
+	}
+	return kept
 }
 
 // findSequentialOrder checks whether the operations are sequentially consistent, given the keys'

@@ -106,7 +106,7 @@ func TestSequentialAgainstAllOrders(t *testing.T) {
 		if result.Status != verdict.Violated {
 			return
 		}
-		if inSomeOrder(result.Counterexample, map[string]Value{}) || !containsAllWriters(result.Counterexample, history) || result.Explanation.IsZero() {
+		if inSomeOrder(result.Counterexample, map[string]Value{}) || len(dropUnexplained(result.Counterexample, history)) < len(result.Counterexample) || result.Explanation.IsZero() {
 			t.Fatalf("the counterexample proves nothing: %+v (%s)", result.Counterexample, render.English(result.Explanation))
 		}
 	})
@@ -177,5 +177,17 @@ func TestSequentialBounds(t *testing.T) {
 	known[0].Key = "x"
 	if result, err := CheckSequential(context.Background(), known, map[string]Value{"x": Some("given")}, Options{}); err != nil || result.Status != verdict.Holds {
 		t.Errorf("%+v, %v", result, err)
+	}
+}
+
+func TestCounterexampleKeepsTheWriteThatAnUnknownCASNeeds(t *testing.T) {
+	result, err := CheckSequential(t.Context(), History{
+		{ID: 1, Session: 1, Kind: Write, In: Some("1"), Invoke: 1, Return: 2, Outcome: OK},
+		{ID: 2, Session: 2, Kind: CAS, Expected: Some("1"), In: Some("2"), Invoke: 3, Return: 4, Outcome: Info},
+		{ID: 3, Session: 3, Kind: Read, Out: Some("2"), Invoke: 5, Return: 6, Outcome: OK},
+		{ID: 4, Session: 3, Kind: Read, Out: Some("1"), Invoke: 7, Return: 8, Outcome: OK},
+	}, nil, Options{})
+	if err != nil || len(result.Counterexample) != 4 {
+		t.Errorf("the counterexample is %v, %v", result.Counterexample, err)
 	}
 }

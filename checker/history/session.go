@@ -366,6 +366,9 @@ func (c *constraint) isWeakerThan(fromGuarantee bool, operations int) bool {
 // search for a short cycle starts from at most this many of the graph's edges.
 const maxCycleCandidates = 1000
 
+// maxCycleEdges bounds the edges that the searches from those candidates visit together, since the graph of a busy key is dense.
+const maxCycleEdges = 5_000_000
+
 // findCycle looks for a violation of the session guarantee: a cycle of "is older than" relations
 // between values, at least one of which follows from the guarantee. It prefers a cycle that rests
 // on few operations, and returns nil if there is none.
@@ -425,13 +428,16 @@ func listByOlder(newer, shared [][]*constraint, own constraintSet) [][]*constrai
 func findCycleIn(newer [][]*constraint) []*constraint {
 	component := cycles.Components(newer, (*constraint).target)
 	var closing []*constraint
+	edges := 1
 	for _, list := range newer {
+		edges += len(list)
 		for _, c := range list {
 			if c.fromGuarantee && component[c.from] == component[c.to] {
 				closing = append(closing, c)
 			}
 		}
 	}
+	closing = closing[:min(len(closing), 1+maxCycleEdges/edges)]
 	return lightestCycle(closing, func(c *constraint) []*constraint {
 		return cycles.ShortestPath(newer, (*constraint).target, c.to, func(last *constraint) bool { return last.to == c.from })
 	}, evidenceCount)
