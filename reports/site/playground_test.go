@@ -2,6 +2,7 @@ package site_test
 
 import (
 	"encoding/json"
+	"net/url"
 	"reflect"
 	"slices"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -129,5 +131,34 @@ func TestCountdown(t *testing.T) {
 	}
 	if !wasAnnounced {
 		t.Errorf("no countdown has announced the timeout at %s: %s", v.Time, v.Event)
+	}
+}
+
+func TestLinkFromTheTerminalOpensTheExperiment(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := stepper.NewController(t.Context(), stepper.Config{Source: &stepper.Source{Lab: lab, Seed: 3}, SkipsReactions: true})
+	stepper.RunTasks(c.OpenPlayground(stepper.Playground{Protocol: "zab", Nodes: 5, Settings: "reads=local"}))
+	for _, command := range []stepper.Command{{Name: stepper.Isolate, Node: 1}, {Name: stepper.Write, Node: 2}} {
+		stepper.RunTasks(c.Do(command))
+	}
+	query, err := url.ParseQuery(site.PlaygroundAddress(c.Tree)[1:])
+	if err != nil {
+		t.Fatal(err)
+	}
+	parts := map[string]string{}
+	for name := range query {
+		parts[name] = query.Get(name)
+	}
+	encoded, _ := json.Marshal(parts)
+	var link site.Link
+	if err := json.Unmarshal(encoded, &link); err != nil {
+		t.Fatal(err)
+	}
+	v := mustSend(t, newSession(t), openRequest(link))
+	if v.Link.Playground != c.Tree.Playground() || v.Link.Step != c.Tree.Step() || v.StepCount != c.Tree.StepCount() {
+		t.Errorf("step %d of %d opens as %+v, of %d", c.Tree.Step(), c.Tree.StepCount(), v.Link, v.StepCount)
 	}
 }

@@ -150,9 +150,9 @@ func (s *Source) DescribeDesign() i18n.Message {
 	for _, parameter := range c.settings() {
 		values = append(values, describeSetting(parameter.Name, c.valueOf(parameter)))
 	}
-	// A variant's title could contradict a changed setting.
+	// A variant's title would repeat or contradict a setting.
 	title := i18n.Lookup("playground.protocol."+c.design.protocol.Name, c.design.protocol.Name)
-	if c.Settings == "" && c.design.ID != c.design.protocol.Name {
+	if values == nil && c.design.ID != c.design.protocol.Name {
 		title = c.design.Title
 	}
 	return i18n.New("playground.design", "Title", title, "Settings", i18n.List(values...))

@@ -199,11 +199,16 @@ type MenuEntry struct {
 // command to that node. The command must be one that has a Node.
 func (c *Controller) NodeMenu(command Command) (menu []MenuEntry) {
 	started := c.Tree.Started()
+	narrator := narrate.Of(c.Tree.World().Setup())
 	for i, name := range c.Tree.NodeNames() {
 		node := protocols.NodeID(i + 1)
 		command.Node = node
 		entry := MenuEntry{Command: command}
-		entry.Label = i18n.New("stepper.node.with-status", "Node", name, "Status", c.Tree.NodeStatus(node).Describe())
+		status := c.Tree.NodeStatus(node)
+		if status == "" && narrator.DescribeNode(c.Tree.World(), node).Leads { // Each side of a partition may have a leader.
+			status = NodeLeader
+		}
+		entry.Label = i18n.New("stepper.node.with-status", "Node", name, "Status", status.Describe())
 		_, _, entry.Refusal = started.Intervention(command)
 		menu = append(menu, entry)
 	}

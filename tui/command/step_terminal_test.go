@@ -211,6 +211,7 @@ func TestExperimentOnATerminal(t *testing.T) {
 		{"a 2 1", `<playground.answer.stale Value=old>`},
 		{"C zab enter", `<playground.answer.stale Value=old> +<playground.answer.refused>`},
 		{"q e 1 enter", `<terminal.export.written File=experiment\.yaml>`},
+		{"e 1 enter", `<terminal.export.written File=experiment-2\.yaml>`},
 		{"S 2 2", `<terminal.playground.introduction>`},
 		{"F 1", `\d\.\ds <stepper.fire-timer Node=n1>`},
 		{"ctrl+c", `c1 at n1: read x → old`},
