@@ -198,6 +198,9 @@ type Guarantees struct {
 	ToleratesPartialPartitions bool
 	// ToleratesOverload is true if the nodes go on serving while clients offer more than the links and disks carry.
 	ToleratesOverload bool
+	// KeepsWrites is true if no acknowledged write is lost while the disks are intact, even if reads may be stale.
+	// A protocol that has the invariant "durability" or is linearizable need not say so.
+	KeepsWrites bool
 	// ElectsWithoutFault is true if the settings make the leader change although nothing fails.
 	ElectsWithoutFault bool
 	// ServesOnlyAtLeader is true if the other nodes may refuse or ignore requests without saying NotLeader.

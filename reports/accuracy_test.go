@@ -210,8 +210,12 @@ func TestUnmeasuredTargetsAreNotMet(t *testing.T) {
 		no-failure: {targets: {outage: 1s}},
 		short-failure: {targets: {outage: 5s}, timeline: [{at: 3s, crash: n1, for: 1s}]},
 		still-split: {targets: {lost-writes: 0}, timeline: [{at: 3s, partition: {isolate: n1}}]},
-		idle: {targets: {lost-writes: 0}, workload: {random: {until: 2s, rate: 5/s}}, timeline: [{at: 3s, partition: {isolate: n1}, for: 3s}]},
+		idle: {targets: {lost-writes: 0}, workload: {random: {until: 2s, rate: 5/s}}, timeline: [{at: 3s, crash: n3, for: 1s}]},
 		deletes: {targets: {lost-writes: 0}, workload: {random: {rate: 5/s, keys: 1, mix: {write: 1, delete: 1}}}, timeline: [{at: 3s, partition: {isolate: n3}, for: 1s}]},
+		lucky: {targets: {lost-writes: 0}, timeline: [{at: 3s, crash: n3, for: 1s}]},
+		many-keys: {targets: {consistency: linearizable}, workload: {random: {rate: 2/s, keys: 1000}}, timeline: [{at: 3s, partition: {isolate: n1}}]},
+		cut-short: {targets: {lost-writes: 9}, timeline: [{at: 3s, crash: n1, for: 60s}]},
+		impatient: {targets: {write-latency: 1s}, links: {delay: {uniform: [1ms, 99ms]}}, clients: [{at: n2, timeout: 90ms}]},
 		too-fine: {targets: {outage: 10ms}, timeline: [{at: 3s, crash: n3, for: 1s}]},
 		no-writes: {targets: {write-latency: 1s}, workload: {random: {rate: 2/s, mix: {read: 1}}}}}}`, 1)
 	for _, row := range r.Rows {
@@ -286,6 +290,33 @@ func TestExamples(t *testing.T) {
 			if isMet := row.Targets.Status == verdict.Holds; isMet != slices.Contains(want, row.ID) || row.Targets.Status == verdict.Unknown {
 				t.Errorf("%s, %s: %s", name, row.ID, row.Targets.Describe())
 			}
+		}
+	}
+}
+
+// Without new requests, only the background repair makes these replicas agree. It first runs after 100 ticks of 200 ms or
+// more, and so at least 11 s after the partition.
+func TestBusyClientsDoNotHideSlowConvergence(t *testing.T) {
+	r := summarizeScenario(t, `{name: rates, protocol: quorumstore, until: 70s, timeline: [{at: 3s, partition: {isolate: n3}, for: 6s}],
+		parameters: {r: 1, w: 1, conflicts: lww, writeback: off, sync_every: 100}, runs: {
+		late: {workload: {random: {rate: 2/s, keys: 2, from: 6100ms, until: 12s}}},
+		overlapping: {workload: {random: {rate: 2/s, keys: 2, until: 30s}},
+			timeline: [{at: 2s, links: {delay: 20ms}, for: 30s}, {at: 3s, partition: {isolate: n3}, for: 6s}]},
+		calm: {workload: {random: {rate: 1/s, keys: 2, until: 12s}}}, busy: {workload: {random: {rate: 10/s, keys: 2, until: 12s}}}}}`, 1)
+	for _, row := range r.Rows {
+		if got := row.Phases[0].Replicas.Convergence.Median; got < 11_000 {
+			t.Errorf("%s converges in %.0f ms", row.ID, got)
+		}
+	}
+}
+
+func TestUnsupportedCommandsAreNoOutage(t *testing.T) {
+	row := summarizeScenario(t, `{name: retries, protocol: quorumstore, parameters: {r: 1, w: 1, conflicts: lww, writeback: off}, until: 16s,
+		clients: [{at: n1, retry: all}, {at: n3, retry: all}], workload: {random: {rate: 3/s, mix: {read: 1, write: 1, cas: 8}}},
+		timeline: [{at: 6s, partition: {isolate: n3}, for: 6s}]}`, 1).Rows[0]
+	for _, side := range row.Phases[0].Sides {
+		if side.findKind(history.CAS) != nil || side.Total.Percent.Median < 95 {
+			t.Errorf("%s: %+v", row.Tradeoff, side)
 		}
 	}
 }

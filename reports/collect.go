@@ -97,7 +97,8 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 	return m, err
 }
 
-// measure executes one phase with one seed, as it is written and then with probes. If phase is nil, it measures visibility.
+// measure executes one phase with one seed, as it is written, without requests after its faults, and with probes.
+// If phase is nil, it measures visibility.
 func (r *Row) measure(ctx context.Context, lab *scenarios.Lab, phase *Phase, seed uint64, models []Model) (*sample, error) {
 	if phase == nil {
 		return r.measureVisibility(ctx, lab, seed, models)
@@ -108,7 +109,20 @@ func (r *Row) measure(ctx context.Context, lab *scenarios.Lab, phase *Phase, see
 		return nil, err
 	}
 	s := measureRun(ctx, result, seed, models)
-	if r.places == nil || result.Failure != nil {
+	if result.Failure != nil {
+		return s, nil
+	}
+	options = runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: true, MaxSearchSteps: 1} // The verdicts are not used.
+	if len(phase.Run.Random) > 0 && s.convergenceMillis != nil {
+		quiet, err := lab.Execute(ctx, r.Scenario, newQuietRun(result), options)
+		if err != nil {
+			return nil, err
+		}
+		s.includeQuietRun(newSample(quiet, seed).measureReplicas(quiet.GroundTruth))
+		s.steps += quiet.Steps
+		s.failure = quiet.Failure
+	}
+	if r.places == nil {
 		return s, nil
 	}
 	run := newProbedRun(*phase.Run, r.places)
@@ -116,13 +130,13 @@ func (r *Row) measure(ctx context.Context, lab *scenarios.Lab, phase *Phase, see
 	if run.probeClients == nil {
 		return s, nil
 	}
-	options = runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, MaxSearchSteps: 1} // Its verdicts are not used.
+	options.GroundTruth = false
 	if result, err = lab.Execute(ctx, r.Scenario, keepingNotes(run.Run), options); err != nil {
 		return nil, err
 	}
 	s.probed = measureProbes(result, run, interval)
 	s.steps += result.Steps
-	s.failure = result.Failure
+	s.failure = cmp.Or(s.failure, result.Failure)
 	return s, nil
 }
 

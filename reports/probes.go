@@ -29,7 +29,7 @@ const (
 	probingAfter  = 4 * time.Second
 )
 
-// A place stands for those clients of a random workload that are at the same location, and try the same nodes.
+// A place stands for those clients of a random workload that are at the same location, and use the same nodes, timeout, keys and size of value.
 type place struct {
 	client   spec.Client
 	workload *spec.Generator
@@ -53,7 +53,8 @@ func placesToProbe(run *spec.Run, protocol protocols.Protocol) (places []place) 
 		for _, id := range run.Random[i].Clients {
 			c := run.Clients[id-1]
 			isSame := func(p *place) bool {
-				return slices.Equal(p.client.Nodes, c.Nodes) && p.client.Side == c.Side && p.client.Region == c.Region && p.client.Outside == c.Outside
+				return p.client.Timeout == c.Timeout && p.workload.Size == run.Random[i].Size && slices.Equal(p.workload.Keys, run.Random[i].Keys) &&
+					slices.Equal(p.client.Nodes, c.Nodes) && p.client.Side == c.Side && p.client.Region == c.Region && p.client.Outside == c.Outside
 			}
 			if kinds != nil {
 				p := findOrAppend(&places, isSame, place{client: c, workload: &run.Random[i]})

@@ -69,10 +69,9 @@ type sample struct {
 	// lostIDs holds the IDs of the acknowledged writes that were lost.
 	lostIDs    []int
 	lostWrites LostWritesReport
-	// These are the figures of ReplicaReport.
-	divergentPercent, divergenceMillis, convergenceMillis *float64
-	isStillDivergent                                      bool
-	inDoubt                                               *checker.InDoubt
+	promises   promises
+	replicaFigures
+	inDoubt *checker.InDoubt
 	// decidedTxns counts the transactions that some node committed or aborted, and mixedTxns those
 	// that one node committed and another aborted.
 	decidedTxns, mixedTxns int
@@ -108,6 +107,8 @@ type groupFigures struct {
 	anomalies []measure.SideShare
 	// latencies holds the latencies of the successful operations.
 	latencies map[latencyKey][]int64
+	// failures counts the operations that have ended without success before the faults.
+	failures map[latencyKey]int
 	// lostWrites counts the lost writes of each group in the whole run.
 	lostWrites map[string]int
 }
@@ -172,6 +173,7 @@ func newSample(result *runner.Result, seed uint64) *sample {
 		ops: scheduledOperations(result), faultWindows: availabilityWindows(result),
 	}
 	s.setWindows()
+	s.markUnsupported()
 	start := result.Duration
 	if len(s.faults) > 0 {
 		start = s.faults[0].From
@@ -192,6 +194,21 @@ func newSample(result *runner.Result, seed uint64) *sample {
 		}
 	}
 	return s
+}
+
+// markUnsupported treats all operations of a kind as unsupported if one was refused for that reason, and none has succeeded.
+// A client that goes on to a node beyond a partition reports only its timeout there.
+func (s *sample) markUnsupported() {
+	isRefused, isServed := map[history.Kind]bool{}, map[history.Kind]bool{}
+	for _, op := range s.ops {
+		isRefused[op.Kind] = isRefused[op.Kind] || op.Error == measure.Unsupported
+		isServed[op.Kind] = isServed[op.Kind] || op.Started && op.Outcome == history.OK
+	}
+	for i, op := range s.ops {
+		if isRefused[op.Kind] && !isServed[op.Kind] {
+			s.ops[i].Error = measure.Unsupported
+		}
+	}
 }
 
 // measureRun returns the measurements of a run, such as availability and latency, and the results of checking its history
@@ -386,7 +403,7 @@ func (s *sample) measureClients(run *spec.Run) {
 
 // measureGroups measures the operations by their field Side. One counts as answered if it succeeds within deadline nanoseconds.
 func (s *sample) measureGroups(ops []measure.Operation, deadline int64) groupFigures {
-	g := groupFigures{latencies: map[latencyKey][]int64{}, lostWrites: map[string]int{}}
+	g := groupFigures{latencies: map[latencyKey][]int64{}, failures: map[latencyKey]int{}, lostWrites: map[string]int{}}
 	ops = slices.DeleteFunc(slices.Clone(ops), func(op measure.Operation) bool { return op.Error == measure.Unsupported })
 	g.shares = measure.Availability(slices.Values(ops), s.faultWindows, deadline, s.end)
 	g.timeline = measure.AvailabilityOverTime(ops, int64(time.Second), deadline, s.end)
@@ -397,6 +414,9 @@ func (s *sample) measureGroups(ops []measure.Operation, deadline int64) groupFig
 	var anomalies []measure.Operation
 	for _, op := range ops {
 		if !op.Started || op.Outcome != history.OK {
+			if op.Started && s.before.Contains(op.Return) {
+				g.failures[latencyKey{beforeFault, op.Side, op.Kind}]++
+			}
 			continue
 		}
 		_, isLost := slices.BinarySearch(s.lostIDs, op.ID)
@@ -431,59 +451,9 @@ func (s *sample) measureNodes(result *runner.Result) {
 		s.lostWrites.Lost, s.lostWrites.InspectedRuns = len(truth.Lost), 1
 		s.lostIDs = truth.Lost // A last read that misses a write may only be stale.
 	}
-	if truth.HasHalted || truth.HasUntracedWrites && !keepsPromises(result) {
+	s.promises = findPromises(result)
+	if !s.hasCountedAllLosses(result) {
 		s.lostWrites.UnsettledRuns = 1
 	}
-	if len(truth.Owners) == 0 {
-		return
-	}
-	share, longest := truth.Divergence(s.during, s.end)
-	s.divergentPercent, s.divergenceMillis = new(100*share), new(toMillis(longest))
-	after, hasConverged := truth.ConvergenceTime(s.during.To)
-	if s.hasHealed() {
-		s.convergenceMillis = optionalMillis(max(after, s.earlierConvergence(&truth.Replicas)), hasConverged)
-	}
-	isMinorityWrite := func(op measure.Operation) bool {
-		return op.MayWrite() && op.Outcome == history.OK && op.Side != sideMajority && s.during.Contains(op.Invoke) && s.during.Contains(op.Return)
-	}
-	s.isStillDivergent = !hasConverged && longest > int64(settleTime)
-	maySeparate := func(f checker.FaultSpan) bool { return f.Kind != sim.FaultCrash }
-	if !hasConverged && !keepsPromises(result) && slices.ContainsFunc(s.faults, maySeparate) && slices.ContainsFunc(s.ops, isMinorityWrite) {
-		s.lostWrites.UnsettledRuns = 1
-	}
-}
-
-// earlierConvergence returns the longest time for which the replicas differed after any fault, until the next kept them apart.
-func (s *sample) earlierConvergence(replicas *measure.Replicas) (longest int64) {
-	separating := []sim.FaultClass{sim.FaultPartition, sim.FaultCrash, sim.FaultPause, sim.FaultHold}
-	for _, fault := range s.faults {
-		after, _ := replicas.ConvergenceTime(int64(fault.To))
-		for _, next := range s.faults {
-			if next.To > fault.To && (next.From >= fault.To || slices.Contains(separating, next.Kind)) {
-				after = min(after, int64(next.From-fault.To))
-			}
-		}
-		longest = max(longest, min(after, s.end-int64(fault.To)))
-	}
-	return longest
-}
-
-// keepsPromises reports whether a protocol promises durability or linearizability with the run's parameters, and has kept that
-// and all its invariants, with intact disks. That vouches for the writes that a report cannot follow.
-func keepsPromises(result *runner.Result) bool {
-	var waived []string
-	if setup := result.World.Setup(); setup.Protocol.Lab.Guarantees != nil {
-		config := protocols.Config{Self: 1, Nodes: result.Run.Cluster.IDs(), Tick: setup.Tick, Parameters: setup.ParametersWith(nil)}
-		waived = setup.Protocol.Lab.Guarantees(config).Waived
-	}
-	isKept := false
-	for _, v := range result.Verdicts {
-		if v.Invariant && v.Status == verdict.Violated {
-			return false
-		}
-		if v.Property == "durability" || v.Property == property.Linearizable && v.Status == verdict.Holds {
-			isKept = isKept || !slices.Contains(waived, v.Property)
-		}
-	}
-	return isKept && !slices.ContainsFunc(result.Faults, func(f checker.FaultSpan) bool { return f.Kind == sim.FaultDisk })
+	s.replicaFigures = s.measureReplicas(truth)
 }

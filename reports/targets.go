@@ -9,8 +9,12 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
+
+// A run can show that a design loses writes or violates a model, but not that it never does: that may need another key or
+// another instant. So those two targets are met only if the design promises them, and no run contradicts it.
 
 // TargetReport says whether a design has met its scenario's targets in every run.
 type TargetReport struct {
@@ -65,6 +69,9 @@ func (r *Row) checkTargets(report *RowReport) *TargetReport {
 	}
 	for i, phase := range r.Phases {
 		if phase.hasFaults() {
+			if runner.EndsDuringFault(phase.Run) || report.Phases[i].RunsWithFault < report.Phases[i].Runs {
+				t.leaveOpen(i18n.New("report.targets.unplayed", "Failure", report.Phases[i].describeName()))
+			}
 			t.checkOutage(r.samples[i], &report.Phases[i], targets.Outage)
 			t.checkConvergence(r.samples[i], &report.Phases[i], targets.Convergence)
 		}
@@ -76,6 +83,8 @@ func (r *Row) checkTargets(report *RowReport) *TargetReport {
 		t.miss(i18n.New("report.targets.model", "Model", modelName(v.Model), "Part", v.Violated, "Total", v.Runs), i18n.Message{})
 	case v.Status == verdict.Unknown || !report.hasWrites():
 		t.leaveOpen(i18n.New("report.targets.model-unknown", "Model", modelName(v.Model)))
+	case slices.ContainsFunc(slices.Concat(r.samples...), func(s sample) bool { return !s.isModelPromised(v.Model) }):
+		t.leaveOpen(i18n.New("report.targets.model-unpromised", "Model", modelName(v.Model)))
 	}
 	return t
 }
@@ -93,6 +102,7 @@ func (t *TargetReport) checkLatency(samples []sample, p *PhaseReport, kind histo
 		k := group.findKind(kind)
 		medians := k.LatencyBefore.Median
 		isMeasured = isMeasured && medians != nil && (k.Availability.Percent == nil || medians.N >= k.Availability.Percent.N)
+		isMeasured = isMeasured && !failsOften(samples, p.grouping(), latencyKey{beforeFault, group.Side, kind})
 		if medians == nil || medians.Max <= toMillis(int64(*limit)) {
 			continue
 		}
@@ -109,6 +119,12 @@ func (t *TargetReport) checkLatency(samples []sample, p *PhaseReport, kind histo
 	} else if !isMeasured {
 		t.leaveOpen(i18n.New("report.targets.no-latency", "Operations", kindName(kind)))
 	}
+}
+
+// failsOften reports whether over a quarter of some requests have failed. They may be the slow ones, whose clients gave up.
+func failsOften(samples []sample, by grouping, key latencyKey) bool {
+	failed := sumOf(samples, func(s sample) int { return s.service().groups[by].failures[key] })
+	return 3*failed > sumOf(samples, func(s sample) int { return len(s.service().groups[by].latencies[key]) })
 }
 
 func (t *TargetReport) checkOutage(samples []sample, p *PhaseReport, limit *time.Duration) {
@@ -172,6 +188,8 @@ func (t *TargetReport) checkLostWrites(samples []sample, p *PhaseReport, limit *
 			describeRuns(samples, func(s *sample) bool { return len(s.lostIDs) > *limit }))
 	case lost.InspectedRuns < p.Runs || lost.Acknowledged == 0 || lost.UnsettledRuns > 0 || isIdleInFault(samples):
 		t.leaveOpen(i18n.New("report.targets.no-lost", "Failure", p.describeName()))
+	case *limit == 0 && slices.ContainsFunc(samples, func(s sample) bool { return !s.promises.durability }):
+		t.leaveOpen(i18n.New("report.targets.lost-unpromised", "Failure", p.describeName()))
 	}
 }
 
@@ -187,7 +205,7 @@ func (t *TargetReport) checkConvergence(samples []sample, p *PhaseReport, limit 
 	case times != nil && times.Max > toMillis(int64(*limit)):
 		t.miss(i18n.New("report.targets.convergence", "Failure", p.describeName(), "Time", describeMillis(times.Max)),
 			describeRuns(samples, func(s *sample) bool { return millisOf(s) != nil && *millisOf(s) > toMillis(int64(*limit)) }))
-	case slices.ContainsFunc(samples, func(s sample) bool { return s.convergenceMillis == nil }) || isIdleInFault(samples):
+	case slices.ContainsFunc(samples, func(s sample) bool { return s.convergenceMillis == nil || !s.promises.convergence }) || isIdleInFault(samples):
 		t.leaveOpen(i18n.New("report.targets.no-convergence", "Failure", p.describeName()))
 	}
 }

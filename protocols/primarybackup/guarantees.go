@@ -39,6 +39,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	value := config.Parameters
 	g.ForwardsRequests = value["replication"] != replicationNone
 	waitsForAll := value["replication"] == replicationSync && value["wait"] == waitAll
+	g.KeepsWrites = waitsForAll && value["empty_disk"] != emptyNew
 	switch {
 	case value["replication"] == replicationNone:
 		g.Waived = []string{"linearizable", "strict-serializable", "convergence"}

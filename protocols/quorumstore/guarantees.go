@@ -1,6 +1,8 @@
 package quorumstore
 
 import (
+	"time"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/compaction"
 )
@@ -33,6 +35,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g.ToleratesOverload = true
 	s := readSettings(config.ReadParameters(nil), config.Voters())
 	g.CopiesMin = s.W
+	g.KeepsWrites = s.Conflicts != conflictsLWW && !s.Sloppy && s.R+s.W > s.N && s.TombstoneAge >= time.Hour // Deletes need their tombstones.
 	if s.Conflicts != conflictsLogical || !s.WriteBack || s.Sloppy || s.R+s.W <= s.N {
 		g.Waived = append(g.Waived, "linearizable")
 	}

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"quorumlab/checker"
@@ -119,3 +120,8 @@ func (f faultLog) RecordAdminRequest(kind sim.FaultClass, at time.Duration) {
 
 // HasFaults reports whether a run has any scheduled fault.
 func HasFaults(run *spec.Run) bool { return nemesis.HasFaults(run) }
+
+// EndsDuringFault reports whether a run ends before the time at which its timeline would end one of its faults.
+func EndsDuringFault(run *spec.Run) bool {
+	return slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.At+nemesis.LengthOf(e.Action) > run.Until })
+}

@@ -64,7 +64,12 @@ func newReport(l *lab) *cobra.Command {
 			"  quorumlab report --scenario cap-partition\n" +
 			"  quorumlab report --scenario reports/examples/three-regions.yaml\n" +
 			"  quorumlab report --history jepsen/history.edn",
-		Args: cli.NoArgs,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				return cli.UsageError("for a scenario, write --scenario "+args[0], "report takes no arguments, found %q", args[0])
+			}
+			return cli.NoArgs(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return l.report(cmd.Context(), flags) },
 	}
 	f := cmd.Flags()
