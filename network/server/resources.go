@@ -81,14 +81,25 @@ func (s *server) retention() wal.Retention {
 		r.Interval = time.Duration(min(int64(*hours), math.MaxInt64/int64(time.Hour))) * time.Hour
 	}
 	warnings := tcp.NewLimitedLog(s.log, slog.LevelWarn, "the disk is almost full, so fewer old snapshots and logs are kept", 1)
-	r.IsDiskShort = func(snapshotBytes int64) bool {
+	r.IsDiskShort = func(snapshotBytes, historyBytes int64) bool {
 		for _, folder := range []string{c.Data, cmp.Or(c.DataLog, c.Data)} {
-			if size, available, err := metric.DiskSpace(folder); err == nil && available < max(min(size/4, 8<<30), 2*float64(snapshotBytes)) {
-				warnings.Log("folder", folder)
+			size, available, err := metric.DiskSpace(folder)
+			if err == nil && available < diskReserve(size, snapshotBytes, historyBytes) {
+				if historyBytes < math.MaxInt64 {
+					warnings.Log("folder", folder)
+				}
 				return true
 			}
 		}
 		return false
 	}
 	return r
+}
+
+// diskReserve returns how many bytes of a disk must be free for a history to be kept. A history that is small beside the free
+// space stays, even if other programs fill most of the disk: removing it would help nobody.
+func diskReserve(diskBytes float64, snapshotBytes, historyBytes int64) float64 {
+	const reserveMin, reserveMax = 512 << 20, 8 << 30
+	reserve := min(max(reserveMin, 4*float64(historyBytes)), reserveMax, diskBytes/4)
+	return max(reserve, 2*float64(snapshotBytes))
 }

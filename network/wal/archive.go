@@ -30,9 +30,10 @@ type Retention struct {
 	RecordsBytesMax int64
 	// Interval is the least time between two purges, during which everything is kept. A purge happens only when the log is compacted.
 	Interval time.Duration
-	// IsDiskShort, if not nil, reports whether space is running out, given the size of a recent snapshot. The oldest files are
-	// then removed until it is not, whatever the other fields say. It is called from several goroutines.
-	IsDiskShort func(snapshotBytes int64) bool
+	// IsDiskShort, if not nil, reports whether space is running out, given the sizes of a recent snapshot and of all old
+	// files. The oldest are then removed until it is not, whatever the other fields say. It is called from several goroutines.
+	// historyBytes is math.MaxInt64 if only files without any use would be removed.
+	IsDiskShort func(snapshotBytes, historyBytes int64) bool
 }
 
 // archive lists the obsolete files that are kept, the oldest first.

@@ -50,7 +50,7 @@ func TestHistoryHasWhatIsRetained(t *testing.T) {
 		"by records":       {wal.Retention{Snapshots: 2, Records: 10, RecordsBytesMax: 1 << 20}, 3},
 		"too many records": {wal.Retention{Snapshots: 2, Records: 1000, RecordsBytesMax: 1}, 2},
 		"everything":       {wal.Retention{Snapshots: math.MaxInt}, 6},
-		"a short disk":     {wal.Retention{Snapshots: math.MaxInt, IsDiskShort: func(snapshotBytes int64) bool { return snapshotBytes > 0 }}, 1},
+		"a short disk":     {wal.Retention{Snapshots: math.MaxInt, IsDiskShort: func(snapshot, history int64) bool { return snapshot > 0 && history > 0 }}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := writeGenerations(t, c.retention)

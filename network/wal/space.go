@@ -3,6 +3,7 @@ package wal
 import (
 	"errors"
 	"io/fs"
+	"math"
 	"slices"
 	"syscall"
 )
@@ -13,14 +14,14 @@ import (
 // freeSpace removes the spare files, and then the oldest archived ones, until the disk is no longer short. It acts as an
 // operator may: it reads the folders, and not the store's lists. So it needs no lock.
 func (s *Store) freeSpace() error {
-	if !s.isDiskShort() {
+	if !s.isDiskShort(math.MaxInt64) {
 		return nil
 	}
 	names, err := s.listFolders()
 	if err = errors.Join(err, s.removeSpares(names)); err != nil {
 		return err
 	}
-	for a := s.archiveAmong(names); len(a.segments)+len(a.snapshots) > 0 && s.isDiskShort(); {
+	for a := s.archiveAmong(names); len(a.segments)+len(a.snapshots) > 0 && s.isDiskShort(a.bytes()); {
 		var oldest obsoleteFiles
 		a.dropOldest(&oldest)
 		for _, number := range oldest.snapshots {
@@ -41,7 +42,7 @@ func (s *Store) removeIfPresent(path string) error {
 }
 
 // isDiskShort calls Retention.IsDiskShort, if that is set, with the size of the largest snapshot that is not obsolete.
-func (s *Store) isDiskShort() bool {
+func (s *Store) isDiskShort(historyBytes int64) bool {
 	if s.options.Retention.IsDiskShort == nil {
 		return false
 	}
@@ -50,13 +51,13 @@ func (s *Store) isDiskShort() bool {
 	for _, number := range numbersAmong(names, snapshotName) {
 		bytes = max(bytes, sizeOf(s.snapshotPath(number)))
 	}
-	return s.options.Retention.IsDiskShort(bytes)
+	return s.options.Retention.IsDiskShort(bytes, historyBytes)
 }
 
 // removeUnfinishedSnapshots removes the snapshots that are newer than the log's, if the disk is short. One of them may
 // have filled it.
 func (s *Store) removeUnfinishedSnapshots() (err error) {
-	if !s.isDiskShort() {
+	if !s.isDiskShort(math.MaxInt64) {
 		return nil
 	}
 	current, _ := decodePointer(s.snapshot)

@@ -27,12 +27,12 @@ func (c *crowdedFS) countSnapshots() int {
 	return len(names)
 }
 
-func (c *crowdedFS) isFull(int64) bool { return c.countSnapshots() > c.snapshotsMax }
+func (c *crowdedFS) isFull(_, _ int64) bool { return c.countSnapshots() > c.snapshotsMax }
 
 func (c *crowdedFS) Open(name string) (wal.File, error) { return c.wrap(c.OS.Open(name)) }
 
 func (c *crowdedFS) Create(name string) (wal.File, error) {
-	if c.refusesFiles && c.isFull(0) {
+	if c.refusesFiles && c.isFull(0, 0) {
 		return nil, syscall.ENOSPC
 	}
 	return c.wrap(c.OS.Create(name))
@@ -48,7 +48,7 @@ type crowdedFile struct {
 }
 
 func (f crowdedFile) WriteAt(b []byte, offset int64) (int, error) {
-	if f.disk.isFull(0) {
+	if f.disk.isFull(0, 0) {
 		return 0, syscall.ENOSPC
 	}
 	return f.File.WriteAt(b, offset)

@@ -22,7 +22,7 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "autopurge.snapRetainCount autopurge.purgeInterval snapCount", "Old snapshots and logs are kept, for quorumlab data. With the next snapshot, and at most every purgeInterval hours, all but the newest "+
 		"snapRetainCount snapshots (at least 3) are removed; with 0, none is. Without purgeInterval they are removed at once. The newest 256 MiB stay in any case, "+
 		"and with either autopurge setting so do snapRetainCount times snapCount writes. snapCount has no other effect. "+
-		"Unlike in ZooKeeper, the oldest always go when less than a quarter of the disk and less than 8 GiB are free, or less than two snapshots need."),
+		"Unlike in ZooKeeper, the oldest always go when the disk is almost full (runbooks/full-disk.md)."),
 	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port is not used."),
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
 	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members. If it is true, servers that no file names may connect, and reconfig can add them. After each change the server writes zoo.cfg.dynamic.VERSION, and names that file in its zoo.cfg."),
