@@ -201,6 +201,8 @@ type Guarantees struct {
 	// KeepsWrites is true if no acknowledged write is lost while the disks are intact, even if reads may be stale.
 	// A protocol that has the invariant "durability" or is linearizable need not say so.
 	KeepsWrites bool
+	// TombstoneAge, if positive, is the time after which a delete may be forgotten. Safety assumes that no replica is away for so long.
+	TombstoneAge time.Duration
 	// ElectsWithoutFault is true if the settings make the leader change although nothing fails.
 	ElectsWithoutFault bool
 	// ServesOnlyAtLeader is true if the other nodes may refuse or ignore requests without saying NotLeader.

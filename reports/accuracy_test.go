@@ -209,12 +209,14 @@ func TestUnmeasuredTargetsAreNotMet(t *testing.T) {
 		workload: {random: {from: 2s, rate: 2/s}}, runs: {
 		no-failure: {targets: {outage: 1s}},
 		short-failure: {targets: {outage: 5s}, timeline: [{at: 3s, crash: n1, for: 1s}]},
-		still-split: {targets: {lost-writes: 0}, timeline: [{at: 3s, partition: {isolate: n1}}]},
-		idle: {targets: {lost-writes: 0}, workload: {random: {until: 2s, rate: 5/s}}, timeline: [{at: 3s, crash: n3, for: 1s}]},
-		deletes: {targets: {lost-writes: 0}, workload: {random: {rate: 5/s, keys: 1, mix: {write: 1, delete: 1}}}, timeline: [{at: 3s, partition: {isolate: n3}, for: 1s}]},
+		still-split: {targets: {lost-writes: 99}, timeline: [{at: 3s, partition: {isolate: n1}}]},
+		idle: {targets: {lost-writes: 99}, workload: {random: {until: 2s, rate: 5/s}}, timeline: [{at: 3s, crash: n3, for: 1s}]},
+		deletes: {targets: {lost-writes: 99}, workload: {random: {rate: 5/s, keys: 1, mix: {write: 1, delete: 1}}}, timeline: [{at: 3s, partition: {isolate: n3}, for: 1s}]},
 		lucky: {targets: {lost-writes: 0}, timeline: [{at: 3s, crash: n3, for: 1s}]},
 		many-keys: {targets: {consistency: linearizable}, workload: {random: {rate: 2/s, keys: 1000}}, timeline: [{at: 3s, partition: {isolate: n1}}]},
 		cut-short: {targets: {lost-writes: 9}, timeline: [{at: 3s, crash: n1, for: 60s}]},
+		late-trigger: {targets: {lost-writes: 9}, timeline: [{at: 0s, on: {note: delivered}, within: 7s, slow: n3, by: 1us, for: 7s}]},
+		one-skipped: {targets: {lost-writes: 9}, timeline: [{at: 1s, on: {note: delivered}, within: 1ms, crash: n1}, {at: 3s, crash: n3, for: 1s}]},
 		impatient: {targets: {write-latency: 1s}, links: {delay: {uniform: [1ms, 99ms]}}, clients: [{at: n2, timeout: 90ms}]},
 		too-fine: {targets: {outage: 10ms}, timeline: [{at: 3s, crash: n3, for: 1s}]},
 		no-writes: {targets: {write-latency: 1s}, workload: {random: {rate: 2/s, mix: {read: 1}}}}}}`, 1)
@@ -227,7 +229,7 @@ func TestUnmeasuredTargetsAreNotMet(t *testing.T) {
 
 func TestWritesBehindDeadLinksAreUnsettled(t *testing.T) {
 	row := summarizeScenario(t, `{name: lossy, protocol: quorumstore, parameters: {r: 1, w: 1, conflicts: lww, writeback: off}, until: 8s,
-		workload: {random: {rate: 2/s}}, targets: {lost-writes: 0}, timeline: [{at: 3s, links: {loss: 100%}}]}`, 1).Rows[0]
+		workload: {random: {rate: 2/s}}, targets: {lost-writes: 99}, timeline: [{at: 3s, links: {loss: 100%}}]}`, 1).Rows[0]
 	if row.Targets.Status == verdict.Holds {
 		t.Error(row.Targets.Describe())
 	}
@@ -317,6 +319,23 @@ func TestUnsupportedCommandsAreNoOutage(t *testing.T) {
 	for _, side := range row.Phases[0].Sides {
 		if side.findKind(history.CAS) != nil || side.Total.Percent.Median < 95 {
 			t.Errorf("%s: %+v", row.Tradeoff, side)
+		}
+	}
+}
+
+func TestPromisesNeedTheirAssumptions(t *testing.T) {
+	const deletes = "protocol: quorumstore, workload: {random: {rate: 2/s, mix: {read: 1, write: 1, delete: 1}}}"
+	r := summarizeScenario(t, `{name: assumptions, protocol: raft, workload: {random: {from: 4s, rate: 2/s}}, until: 9s,
+		targets: {consistency: linearizable}, runs: {
+		kept-clock: {timeline: [{at: 5s, clock: n1, drift: 1%}]},
+		broken-clock: {timeline: [{at: 5s, clock: n1, drift: 1%}], parameters: {reads: lease}},
+		kept-disk: {timeline: [{at: 5s, crash: n3, for: 1s}]},
+		broken-disk: {timeline: [{at: 5s, disk: n3, lost: true}]},
+		kept-tombstones: {`+deletes+`},
+		broken-tombstones: {`+deletes+`, parameters: {tombstone_age: 9}}}}`, 1)
+	for _, row := range r.Rows {
+		if (row.Targets.Status == verdict.Holds) != strings.HasPrefix(row.ID, "kept") {
+			t.Errorf("%s: %s", row.ID, row.Targets.Describe())
 		}
 	}
 }

@@ -112,23 +112,38 @@ type promises struct {
 	linearizability, durability, convergence bool
 }
 
-// findPromises returns the promises of a run's design. Those of safety assume intact disks and, with leases, exact
-// clocks. A design that has violated an invariant has none.
-func findPromises(result *runner.Result) promises {
-	var g protocols.Guarantees
-	if setup := result.World.Setup(); setup.Protocol.Lab.Guarantees != nil {
-		config := protocols.Config{Self: 1, Nodes: result.Run.Cluster.IDs(), Tick: setup.Tick, Parameters: setup.ParametersWith(nil)}
-		g = setup.Protocol.Lab.Guarantees(config)
+// guaranteesOf returns what the protocol of a run declares for its parameters.
+func guaranteesOf(result *runner.Result) protocols.Guarantees {
+	setup := result.World.Setup()
+	if setup.Protocol.Lab.Guarantees == nil {
+		return protocols.Guarantees{}
 	}
+	config := protocols.Config{Self: 1, Nodes: result.Run.Cluster.IDs(), Tick: setup.Tick, Parameters: setup.ParametersWith(nil)}
+	return setup.Protocol.Lab.Guarantees(config)
+}
+
+// breaksAssumptions reports whether a run may lack what its design needs for safety: intact disks, exact clocks
+// for leases, and tombstones that outlast every outage.
+func breaksAssumptions(result *runner.Result) bool {
+	hasFault := func(kind sim.FaultClass) bool {
+		return slices.ContainsFunc(result.Faults, func(f checker.FaultSpan) bool { return f.Kind == kind })
+	}
+	g := guaranteesOf(result)
+	hasWrongClocks := hasFault(sim.FaultClock) || len(result.Run.Cluster.Clocks) > 0
+	hasDeletes := slices.ContainsFunc(result.Run.Script, func(op spec.Operation) bool { return op.Kind == spec.Delete })
+	mayForgetDeletes := hasDeletes && g.TombstoneAge > 0 && (g.TombstoneAge <= result.Duration || hasWrongClocks)
+	return hasFault(sim.FaultDisk) || g.NeedsClocks && hasWrongClocks || mayForgetDeletes
+}
+
+// findPromises returns the promises of a run's design. One that has violated an invariant has none.
+func findPromises(result *runner.Result) promises {
+	g := guaranteesOf(result)
 	p := promises{
 		linearizability: !slices.Contains(g.Waived, property.Linearizable),
 		durability:      g.KeepsWrites,
 		convergence:     !slices.Contains(g.Waived, property.Convergence),
 	}
-	breaksAssumption := func(f checker.FaultSpan) bool {
-		return f.Kind == sim.FaultDisk || f.Kind == sim.FaultClock && g.NeedsClocks
-	}
-	if slices.ContainsFunc(result.Faults, breaksAssumption) || g.NeedsClocks && len(result.Run.Cluster.Clocks) > 0 {
+	if breaksAssumptions(result) {
 		return promises{convergence: p.convergence}
 	}
 	for _, v := range result.Verdicts {

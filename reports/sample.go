@@ -28,6 +28,8 @@ type sample struct {
 	steps uint64
 	// faults lists the faults that took effect.
 	faults []checker.FaultSpan
+	// hasPlayedAllFaults is false if a fault of the timeline was skipped, or cut short by the end of the run.
+	hasPlayedAllFaults bool
 	// before spans the workload before the first fault, and during spans the time from the start of
 	// the first fault to the end of the last. Without faults, both span the whole workload.
 	before, during measure.Window
@@ -83,7 +85,8 @@ type sample struct {
 	// or nondeterminism. Both leave out what the scenario expects.
 	violatedInvariants []string
 	failure            *sim.Failure
-	// expectedViolations names the invariants that the run violated as its scenario expects.
+	// expectedViolations names the invariants that the run violated as its scenario expects, or under faults that
+	// the design does not promise to survive.
 	expectedViolations []string
 
 	// ops is needed only for the plot of latencies, and is kept only for the first seed.
@@ -171,6 +174,7 @@ func newSample(result *runner.Result, seed uint64) *sample {
 	s := &sample{
 		seed: seed, steps: result.Steps, faults: result.Faults, end: int64(result.Duration),
 		ops: scheduledOperations(result), faultWindows: availabilityWindows(result),
+		hasPlayedAllFaults: result.HasPlayedAllFaults(),
 	}
 	s.setWindows()
 	s.markUnsupported()
@@ -289,7 +293,9 @@ func (s *sample) check(ctx context.Context, result *runner.Result, models []Mode
 	if s.convergenceMillis != nil {
 		h.SettleTime = max(h.SettleTime, int64(*s.convergenceMillis*1e6))
 	}
+	isOutsideDesign := breaksAssumptions(result)
 	for _, v := range result.Verdicts {
+		v.AsExpected = v.AsExpected || v.Invariant && isOutsideDesign
 		if v.Property == property.Linearizable && v.Status == verdict.Holds {
 			h.Linearizable = &checker.ModelResult{Result: history.Result{Status: v.Status, Exercised: int(v.Exercised)}}
 		}

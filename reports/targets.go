@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -69,7 +68,8 @@ func (r *Row) checkTargets(report *RowReport) *TargetReport {
 	}
 	for i, phase := range r.Phases {
 		if phase.hasFaults() {
-			if runner.EndsDuringFault(phase.Run) || report.Phases[i].RunsWithFault < report.Phases[i].Runs {
+			isIncomplete := func(s sample) bool { return !s.hasPlayedAllFaults || !s.service().hasPlayedAllFaults }
+			if slices.ContainsFunc(r.samples[i], isIncomplete) || report.Phases[i].RunsWithFault < report.Phases[i].Runs {
 				t.leaveOpen(i18n.New("report.targets.unplayed", "Failure", report.Phases[i].describeName()))
 			}
 			t.checkOutage(r.samples[i], &report.Phases[i], targets.Outage)

@@ -35,7 +35,8 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g.ToleratesOverload = true
 	s := readSettings(config.ReadParameters(nil), config.Voters())
 	g.CopiesMin = s.W
-	g.KeepsWrites = s.Conflicts != conflictsLWW && !s.Sloppy && s.R+s.W > s.N && s.TombstoneAge >= time.Hour // Deletes need their tombstones.
+	g.KeepsWrites = s.Conflicts != conflictsLWW && !s.Sloppy && s.R+s.W > s.N
+	g.TombstoneAge = max(time.Nanosecond, s.TombstoneAge)
 	if s.Conflicts != conflictsLogical || !s.WriteBack || s.Sloppy || s.R+s.W <= s.N {
 		g.Waived = append(g.Waived, "linearizable")
 	}

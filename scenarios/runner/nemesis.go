@@ -2,7 +2,6 @@ package runner
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"quorumlab/checker"
@@ -121,7 +120,13 @@ func (f faultLog) RecordAdminRequest(kind sim.FaultClass, at time.Duration) {
 // HasFaults reports whether a run has any scheduled fault.
 func HasFaults(run *spec.Run) bool { return nemesis.HasFaults(run) }
 
-// EndsDuringFault reports whether a run ends before the time at which its timeline would end one of its faults.
-func EndsDuringFault(run *spec.Run) bool {
-	return slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.At+nemesis.LengthOf(e.Action) > run.Until })
+// HasPlayedAllFaults reports whether each fault of the timeline has begun, and has lasted as long as the timeline says.
+func (r *Result) HasPlayedAllFaults() bool {
+	for i, entry := range r.Run.Timeline {
+		firing := r.Playback.Firings[i]
+		if entry.Action.Kind() != "" && (!firing.HasFired || firing.Time+nemesis.LengthOf(entry.Action) > r.Duration) {
+			return false
+		}
+	}
+	return true
 }
