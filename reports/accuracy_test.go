@@ -304,6 +304,8 @@ func TestBusyClientsDoNotHideSlowConvergence(t *testing.T) {
 		late: {workload: {random: {rate: 2/s, keys: 2, from: 6100ms, until: 12s}}},
 		overlapping: {workload: {random: {rate: 2/s, keys: 2, until: 30s}},
 			timeline: [{at: 2s, links: {delay: 20ms}, for: 30s}, {at: 3s, partition: {isolate: n3}, for: 6s}]},
+		lossy: {workload: {random: {rate: 5/s, keys: 2, until: 12s}},
+			timeline: [{at: 1s, slow: n1, by: 1us, for: 1s}, {at: 3s, links: {loss: 100%}, for: 6s}]},
 		calm: {workload: {random: {rate: 1/s, keys: 2, until: 12s}}}, busy: {workload: {random: {rate: 10/s, keys: 2, until: 12s}}}}}`, 1)
 	for _, row := range r.Rows {
 		if got := row.Phases[0].Replicas.Convergence.Median; got < 11_000 {
@@ -329,7 +331,8 @@ func TestPromisesNeedTheirAssumptions(t *testing.T) {
 		targets: {consistency: linearizable}, runs: {
 		kept-clock: {timeline: [{at: 5s, clock: n1, drift: 1%}]},
 		broken-clock: {timeline: [{at: 5s, clock: n1, drift: 1%}], parameters: {reads: lease}},
-		kept-disk: {timeline: [{at: 5s, crash: n3, for: 1s}]},
+		kept-disk: {timeline: [{at: 5s, disk: n3, slow: 1ms}]},
+		broken-edit: {timeline: [{at: 0s, edit: n3, parameters: {reads: local}}]},
 		broken-disk: {timeline: [{at: 5s, disk: n3, lost: true}]},
 		kept-tombstones: {`+deletes+`},
 		broken-tombstones: {`+deletes+`, parameters: {tombstone_age: 9}}}}`, 1)
@@ -337,5 +340,19 @@ func TestPromisesNeedTheirAssumptions(t *testing.T) {
 		if (row.Targets.Status == verdict.Holds) != strings.HasPrefix(row.ID, "kept") {
 			t.Errorf("%s: %s", row.ID, row.Targets.Describe())
 		}
+	}
+}
+
+// Flexible Paxos survives the loss of one of two equal regions only if its leader is in the other.
+func TestVerdictNamesUntriedLeaders(t *testing.T) {
+	r := summarizeScenario(t, `{name: leaders, protocol: paxos, parameters: {q1: 3, q2: 2}, regions: {a: 2, b: 2}, round-trips: {a <-> b: 2ms},
+		clients: [{at: b}], workload: {random: {from: 6s, rate: 1/s}}, failures: {gone: {at: 8s, crash: a}}, until: 15s, targets: {outage: 3s},
+		runs: {lucky: {timeline: [{at: 5s, lead: b}]}, unlucky: {timeline: [{at: 5s, lead: a}]}}}`, 1)
+	lucky, unlucky := r.Rows[0].Targets, r.Rows[1].Targets
+	if lucky.Status != verdict.Holds || !slices.Equal(lucky.UntriedLeaders, []string{"a"}) || unlucky.Status != verdict.Violated {
+		t.Errorf("%s, and then %s", lucky.Describe(), unlucky.Describe())
+	}
+	if title := r.targetSections()[0].Title; !title.Has("report.targets.if-leader") {
+		t.Errorf("the heading is %s", title)
 	}
 }

@@ -113,14 +113,17 @@ func (r *Row) measure(ctx context.Context, lab *scenarios.Lab, phase *Phase, see
 		return s, nil
 	}
 	options = runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: true, MaxSearchSteps: 1} // The verdicts are not used.
-	if len(phase.Run.Random) > 0 && s.convergenceMillis != nil {
-		quiet, err := lab.Execute(ctx, r.Scenario, newQuietRun(result), options)
+	for _, run := range newQuietRuns(result) {
+		if len(phase.Run.Random) == 0 || s.convergenceMillis == nil {
+			break
+		}
+		quiet, err := lab.Execute(ctx, r.Scenario, run, options)
 		if err != nil {
 			return nil, err
 		}
 		s.includeQuietRun(newSample(quiet, seed).measureReplicas(quiet.GroundTruth))
 		s.steps += quiet.Steps
-		s.failure = quiet.Failure
+		s.failure = cmp.Or(s.failure, quiet.Failure)
 	}
 	if r.places == nil {
 		return s, nil

@@ -178,6 +178,9 @@ func (f *Figure) describeTime() i18n.Message {
 	if f.Max >= 300 {
 		return i18n.New("report.seconds", "Value", f.describeSeconds())
 	}
+	if f.Max > 0 && f.Max < 1 {
+		return i18n.New("report.millis", "Value", "<1")
+	}
 	return i18n.New("report.millis", "Value", f.describeMillis())
 }
 

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"slices"
+	"time"
 
 	"quorumlab/checker"
 	"quorumlab/checker/measure"
@@ -36,7 +37,7 @@ func (s *sample) measureReplicas(truth *checker.GroundTruth) replicaFigures {
 	}
 }
 
-// includeQuietRun replaces the times of a run that has converged by those of its quiet copy, where those are longer.
+// includeQuietRun replaces the times of a run that has converged by those of a quiet copy, where those are longer.
 func (r *replicaFigures) includeQuietRun(quiet replicaFigures) {
 	if quiet.divergenceMillis == nil { // Nothing was stored.
 		return
@@ -51,33 +52,32 @@ func (r *replicaFigures) includeQuietRun(quiet replicaFigures) {
 // quietTicks is the least time before the end of a fault at which clients fall silent, so that nodes have stopped retrying.
 const quietTicks = 20
 
-// newQuietRun returns a copy of an executed run in which the clients fall silent well before the end of each fault, but
-// after a write in it, until the next fault.
+// newQuietRuns returns copies of an executed run, one for each fault. The clients fall silent for good well before
+// the end of that fault, but after a write in it.
 //
 // Eventual consistency is a promise about the time after the last update (Vogels, "Eventually Consistent",
 // 2008). A later request, or one that a node is still retrying, repairs its key. The busier the clients, the sooner the replicas
 // would then seem to converge.
-func newQuietRun(result *runner.Result) *spec.Run {
-	run := result.Run
-	run.Expect = spec.Expectation{}
-	run.Liveness = 0
-	run.Until = result.Duration
-	run.Script = slices.Clone(run.Script)
+func newQuietRuns(result *runner.Result) (runs []*spec.Run) {
+	var starts []time.Duration
 	for _, fault := range result.Faults {
 		from := fault.To
 		if first := find(result.Run.Script, func(op *spec.Operation) bool { return op.Kind != spec.Read && op.At >= fault.From }); first != nil {
-			silence := max((fault.To-fault.From)/2, quietTicks*run.Cluster.Tick)
+			silence := max((fault.To-fault.From)/2, quietTicks*result.Run.Cluster.Tick)
 			from = min(max(first.At, fault.To-silence), fault.To)
 		}
-		until := result.Duration
-		for _, next := range result.Faults {
-			if next.To > from && separatesReplicas(next) && (next.To > fault.To || !separatesReplicas(fault)) {
-				until = min(until, next.From)
-			}
-		}
-		run.Script = slices.DeleteFunc(run.Script, func(op spec.Operation) bool { return from < op.At && op.At < until })
+		starts = append(starts, from)
 	}
-	return &run
+	slices.Sort(starts)
+	for _, from := range slices.Compact(starts) {
+		run := result.Run
+		run.Expect = spec.Expectation{}
+		run.Liveness = 0
+		run.Until = result.Duration
+		run.Script = slices.DeleteFunc(slices.Clone(run.Script), func(op spec.Operation) bool { return op.At > from })
+		runs = append(runs, &run)
+	}
+	return runs
 }
 
 // separatesReplicas reports whether a fault can keep replicas from converging for as long as it lasts.
@@ -125,18 +125,24 @@ func guaranteesOf(result *runner.Result) protocols.Guarantees {
 // breaksAssumptions reports whether a run may lack what its design needs for safety: intact disks, exact clocks
 // for leases, and tombstones that outlast every outage.
 func breaksAssumptions(result *runner.Result) bool {
-	hasFault := func(kind sim.FaultClass) bool {
-		return slices.ContainsFunc(result.Faults, func(f checker.FaultSpan) bool { return f.Kind == kind })
-	}
+	losesData := len(result.Health.DiskLosses) > 0
 	g := guaranteesOf(result)
-	hasWrongClocks := hasFault(sim.FaultClock) || len(result.Run.Cluster.Clocks) > 0
+	hasWrongClocks := hasFault(result, sim.FaultClock) || len(result.Run.Cluster.Clocks) > 0
 	hasDeletes := slices.ContainsFunc(result.Run.Script, func(op spec.Operation) bool { return op.Kind == spec.Delete })
 	mayForgetDeletes := hasDeletes && g.TombstoneAge > 0 && (g.TombstoneAge <= result.Duration || hasWrongClocks)
-	return hasFault(sim.FaultDisk) || g.NeedsClocks && hasWrongClocks || mayForgetDeletes
+	return losesData || g.NeedsClocks && hasWrongClocks || mayForgetDeletes
 }
 
-// findPromises returns the promises of a run's design. One that has violated an invariant has none.
+func hasFault(result *runner.Result, kind sim.FaultClass) bool {
+	return slices.ContainsFunc(result.Faults, func(f checker.FaultSpan) bool { return f.Kind == kind })
+}
+
+// findPromises returns the promises of a run's design. There are none if it declares none, if a node's parameters
+// are edited, or if it has violated an invariant.
 func findPromises(result *runner.Result) promises {
+	if result.World.Setup().Protocol.Lab.Guarantees == nil || hasFault(result, sim.FaultEdit) {
+		return promises{}
+	}
 	g := guaranteesOf(result)
 	p := promises{
 		linearizability: !slices.Contains(g.Waived, property.Linearizable),

@@ -39,6 +39,8 @@ type sample struct {
 	workloadEnd, end int64
 	// leader says where the leader was when the faults began, such as "in east". It is empty if there was none.
 	leader i18n.Message
+	// leaderNode is that leader, or 0.
+	leaderNode protocols.NodeID
 	// electionMillis is the time from then until another node announced that it led.
 	electionMillis *float64
 
@@ -191,6 +193,7 @@ func newSample(result *runner.Result, seed uint64) *sample {
 	if side == sideAll {
 		side = leader.Node
 	}
+	s.leaderNode = id
 	s.leader = placeName(cmp.Or(result.Run.RegionOf(id), side))
 	for _, note := range slices.Backward(result.Notes) {
 		if note.Kind == protocols.Leading && note.Node != leader.Node && note.At > start && s.during.Contains(int64(note.At)) {

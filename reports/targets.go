@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
@@ -23,11 +24,51 @@ type TargetReport struct {
 	Limits i18n.Message `json:"limits"`
 	// Findings describes each target that was missed or not measured.
 	Findings []i18n.Message `json:"findings"`
+	// Leaders lists the regions, or else the nodes, in which the leader was when the failures began.
+	Leaders []string `json:"leaders,omitempty"`
+	// UntriedLeaders lists those of the voters in which it never was for some failure. The status may be another with such a leader.
+	UntriedLeaders []string `json:"untried_leaders,omitempty"`
 }
 
 // Describe returns the result in sentences.
 func (t *TargetReport) Describe() i18n.Message {
-	return verdictCell(t.Status, i18n.Sentences(i18n.New("report.targets."+string(t.Status)), i18n.Sentences(t.Findings...)))
+	text := i18n.Sentences(i18n.New("report.targets."+string(t.Status)), i18n.Sentences(t.Findings...))
+	if t.UntriedLeaders != nil {
+		text = i18n.Sentences(text, i18n.New("report.targets.leader", "Places", anyOf(t.Leaders), "Others", anyOf(t.UntriedLeaders)))
+	}
+	return verdictCell(t.Status, text)
+}
+
+func anyOf(names []string) i18n.Message {
+	var all []i18n.Message
+	for _, name := range names {
+		all = append(all, i18n.Plain(name))
+	}
+	return i18n.Or(all...)
+}
+
+// findLeaders returns the values of TargetReport.Leaders and UntriedLeaders. Both are nil if there was no leader.
+func (r *Row) findLeaders() (tried, untried []string) {
+	for i, phase := range r.Phases {
+		placeOf := func(id protocols.NodeID) string {
+			return cmp.Or(phase.Run.RegionOf(id), phase.Run.Cluster.Nodes[id-1].Name)
+		}
+		var places []string
+		for _, s := range r.samples[i] {
+			if id := s.service().leaderNode; id != 0 {
+				places = append(places, placeOf(id))
+			}
+		}
+		for _, id := range phase.Run.Cluster.Voters() {
+			if places != nil && !slices.Contains(places, placeOf(id)) {
+				untried = append(untried, placeOf(id))
+			}
+		}
+		tried = append(tried, places...)
+	}
+	slices.Sort(tried)
+	slices.Sort(untried)
+	return slices.Compact(tried), slices.Compact(untried)
 }
 
 func (t *TargetReport) miss(finding, runs i18n.Message) {
@@ -49,6 +90,7 @@ func (r *Row) checkTargets(report *RowReport) *TargetReport {
 	}
 	targets := r.Phases[0].Run.Targets
 	t := &TargetReport{Status: verdict.Holds, Limits: describeTargets(targets), Findings: []i18n.Message{}}
+	t.Leaders, t.UntriedLeaders = r.findLeaders()
 	isSupported := r.supportedKinds()
 	for _, kind := range slices.Sorted(maps.Keys(isSupported)) {
 		if !isSupported[kind] {
@@ -242,7 +284,11 @@ func (r *Report) targetSections() []section {
 			entry.Text = i18n.Sentences(entry.Text, i18n.New("report.targets.own", "Limits", row.Targets.Limits))
 		}
 		s.Items = append(s.Items, entry)
-		if row.Targets.Status == verdict.Holds {
+		switch {
+		case row.Targets.Status != verdict.Holds:
+		case row.Targets.UntriedLeaders != nil:
+			met = append(met, i18n.New("report.targets.if-leader", "Design", row.shortName(), "Places", anyOf(row.Targets.Leaders)))
+		default:
 			met = append(met, row.shortName())
 		}
 	}

@@ -12,7 +12,7 @@ predicate.not-in-a-goal: "A goal cannot say for whom {{.Node}} has voted, who ha
 predicate.nothing-to-ask: "\"{{.Text}}\" has nothing to ask about at this start. Give the state of the nodes."
 predicate.unknown-goal: "\"{{.Text}}\" is not a goal. These are, and \"and\" joins them: {{.Examples}}."
 predicate.unknown-node: "There is no node {{.Node}}. The nodes are {{.Nodes}}; a line such as \"nodes: 5\" adds more."
-predicate.unknown-property: "The property \"{{.Property}}\" cannot be checked here. Invariants need an empty start. Try: {{.Known}}."
+predicate.unknown-property: "The property \"{{.Property}}\" cannot be checked here. Try: {{.Known}}. For read-your-writes, ask whether \"a read is stale\". A protocol's own invariants need an empty start."
 predicate.unknown-entry: "\"{{.Entry}}\" does not name one entry of the start. Write one of: {{.Entries}}."
 predicate.number.term: "term {{.Number}}"
 predicate.number.epoch: "epoch {{.Number}}"

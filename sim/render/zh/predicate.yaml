@@ -12,7 +12,7 @@ predicate.not-in-a-goal: "目标不能规定 {{.Node}} 投票给了谁、谁确�
 predicate.nothing-to-ask: "在这个初始状态下，“{{.Text}}”没有可问的对象。请给出各节点的状态。"
 predicate.unknown-goal: "“{{.Text}}”不是一个目标。可用的目标如下，可以用“and”连接：{{.Examples}}。"
 predicate.unknown-node: "没有节点 {{.Node}}。现有节点为 {{.Nodes}}；加一行“nodes: 5”可以增加节点。"
-predicate.unknown-property: "这里无法检查性质“{{.Property}}”。不变式需要空的初始状态。可以试试：{{.Known}}。"
+predicate.unknown-property: "这里无法检查性质“{{.Property}}”。可以试试：{{.Known}}。若关心读己之写，请用目标“a read is stale”。协议自身的不变式需要空的初始状态。"
 predicate.unknown-entry: "“{{.Entry}}”不能唯一确定初始状态中的一个条目。请从中选择：{{.Entries}}。"
 predicate.number.term: "任期 {{.Number}}"
 predicate.number.epoch: "纪元 {{.Number}}"

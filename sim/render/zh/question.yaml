@@ -110,7 +110,7 @@ question.error.first-leads: "在这个协议中，开始时只有 n1 是领导�
 question.error.leader-with-logs: "在这个协议中，由历史决定谁是领导者。请只给出历史，或者只指定一个领导者。"
 question.protocol.quorumstore: "类似 Dynamo 或 Cassandra 的法定人数存储。任何节点都能协调请求。N 个副本中，读需要 R 个应答，写需要 W 个保存。"
 question.protocol.primarybackup: "类似 MySQL 或 Redis 的主备复制。n1 是第一个主节点。备节点转发写请求，接管时不需要投票。"
-question.settings.quorumstore: "可用的设置有“n: 3”（不超过节点数，节点最多 7 个）、“r: 2”和“w: 2”（1 到 n，或 one、quorum、all）、“sloppy: on”、“writeback: on”（像 Cassandra 那样，读先修复再应答）、“read_repair: off”，以及“conflicts:”加 lww、logical 或 siblings（此时有两个客户端写入）。"
+question.settings.quorumstore: "可用的设置有“n: 3”（不超过节点数，节点最多 7 个）、“r: 2”和“w: 2”（1 到 n，或 one、quorum、all）、“sloppy: on”、“writeback: on”（像 Cassandra 那样，读先修复再应答）、“read_repair: off”，以及“conflicts:”加 lww、logical 或 siblings（此时有两个客户端写入）。Cassandra 采用 lww，此时时钟偏差可使任何法定人数失效。"
 question.settings.primarybackup: "可用的设置有“replication:”加 sync 或 async，“wait:”加 all 或 alive（半同步），“reads:”加 confirmed 或 local，以及“takeover:”加 timeout 或 off。"
 question.settings.zab: "默认和 ZooKeeper 一样，节点读取自己的副本（“reads: local”）。写“reads: sync”时，它先询问领导者，领导者再询问多数派。ZooKeeper 自己的 sync 不询问多数派。"
 question.settings.raft: "默认每次读都由多数派确认（“reads: index”）。写“reads: local”时，节点读取自己的副本。租约依赖时间的流逝，而问题中没有时间。"
