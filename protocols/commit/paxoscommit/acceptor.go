@@ -13,7 +13,14 @@ import (
 // proposed. It must not forget a transaction while any node may still ask for the outcome.
 
 // Promised is the log record which states that an acceptor has promised a ballot.
-type Promised Phase1a
+type Promised struct {
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+	// Managers lists the participants that write, in increasing order.
+	Managers []protocols.NodeID
+	// Ballot is the promised ballot.
+	Ballot Ballot
+}
 
 // Accepted is the log record which states that an acceptor has accepted a vote, prepared or
 // aborted, for each participant that writes in a transaction.
@@ -127,6 +134,7 @@ func (n *Node) onPhase1a(from protocols.NodeID, m Phase1a, out *protocols.Effect
 		n.forceAcceptorRecord(a, Promised{Transaction: m.Transaction, Managers: a.Managers, Ballot: m.Ballot}, reasonPromised, out)
 	}
 	n.SendWhenDurable(&a.Outbox, from, Phase1b{Transaction: m.Transaction, Ballot: m.Ballot, Accepted: a.Ballot, Values: a.Values}, out)
+	n.forgetBelow(m.Transaction.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark}, m.FirstSeq, out)
 }
 
 // onPhase2a force-writes (fsyncs) the leader's proposal as accepted and responds with Phase2b. It

@@ -93,7 +93,7 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 			Managers: l.Managers, Executed: l.ClientRequest.NeedsExecuteRound(), Quorum: n.Quorum,
 		}, out)
 	case Promising:
-		n.Send(to, Phase1a{Transaction: id, Managers: l.Managers, Ballot: l.Ballot}, out)
+		n.Send(to, n.phase1a(l), out)
 	case Accepting:
 		n.Send(to, Phase2a{Transaction: id, Managers: l.Managers, Ballot: l.Ballot, Values: l.Values}, out)
 	case Announcing:
@@ -103,6 +103,20 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 		}
 		n.Send(to, m, out)
 	}
+}
+
+// phase1a returns the message that opens a leader's ballot, with the coordinator's watermark as far as this node knows it.
+func (n *Node) phase1a(l *Leader) Phase1a {
+	m := Phase1a{Transaction: l.Transaction, Managers: l.Managers, Ballot: l.Ballot}
+	if n.Coordinates(l.Transaction) {
+		watermark := n.watermark()
+		m.Watermark, m.AboveWatermark = watermark.Below, watermark.Above
+		m.FirstSeq = n.FirstSeq
+	} else if p := n.Processes.Find(l.Transaction); p != nil {
+		m.Watermark, m.AboveWatermark = p.Watermark, p.AboveWatermark
+		m.FirstSeq = p.FirstSeq
+	}
+	return m
 }
 
 // readOnlyParticipants returns the participants that make no writes in the transaction that l

@@ -138,3 +138,22 @@ func TestCoordinatorWaitsLongerForVotesOnCongestedLinks(t *testing.T) {
 	c.timeOut()
 	c.expect(t, Promising, protocols.NewBallot(1, 4))
 }
+
+// An acceptor that is cut off from a participant cannot ask whether a transaction has finished.
+func TestSpareAcceptorForgetsWithTheNextBallot(t *testing.T) {
+	c := begin(t, "1", put("a"), put("i"))
+	spare := begin(t, "1", get("z"))
+	spare.Self = 3
+	spare.receive(Phase1a{Transaction: transaction, Managers: []protocols.NodeID{1, 2}, Ballot: Ballot(0).After(4)}, 4)
+	for request, want := range []int{2, 1} {
+		if want == 1 {
+			c.Leaders = nil // The earlier transactions have finished.
+		}
+		c.step(protocols.Requested{Client: protocols.ClientID(2 + request), Request: 1, Command: kv.Transaction{Commands: []kv.Command{put("b"), put("j")}}})
+		l := &c.Leaders[len(c.Leaders)-1]
+		l.Ballot = l.Ballot.After(4)
+		if spare.receive(c.phase1a(l), 4); len(spare.Acceptors) != want {
+			t.Errorf("the acceptor remembers %d transactions, want %d", len(spare.Acceptors), want)
+		}
+	}
+}

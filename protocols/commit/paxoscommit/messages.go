@@ -76,6 +76,12 @@ type Phase1a struct {
 	Managers []protocols.NodeID
 	// Ballot is the leader's ballot.
 	Ballot Ballot
+	// Watermark is as in ProposePrepared. An acceptor outside the usual quorum gets no other message that has it.
+	Watermark uint64
+	// FirstSeq is as in ProposePrepared.
+	FirstSeq uint64
+	// AboveWatermark is as in ProposePrepared.
+	AboveWatermark []resource.Range
 }
 
 // Phase1b is an acceptor's promise to ignore all ballots below Ballot.
