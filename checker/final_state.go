@@ -188,7 +188,7 @@ func (c *runChecker) isShardDown() bool {
 
 // clientReaches reports whether the client that issued op can reach one of the given servers at the
 // end of the run. If the client is part of a simulated application node, such as a user of
-// ZooKeeper, that node's network links decide.
+// ZooKeeper, that node's network links decide. Any other request needs no way back.
 func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.NodeID) bool {
 	w := c.run.World
 	client := &w.Clients[op.Session-1]
@@ -196,6 +196,6 @@ func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.No
 		return w.Nodes[client.Place-1].Up && slices.ContainsFunc(servers, func(id protocols.NodeID) bool { return reachEachOther(w, client.Place, id) })
 	}
 	return slices.ContainsFunc(client.Contacts, func(id protocols.NodeID) bool {
-		return slices.Contains(servers, id) && (client.Place == 0 || id == client.Place || reachEachOther(w, client.Place, id))
+		return slices.Contains(servers, id) && (client.Place == 0 || id == client.Place || w.Network.Reachable(client.Place, id))
 	})
 }

@@ -234,6 +234,9 @@ func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duratio
 		m.restartOptimisticWrites(now)
 	}
 	isRejected := !isServed && (a.refusal == protocols.Unsupported || a.refusal == protocols.Declined)
+	if isRejected { // As above a quota, no success could settle earlier failures. They stay in the ledger unserved.
+		m.recovery.settle(obligation{duty: m.dutyOf(a.command), node: anyNode})
+	}
 	if a.start < m.start || isRejected || a.refusal == protocols.SessionExpired && a.isRetry {
 		return
 	}

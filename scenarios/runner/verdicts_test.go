@@ -308,3 +308,13 @@ func TestLostDiskLasts(t *testing.T) {
 		t.Errorf("the faults last until %v", quiet)
 	}
 }
+
+// The write arrives although its reply cannot, and the run ends before the backup hears of it.
+func TestLateWriteOverAOneWayLinkIsNoDivergence(t *testing.T) {
+	result := runScenario(t, `{name: late, protocol: raft, until: 10s, links: {kind: datagram, delay: 20ms}, expect: {all: {convergence: holds}},
+		clients: [{name: A, at: n2, retry: [n1], timeout: 100ms}], workload: {script: [{at: 9825ms, client: A, write: x, value: "1"}]},
+		timeline: [{at: 4s, lead: n1}, {at: 5s, partition: {cut: [n1 -> n2, n2 <-> n3]}}, {at: 5s, pause: n2}]}`, Options{Seed: 1})
+	if v := findVerdict(t, result, property.Convergence, ""); !v.Detail.Has("check.convergence.late-write") {
+		t.Errorf("%+v", v)
+	}
+}
