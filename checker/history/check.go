@@ -161,25 +161,15 @@ func checkProperty(ctx context.Context, history History, model Model, options Op
 		var undecided []History
 		for i, part := range pending {
 			options.reportProgress("search", i, len(pending))
-			switch checkObject(part, total.withLimit(max(steps, 1)), options.LikelyOrder) {
-			case verdict.Holds:
-			case verdict.Violated:
-				options.reportProgress("shrink", 0, 0)
-				offender, counterexample := findCounterexample(part, total)
-				if ctx.Err() != nil { // The offender may not be the first, so an explanation could be false.
-					why := i18n.New("history.linearizable.not-shrunk", "Key", keyName(part[0].Key), "Count", len(counterexample))
-					return Result{Status: verdict.Violated, Key: part[0].Key, Counterexample: counterexample, Explanation: why}, nil
-				}
-				result.Status, result.Key = verdict.Violated, offender.Key
-				result.OffendingID, result.Counterexample = offender.ID, counterexample
-				e := explainer{ops: part, counterexample: counterexample, offender: &offender, clock: options.Clock}
-				if spansKeys(history) {
-					e.key = offender.Key
-				}
-				result.Explanation = i18n.Sentences(e.explain(), explainOmittedReleases(part, counterexample, &offender))
-				return result, nil
-			case verdict.Unknown:
+			status := checkObject(part, total.withLimit(max(steps, 1)), options.LikelyOrder)
+			violated := part
+			if status == verdict.Unknown {
 				undecided = append(undecided, part)
+				violated = findViolatedSegment(part, total.withLimit(max(steps, 1)))
+			}
+			if status != verdict.Holds && violated != nil {
+				options.reportProgress("shrink", 0, 0)
+				return describeViolation(part, violated, spansKeys(history), options.Clock, total), nil
 			}
 		}
 		pending = undecided
@@ -192,6 +182,27 @@ func checkProperty(ctx context.Context, history History, model Model, options Op
 		result.Explanation = total.explainUnknown(result.Undecided...)
 	}
 	return result, nil
+}
+
+// describeViolation returns the result for the operations on one object. violated is all of them, or a segment that is not linearizable.
+func describeViolation(ops, violated History, namesKey bool, clock Clock, b *budget) Result {
+	offender, counterexample := findCounterexample(violated, b)
+	if len(violated) < len(ops) { // A segment has earlier swaps in the form of writes.
+		isCited := counterexample.idSet()
+		counterexample = ops.filter(func(op *Operation) bool { return isCited[op.ID] })
+	}
+	result := Result{Status: verdict.Violated, Key: ops[0].Key, Counterexample: counterexample}
+	if b.ctx.Err() != nil { // The offender may not be the first, so an explanation could be false.
+		result.Explanation = i18n.New("history.linearizable.not-shrunk", "Key", keyName(ops[0].Key), "Count", len(counterexample))
+		return result
+	}
+	result.Key, result.OffendingID = offender.Key, offender.ID
+	e := explainer{ops: ops, counterexample: counterexample, offender: &offender, clock: clock}
+	if namesKey {
+		e.key = offender.Key
+	}
+	result.Explanation = i18n.Sentences(e.explain(), explainOmittedReleases(ops, counterexample, &offender))
+	return result
 }
 
 // checkObject checks whether the operations on one object (a key, or keys that bank transfers

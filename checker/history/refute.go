@@ -15,7 +15,7 @@ import (
 
 // decideRegister returns Unknown unless ops, the operations on one object, are those of a register and need no search.
 func decideRegister(ops History) verdict.Status {
-	if ops.contains(func(op *Operation) bool { return op.Kind != Read && op.Kind != Write && op.Kind != CAS }) {
+	if !isRegister(ops) {
 		return verdict.Unknown
 	}
 	values := indexUses(ops)
@@ -24,6 +24,10 @@ func decideRegister(ops History) verdict.Status {
 		return verdict.Violated
 	}
 	return status
+}
+
+func isRegister(ops History) bool {
+	return !ops.contains(func(op *Operation) bool { return op.Kind != Read && op.Kind != Write && op.Kind != CAS })
 }
 
 // valueUses holds the operations that concern one value of a register.
