@@ -90,6 +90,7 @@ func Check(ctx context.Context, recording *Recording, expectations Expectations)
 	}
 	c.moveCausesFirst()
 	c.checkWorkload(ctx)
+	c.checkFinalReads()
 	for _, v := range recording.Timing {
 		if v.Property == property.Liveness && v.Status != verdict.Violated && recording.Failure != nil {
 			v = Verdict{Property: v.Property, Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}

@@ -104,6 +104,10 @@ func (c *runChecker) checkConsistency(ctx context.Context) {
 	if c.expect.Names(property.Eventual) {
 		models = append(models, property.Eventual)
 	}
+	hasOnlyTransactions := len(single) == 0 && len(transactions) > 0 || c.expect.Workload != "" && workloads.ByName(c.expect.Workload).Model != nil
+	if hasOnlyTransactions { // The name then means the isolation level.
+		models = slices.DeleteFunc(models, func(model string) bool { return model == property.Causal })
+	}
 	isLinearizable := false
 	for _, model := range models {
 		result, err := h.CheckModel(ctx, model)

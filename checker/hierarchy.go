@@ -72,13 +72,13 @@ func impliesModel(stronger, weaker string) bool {
 	case property.Causal:
 		return isSessionGuarantee
 	}
-	return isolationRank(weaker) >= 0 && isolationRank(weaker) < isolationRank(stronger)
+	level, _ := history.LevelByName(stronger) // Any other name implies no level.
+	return isIsolationLevel(weaker) && slices.Contains(level.Implies, weaker)
 }
 
-// isolationRank returns the index of the named level in history.ScenarioLevels, where the weakest level is
-// first. It returns -1 if the name is not an isolation level.
-func isolationRank(name string) int {
-	return slices.IndexFunc(history.ScenarioLevels(), func(level history.Level) bool { return level.Name == name })
+// isIsolationLevel reports whether CheckModels applies the named model to transactions. It applies causal to single keys.
+func isIsolationLevel(name string) bool {
+	return name != property.Causal && slices.ContainsFunc(history.Levels(), func(level history.Level) bool { return level.Name == name })
 }
 
 // hierarchyChecker checks one history against several consistency models and isolation levels. It
@@ -99,7 +99,7 @@ func (c *hierarchyChecker) check(ctx context.Context, model string) ModelResult 
 	h := c.KVHistory
 	h.History = c.registers
 	switch {
-	case isolationRank(model) >= 0:
+	case isIsolationLevel(model):
 		return c.isolationResult(model)
 	case len(c.History) == 0 && len(c.Transactions) > 0:
 		return vacuousResult(i18n.New("hierarchy.only-transactions"))

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"slices"
 	"testing"
 
 	"quorumlab/checker/history"
@@ -12,7 +13,7 @@ func TestModelsImplyOnlyWeakerModels(t *testing.T) {
 	for _, guarantee := range history.Guarantees() {
 		strongestFirst = append(strongestFirst, string(guarantee))
 	}
-	levels := history.ScenarioLevels()
+	levels := slices.DeleteFunc(history.Levels(), func(l history.Level) bool { return l.Name == property.Causal })
 	for i := range levels {
 		strongestFirst = append(strongestFirst, levels[len(levels)-1-i].Name)
 	}

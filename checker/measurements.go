@@ -318,6 +318,7 @@ func (c *runChecker) measureWork() *Work {
 	switch {
 	case c.run.Episodic:
 		work.Needed = min((work.Due+randomWorkDivisor-1)/randomWorkDivisor, int(maxRequiredRate*work.Seconds))
+	case c.run.FinalReadsAt > 0: // Their verdict requires a write before the faults end.
 	case len(c.expect.Availability) == 0: // A scenario that bounds availability may well expect none.
 		work.Needed = min(work.Due/scriptedWorkDivisor, int(maxRequiredRate*work.Seconds))
 	}
@@ -329,8 +330,8 @@ func (c *runChecker) measureWork() *Work {
 // lose.
 func (c *runChecker) checkWork() {
 	c.Work = c.measureWork()
-	if c.run.IsForeign && c.run.Episodic && len(c.run.Faults) == 0 {
-		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.no-fault")})
+	if problem := c.run.whyFaultsProveNothing(); !problem.IsZero() {
+		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: problem})
 		return
 	} else if c.Work.Needed == 0 {
 		if problem := c.missingWrites(); !problem.IsZero() {
@@ -341,7 +342,7 @@ func (c *runChecker) checkWork() {
 	done := i18n.New("check.work.acknowledged", "Acknowledged", c.Work.Acknowledged, "Due", c.Work.Due, "Seconds", int(c.Work.Seconds+0.5))
 	v := Verdict{Status: verdict.Holds, AsExpected: true, Measured: done, Exercised: 1}
 	if c.Work.Acknowledged < c.Work.Needed {
-		v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.too-little", "Done", done, "Needed", c.Work.Needed)}
+		v = Verdict{Status: verdict.Unknown, Detail: i18n.First(c.missingWrites(), i18n.New("check.work.too-little", "Done", done, "Needed", c.Work.Needed))}
 	} else if problem := c.missingWrites(); !problem.IsZero() {
 		v = Verdict{Status: verdict.Unknown, Detail: problem}
 	}

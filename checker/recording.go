@@ -114,6 +114,8 @@ type Plan struct {
 	Episodic bool
 	// IsForeign is true if the nodes are another server, of which only the clients are observed.
 	IsForeign bool
+	// FinalReadsAt, if positive, is the time after Until at which a client at each node is to read every key.
+	FinalReadsAt time.Duration
 }
 
 // ScheduledOperation is an operation that a client was to start.
@@ -182,7 +184,7 @@ func (p *Plan) SettleTime() time.Duration { return 3 * p.Deadline }
 
 // ScheduledOperations yields all planned client operations: first those that were started, then
 // those that their clients never got to. Each has its planned start time. Unlike in a history,
-// deletes are distinguished from writes.
+// deletes are distinguished from writes. It leaves out the final reads, which have no deadline.
 func (r *Recording) ScheduledOperations() iter.Seq[measure.Operation] {
 	return func(yield func(measure.Operation) bool) {
 		started := make([]bool, len(r.Schedule))
@@ -190,12 +192,12 @@ func (r *Recording) ScheduledOperations() iter.Seq[measure.Operation] {
 			op := measure.Operation{Operation: r.History[i], Started: true}
 			started[op.ID-1] = true
 			op.Intended, op.Kind = int64(r.Schedule[op.ID-1].At), KindOf(&op.Operation)
-			if !yield(op) {
+			if !r.isFinalRead(op.ID) && !yield(op) {
 				return
 			}
 		}
 		for i, scheduled := range r.Schedule {
-			if started[i] {
+			if started[i] || r.isFinalRead(i+1) {
 				continue
 			}
 			op := history.Operation{ID: i + 1, Session: uint64(scheduled.Client), Side: r.Clients[scheduled.Client-1].Side, Return: history.Never}

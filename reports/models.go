@@ -29,6 +29,9 @@ const (
 	maxSequentialSteps   = 30_000
 )
 
+// shownLevels names the isolation levels for which a table has room: Adya's PL-1, PL-2, PL-2+, PL-3 and PL-SS.
+var shownLevels = []string{"read-uncommitted", "read-committed", "consistent-view", "serializable", history.StrictSerializable}
+
 // modelHierarchy returns the consistency models, strongest first. If withIsolation is true, the
 // isolation levels follow, also strongest first.
 func modelHierarchy(withIsolation bool) []Model {
@@ -38,8 +41,8 @@ func modelHierarchy(withIsolation bool) []Model {
 	}
 	models = append(models, Model{Name: property.Eventual, StickyAvailable: true})
 	if withIsolation {
-		for _, level := range slices.Backward(history.ScenarioLevels()) {
-			models = append(models, Model{Name: level.Name, StickyAvailable: level.Name == "read-uncommitted" || level.Name == "read-committed"})
+		for _, level := range slices.Backward(shownLevels) {
+			models = append(models, Model{Name: level, StickyAvailable: level == "read-uncommitted" || level == "read-committed"})
 		}
 	}
 	for i := range models {

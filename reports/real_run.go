@@ -48,6 +48,7 @@ func (run *RealRun) Write(ctx context.Context, lang string, create CreateFunc) e
 	}
 	note := i18n.New("report.run.note", "Nodes", len(result.Run.Servers()), "Duration", result.Duration.Round(time.Second), "Operations", len(result.History), "Faults", len(result.Faults))
 	sections := []section{{Level: 1, Title: i18n.New("report.run.title", "Name", run.Name), Note: note}, verdicts}
+	sections = append(sections, run.errorSections()...)
 	if ops := scheduledOperations(result); len(ops) > 0 {
 		plots := section{Level: 2, Title: i18n.New("report.heading.plots"), Class: "plots"}
 		for _, p := range []*plot{run.timelinePlot(r), run.latencyPlot(r), run.availabilityPlot(r, ops)} {
@@ -117,10 +118,51 @@ func (run *RealRun) operationChart(r *Report, y charts.Axis, valueOf func(*histo
 // timeChart returns a chart of series over the time of the run, with the faults shaded.
 func (run *RealRun) timeChart(r *Report, y charts.Axis, series []charts.Series) *charts.Lines {
 	panel := charts.Panel{Series: series}
-	for _, window := range run.Result.FaultWindows()[:min(len(run.Result.FaultWindows()), len(run.Result.Faults))] {
-		panel.Bands = append(panel.Bands, charts.Band{From: float64(window.From) / 1e9, To: float64(window.To) / 1e9})
+	for _, f := range run.Result.Faults {
+		label := string(f.Kind) + " " + f.Node
+		if splitsCluster(f) && len(slices.Concat(f.Groups[1:]...)) == 1 {
+			label += f.Groups[1][0]
+		}
+		panel.Bands = append(panel.Bands, charts.Band{From: f.From.Seconds(), To: f.To.Seconds(), Label: strings.TrimSpace(label)})
 	}
-	return &charts.Lines{X: r.axis("time"), Y: y, BandName: r.legend("fault")[0], Panels: []charts.Panel{panel}}
+	chart := &charts.Lines{X: r.axis("time"), Y: y, BandName: r.legend("fault")[0]}
+	if panel.Marks = run.violationMarks(); panel.Marks != nil {
+		chart.MarkName = r.legend("violation")[0]
+	}
+	chart.Panels = []charts.Panel{panel}
+	return chart
+}
+
+// violationMarks returns the times, in seconds, of the responses that have shown an unexpected violation.
+func (run *RealRun) violationMarks() (marks []charts.Mark) {
+	result := run.Result
+	for _, v := range result.Verdicts {
+		if v.Status != verdict.Violated || v.AsExpected || v.Invariant || v.Step == 0 { // The steps of an invariant are those of the traces.
+			continue
+		}
+		for i, steps := range result.OperationSteps {
+			switch v.Step {
+			case steps.Invoke:
+				marks = append(marks, charts.Mark(time.Duration(result.History[i].Invoke).Seconds()))
+			case steps.Return:
+				marks = append(marks, charts.Mark(time.Duration(result.History[i].Return).Seconds()))
+			}
+		}
+	}
+	return marks
+}
+
+// errorSections returns a table of the clients' most frequent errors, or nil if they had none.
+func (run *RealRun) errorSections() []section {
+	const shownMax = 8
+	s := section{Level: 2, Title: i18n.New("report.run.errors"), Columns: columns("error", "operations", "from", "to"), Class: "compact"}
+	for _, e := range run.Result.FrequentErrors(shownMax) {
+		s.Rows = append(s.Rows, []i18n.Message{i18n.Plain(e.Text), i18n.Plain(fmt.Sprint(e.Count)), timeCell(e.First), timeCell(e.Last)})
+	}
+	if s.Rows == nil {
+		return nil
+	}
+	return []section{s}
 }
 
 // timelinePlot shows the history, with a row for each client.

@@ -84,9 +84,9 @@ func (r *RowReport) describeLostIsolation() []i18n.Message {
 	if r.linearizability().Status == verdict.Violated {
 		return nil
 	}
-	for _, level := range history.ScenarioLevels() {
-		if v := r.findVerdict(level.Name); v != nil && v.Status == verdict.Violated {
-			return []i18n.Message{i18n.New("report.loss.isolation", "Level", modelName(level.Name))}
+	for _, level := range shownLevels {
+		if v := r.findVerdict(level); v != nil && v.Status == verdict.Violated {
+			return []i18n.Message{i18n.New("report.loss.isolation", "Level", modelName(level))}
 		}
 	}
 	return nil

@@ -98,14 +98,16 @@ func (e *Expectations) SafetyModels() []string {
 	return models
 }
 
-// IsolationLevels returns the names of the isolation levels against which transactions are
-// checked: those that Properties lists, and always the strictest.
+// IsolationLevels returns the names of the isolation levels against which transactions are checked: those that Properties
+// lists, and the strictest. Our protocols promise that one. An external program need only have the level that is expected to hold.
 func (e *Expectations) IsolationLevels() []string {
 	var levels []string
-	for _, level := range history.ScenarioLevels() {
-		if e.Names(level.Name) || level.Name == property.StrictestIsolation() {
+	hasOwnLevel := false
+	for _, level := range history.Levels() {
+		if e.Names(level.Name) || level.Name == property.StrictestIsolation() && !hasOwnLevel {
 			levels = append(levels, level.Name)
 		}
+		hasOwnLevel = hasOwnLevel || e.Workload != "" && e.Properties[level.Name] == Holds
 	}
 	return levels
 }

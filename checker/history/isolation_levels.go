@@ -192,13 +192,6 @@ func withOrderedCycles(anomalies []Anomaly, suffix Anomaly) []Anomaly {
 	return all
 }
 
-// ScenarioLevels returns the levels that scenarios can expect and that reports show: Adya's PL-1,
-// PL-2, PL-2+, PL-3 and PL-SS. Each implies those before it.
-func ScenarioLevels() []Level {
-	names := []string{"read-uncommitted", "read-committed", "consistent-view", "serializable", StrictSerializable}
-	return slices.DeleteFunc(Levels(), func(l Level) bool { return !slices.Contains(names, l.Name) })
-}
-
 // LevelByName returns the isolation level with the given name or alias. The error suggests a name.
 func LevelByName(name string) (Level, error) {
 	var names []string

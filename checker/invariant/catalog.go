@@ -17,11 +17,18 @@ type Description struct {
 	Statement string
 	// Source cites the paper or book that defines the invariant.
 	Source string
+	// Forbids lists the anomalies that define an isolation level, with commas. It is "" for any other property.
+	Forbids string
 }
 
 // Describe returns d.Statement as a message that can be shown in other languages. The translation
 // is looked up by d.Name; an invariant without one is shown in English.
-func (d Description) Describe() i18n.Message { return i18n.Lookup("statement."+d.Name, d.Statement) }
+func (d Description) Describe() i18n.Message {
+	if d.Forbids != "" {
+		return i18n.New("check.isolation-level", "Anomalies", d.Forbids)
+	}
+	return i18n.Lookup("statement."+d.Name, d.Statement)
+}
 
 // definition describes an invariant, and says how to check it.
 type definition struct {
@@ -326,11 +333,11 @@ var catalog = []definition{
 func All(extra ...protocols.Protocol) []Description {
 	var all []Description
 	for _, e := range catalog {
-		all = append(all, Description{e.name, e.statement, e.source})
+		all = append(all, Description{Name: e.name, Statement: e.statement, Source: e.source})
 	}
 	for _, p := range extra {
 		for _, i := range p.Lab.Invariants {
-			own := Description{i.Name, i.Statement, i.Source}
+			own := Description{Name: i.Name, Statement: i.Statement, Source: i.Source}
 			if (i.Always != nil || i.NewWatcher != nil || i.IsStepRule) && !slices.Contains(all, own) {
 				all = append(all, own)
 			}

@@ -25,6 +25,7 @@ const (
 	ZooKeeperModel = "zookeeper-model"
 	Workload       = "workload"
 	NoFailure      = "no-failure"
+	FinalReads     = "final-reads"
 )
 
 // The names under which verdicts on measurements are reported. A scenario can give expected ranges
@@ -72,14 +73,18 @@ func All() []invariant.Description {
 // isolationLevels returns the definitions of the isolation levels, from the weakest to the strictest.
 func isolationLevels() []invariant.Description {
 	var all []invariant.Description
-	for _, level := range history.ScenarioLevels() {
+	for _, level := range history.Levels() {
+		if level.Name == Causal { // One definition covers single keys and transactions.
+			continue
+		}
 		names := make([]string, len(level.Forbids))
 		for i, anomaly := range level.Forbids {
 			names[i] = string(anomaly)
 		}
 		all = append(all, invariant.Description{
 			Name:      level.Name,
-			Statement: "No list transaction shows any of the anomalies " + strings.Join(names, ", ") + ".",
+			Forbids:   strings.Join(names, ", "),
+			Statement: "No transaction shows any of the anomalies " + strings.Join(names, ", ") + ".",
 			Source:    "Adya: Weak consistency, 1999; Kingsbury, Alvaro: Elle: inferring isolation anomalies from experimental observations, VLDB 2020",
 		})
 	}
@@ -161,6 +166,11 @@ func propertiesOfWholeRuns() []invariant.Description {
 			Name:      Workload,
 			Statement: "The clients of a foreign program see what its workload requires: ids are unique, no message or increment is lost, offsets are consistent.",
 			Source:    "Kingsbury: Maelstrom, doc/workloads.md",
+		},
+		{
+			Name:      FinalReads,
+			Statement: "After a run of torture --server, each node of the healthy core answers a read of every key, lacks no acknowledged element of a list, and has a value for each register that was written.",
+			Source:    "Kingsbury: Jepsen, the checkers set and set-full",
 		},
 		{
 			Name:      NoFailure,

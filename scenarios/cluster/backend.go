@@ -478,7 +478,9 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	if v := b.checkEphemeralsExpire(ctx); v != nil {
 		ownVerdicts = append(ownVerdicts, *v)
 	}
+	readErr := b.playFinalReads(ctx)
 	clientSteps, err := b.clients.stop()
+	err = errors.Join(readErr, err)
 	if b.attacker != nil {
 		ownVerdicts = append(ownVerdicts, b.attacker.Verdict())
 	}

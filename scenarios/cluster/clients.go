@@ -61,6 +61,9 @@ func (c *clients) start(b *backend) error {
 	c.ctx, c.cancel = ctx, cancel
 	for i := range b.config.Clients {
 		config, step := &b.config.Clients[i], &sim.ClientStep{}
+		if b.isFinalReader(config) {
+			continue
+		}
 		recordRetry := func(next int, err error) {
 			step.Node = config.Contacts[next%len(config.Contacts)] // A client at an application has only that contact.
 			retry := *step
@@ -105,7 +108,7 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client, s
 		if !tcp.Sleep(ctx, operation.At-b.now()) {
 			return
 		}
-		if b.isOverdue(operation) && !b.isScripted(c.ID, operation) {
+		if b.isOverdue(operation) && !b.isFinalReader(c) && !b.isScripted(c.ID, operation) {
 			b.clients.skipped.Add(1)
 			continue
 		}
@@ -130,6 +133,9 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client, s
 			step.Outcome, step.Reason = outcomeOf(operation.Command, err)
 		}
 		b.recordClientStep(*step)
+		if err != nil && b.isFinalReader(c) {
+			return
+		}
 	}
 }
 

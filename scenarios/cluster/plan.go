@@ -43,6 +43,20 @@ func DefaultScenario(known catalog.Catalog, mutant string) string {
 	return cmp.Or(m.TortureScenario, MutantScenario)
 }
 
+// WorkloadScenario returns the scenario for a foreign server's workload, with overrides of the form path=value. If that leaves
+// time for recovery, all its nodes may be down at once, unless an override sets swarm.down.
+func WorkloadScenario(r *runner.Runner, server *foreign.Server, overrides []string) (*spec.Scenario, error) {
+	text, own := server.Scenario()
+	parse := func(first ...string) (*spec.Scenario, error) {
+		return r.Parse("the workload "+server.Workload, strings.NewReader(text), slices.Concat(first, own, overrides)...)
+	}
+	scenario, err := parse()
+	if err != nil || scenario.Runs[0].Liveness == 0 {
+		return scenario, err
+	}
+	return parse(fmt.Sprint("swarm.down=", len(scenario.Runs[0].Cluster.Nodes)))
+}
+
 // Selection says which runs of a scenario to play on real processes, and with which faults.
 type Selection struct {
 	// Run is the name of the only run to play, or "" for all that can be played.
@@ -58,6 +72,8 @@ type Selection struct {
 	Seed uint64
 	// Server, if not nil, replaces the nodes of the scenario's protocol. Its clients see all that is checked.
 	Server *foreign.Server
+	// SkipsFinalReads leaves the workload of such a server as it is, for a measurement.
+	SkipsFinalReads bool
 }
 
 // Plan holds the runs of a scenario, selected and prepared for playing on real processes.
@@ -158,6 +174,7 @@ func (s *Selection) drawsFaults(run *spec.Run) bool {
 // faults.
 func (p *Plan) addRun(run spec.Run) {
 	s := p.selection
+	needsFinalReads := s.Server != nil && !s.SkipsFinalReads && len(run.Random) > 0 && len(run.Applications) == 0
 	if s.Duration > 0 {
 		original := run
 		if run = runner.WithDuration(run, s.Duration); s.Server != nil && s.drawsFaults(&run) {
@@ -183,6 +200,9 @@ func (p *Plan) addRun(run spec.Run) {
 				run.Unchecked = append(run.Unchecked, spec.Unchecked{Run: run.Name, Expectation: name + "=" + run.Parameters[name], Reason: i18n.New("cluster.foreign.parameter", "Name", name)})
 			}
 		}
+	}
+	if needsFinalReads {
+		planFinalReads(&run, s.Seed)
 	}
 	p.Scenario.Runs = append(p.Scenario.Runs, run)
 }

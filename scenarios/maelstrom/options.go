@@ -91,7 +91,6 @@ func errorWithHint(hint, format string, args ...any) error {
 func (o *Options) validateValues() error {
 	limit := o.TimeLimit
 	_, isFraction := o.okFraction()
-	_, forbidden := o.isolation()
 	switch {
 	case limit < time.Second || limit > time.Hour:
 		return fmt.Errorf("--time-limit %v: expected 1 to 3600 seconds", FormatSeconds(limit))
@@ -107,8 +106,6 @@ func (o *Options) validateValues() error {
 		return fmt.Errorf("--availability %s: expected total, or a number from 0 to 1", o.Availability)
 	case len(o.ConsistencyModels) == 0:
 		return errors.New("--consistency-models is empty")
-	case len(o.ConsistencyModels) > 1 && len(forbidden) > 0:
-		return errorWithHint("test one at a time, or give the file of --history to linearize", "the levels %s cannot be checked together", strings.Join(o.ConsistencyModels, " and "))
 	}
 	return nil
 }

@@ -43,10 +43,6 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 	if len(names) > 1 {
 		title += "s"
 	}
-	levels, forbidden := o.isolation()
-	if len(forbidden) > 0 {
-		title += fmt.Sprintf("; %s is checked as %s without %s", strings.Join(o.ConsistencyModels, " and "), strings.Join(levels, " and "), strings.Join(forbidden, ", "))
-	}
 	document := spec.Mapping{
 		"name", w.Name,
 		"title", title,
@@ -55,7 +51,7 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 			"program", bin, "workload", w.Name, "topology", o.Topology, "time-limit", limit,
 			"max-txn-length", o.MaxTxnLength, "max-writes-per-key", o.MaxWritesPerKey,
 			"disk", o.Disk, "streams", o.Streams, "no-services", o.NoServices, "log", log,
-			"allow", o.Allow, "forbid", append(forbidden, o.Forbid...),
+			"allow", o.Allow, "forbid", o.Forbid,
 		},
 		"cluster",
 		spec.Mapping{"nodes", names},
@@ -69,7 +65,7 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 	if len(o.faultKinds()) > 0 || o.IsPreempted {
 		document = append(document, "swarm", o.swarm())
 	}
-	if expected := o.expectations(levels); len(expected) > 0 {
+	if expected := o.expectations(o.isolationLevels()); len(expected) > 0 {
 		document = append(document, "expect", spec.Mapping{"all", expected})
 	}
 	return document
@@ -109,30 +105,19 @@ func (o *Options) swarm() spec.Mapping {
 	return spec.Mapping{"faults", kinds, "from", min(time.Second, limit/2), "until", limit, "down", down, "fixed-timing", o.Latency > 0}
 }
 
-// isolation expresses ConsistencyModels, which has Elle's names, by levels that a scenario can expect and further forbidden anomalies.
-func (o *Options) isolation() (levels, forbidden []string) {
+// isolationLevels returns our names for ConsistencyModels, which has Elle's.
+func (o *Options) isolationLevels() (names []string) {
 	for _, name := range o.ConsistencyModels {
-		wanted, _ := history.LevelByName(history.ElleLevelName(name)) // The flag accepts no other name.
-		var nearest history.Level
-		for _, level := range history.ScenarioLevels() {
-			if level.Name == wanted.Name || slices.Contains(wanted.Implies, level.Name) {
-				nearest = level
-			}
-		}
-		for _, anomaly := range wanted.Forbids {
-			if !slices.Contains(nearest.Forbids, anomaly) && !slices.Contains(slices.Concat(forbidden, o.Allow), string(anomaly)) {
-				forbidden = append(forbidden, string(anomaly))
-			}
-		}
-		levels = append(levels, nearest.Name)
+		level, _ := history.LevelByName(history.ElleLevelName(name)) // The flag accepts no other name.
+		names = append(names, level.Name)
 	}
-	return levels, forbidden
+	return names
 }
 
 // expectations returns the section `expect.all`, with the given isolation levels.
 func (o *Options) expectations(levels []string) (entries spec.Mapping) {
 	if strictest := property.StrictestIsolation(); !slices.Equal(levels, []string{strictest}) {
-		for _, level := range history.ScenarioLevels() {
+		for _, level := range history.Levels() {
 			if slices.Contains(levels, level.Name) {
 				entries = append(entries, level.Name, expect.Holds)
 			} else if level.Name == strictest {

@@ -197,6 +197,9 @@ func planOf(run *spec.Run) checker.Plan {
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
 		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic, IsForeign: run.Foreign != nil,
 	}
+	if plan.IsForeign {
+		plan.FinalReadsAt = run.Foreign.FinalReadsAt
+	}
 	if plan.HasApplications {
 		plan.ApplicationProperties = builtin.ApplicationProperties()
 	}

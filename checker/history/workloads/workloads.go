@@ -82,6 +82,8 @@ type Workload struct {
 const (
 	// Registers names Maelstrom's workload for a linearizable key-value store.
 	Registers = "lin-kv"
+	// Lists names Maelstrom's workload of transactions that append to lists.
+	Lists = "txn-list-append"
 	// Broadcast is Maelstrom's broadcast workload, whose nodes must first be sent a network
 	// topology.
 	Broadcast = "broadcast"
@@ -133,7 +135,7 @@ func All() []Workload {
 		{Name: "g-counter", check: checkCounter, Generate: orRead(add, func(t Turn) int { return t.randomBelow(5) }), FinalRequests: final},
 		{Name: "pn-counter", check: checkCounter, Generate: orRead(add, func(t Turn) int { return t.randomBelow(10) - 5 }), FinalRequests: final},
 		{Name: Registers, check: func(ch *checker) { ch.exercised = ch.succeeded }},
-		{Name: "txn-list-append", check: transactionChecker(true), Generate: transactionGenerator("append"), Model: history.ListAppend},
+		{Name: Lists, check: transactionChecker(true), Generate: transactionGenerator("append"), Model: history.ListAppend},
 		{Name: "txn-rw-register", check: transactionChecker(false), Generate: transactionGenerator("w"), Model: history.RWRegister},
 		{Name: "kafka", check: checkKafka, Generate: generateKafka, FinalRequests: finalKafkaRequests, CatchUpRequests: kafkaCatchUpRequests},
 	}

@@ -1,6 +1,7 @@
 package charts
 
 import (
+	"image/color"
 	"math"
 	"slices"
 	"strconv"
@@ -22,6 +23,8 @@ type Lines struct {
 	Panels []Panel
 	// BandName is the name of the shaded ranges in the legend.
 	BandName string
+	// MarkName is the name of the panels' marks in the legend, or "" if they have none.
+	MarkName string
 }
 
 // Axis describes the label and the scale of an axis.
@@ -43,6 +46,8 @@ type Panel struct {
 	Series []Series
 	// Bands lists the ranges that are shaded behind the series.
 	Bands []Band
+	// Marks lists the positions on the horizontal axis that get a vertical line.
+	Marks []Mark
 }
 
 // Point is a data point of a chart, with its X and Y values.
@@ -78,6 +83,8 @@ type Band struct {
 	From float64
 	// To is the end of the range.
 	To float64
+	// Label, if not "", is written above the range. Ranges with the same label share a row.
+	Label string
 }
 
 // Plot shades the band's range over the full height of the panel, as far as it lies within the
@@ -86,6 +93,58 @@ func (b Band) Plot(c draw.Canvas, p *plot.Plot) {
 	if from, to := max(b.From, p.X.Min), min(b.To, p.X.Max); to > from {
 		x, _ := p.Transforms(&c)
 		shade(area(c, x(from), c.Min.Y, x(to)-x(from), c.Size().Y))
+	}
+}
+
+// Mark is a position on the horizontal axis.
+type Mark float64
+
+// Plot implements plot.Plotter.
+func (m Mark) Plot(c draw.Canvas, p *plot.Plot) {
+	x, _ := p.Transforms(&c)
+	drawMark(area(c, x(min(max(float64(m), p.X.Min), p.X.Max)), c.Min.Y, 0, c.Size().Y))
+}
+
+// drawMark draws a vertical line through the middle of an area.
+func drawMark(c draw.Canvas) {
+	c.StrokeLine2(draw.LineStyle{Color: color.Black, Width: 2}, c.Center().X, c.Min.Y, c.Center().X, c.Max.Y)
+}
+
+// bandRows draws the labelled bands once more above a panel, in one row for each label.
+type bandRows []Band
+
+const bandRowHeight vg.Length = 14
+
+func (bands bandRows) labels() (labels []string) {
+	for _, b := range bands {
+		if b.Label != "" && !slices.Contains(labels, b.Label) {
+			labels = append(labels, b.Label)
+		}
+	}
+	slices.Sort(labels)
+	return labels
+}
+
+// size returns the width of the labels and the height of all rows.
+func (bands bandRows) size() (size vg.Point) {
+	for _, label := range bands.labels() {
+		size.X = max(size.X, textWidth(tickFont, label))
+		size.Y += bandRowHeight
+	}
+	return size
+}
+
+// Plot implements plot.Plotter.
+func (bands bandRows) Plot(c draw.Canvas, p *plot.Plot) {
+	x, _ := p.Transforms(&c)
+	for i, label := range bands.labels() {
+		y := c.Max.Y + margin + bands.size().Y - bandRowHeight*(vg.Length(i)+0.5)
+		drawText(c, tickFont, c.Min.X-margin, y, alignRight, label)
+		for _, b := range bands {
+			if from, to := max(b.From, p.X.Min), min(b.To, p.X.Max); b.Label == label && to >= from {
+				c.StrokeLine2(draw.LineStyle{Color: color.Gray{Y: 0x70}, Width: 5}, x(from), y, max(x(to), x(from)+2), y)
+			}
+		}
 	}
 }
 
@@ -149,6 +208,9 @@ func (l *Lines) legend() (entries []legendEntry) {
 	if hasBands {
 		entries = append(entries, legendEntry{l.BandName, shade})
 	}
+	if l.MarkName != "" {
+		entries = append(entries, legendEntry{l.MarkName, drawMark})
+	}
 	return entries
 }
 
@@ -181,6 +243,7 @@ func (l *Lines) Draw(title string) []byte {
 	panelWidth := (chartWidth - lineHeight) / vg.Length(columns)
 	var xs, ys []float64
 	for _, panel := range l.Panels {
+		panelHeight += bandRows(panel.Bands).size().Y
 		for _, s := range panel.Series {
 			for _, at := range l.drawablePoints(s) {
 				xs, ys = append(xs, at.X), append(ys, at.Y)
@@ -197,7 +260,8 @@ func (l *Lines) Draw(title string) []byte {
 			p := l.build(panel)
 			l.X.configure(&p.X, xs)
 			l.Y.configure(&p.Y, ys)
-			p.Draw(draw.Crop(cell, 2*margin, -2*margin, margin, -margin))
+			labels := bandRows(panel.Bands).size()
+			p.Draw(draw.Crop(cell, max(2*margin, labels.X-lineHeight), -2*margin, margin, -margin-labels.Y))
 		}
 		drawText(c, textFont, (chartWidth+lineHeight)/2, lineHeight/2, alignCenter, l.X.Label)
 		c.Push()
@@ -215,6 +279,10 @@ func (l *Lines) build(panel Panel) *plot.Plot {
 	p.Y.Tick.Label.XAlign = -fallbackFontFactor
 	for _, band := range panel.Bands {
 		p.Add(band)
+	}
+	p.Add(bandRows(panel.Bands))
+	for _, mark := range panel.Marks {
+		p.Add(mark)
 	}
 	p.Add(&plotter.Grid{Horizontal: draw.LineStyle{Color: shadeColor, Width: 0.5}})
 	for _, s := range panel.Series {

@@ -60,6 +60,49 @@ func (s *swarm) foreignJobs() (all []maintenanceJob) {
 	return all
 }
 
+// outageLength is for how long all nodes of a foreign server are down.
+const outageLength = 2 * time.Second
+
+// drawEpisodesWithOutages draws episodes in which only a minority is down, so that there are writes to lose. After every few, and after the last,
+// the cluster recovers, and then all its nodes are killed. A run that is too short for both has only episodes.
+func (s *swarm) drawEpisodesWithOutages() {
+	const roundLength = time.Minute
+	settings, all := &s.run.Swarm, s.run.Swarm
+	settings.MaxDown = max(1, (s.nodes-1)/2)
+	rest, total := s.recoveryTime(), all.Until-all.From
+	defer func() { *settings = all }()
+	if total < 2*rest+outageLength || !s.allows(sim.FaultCrash) {
+		s.drawEpisodes()
+		return
+	}
+	rounds := max(1, total/roundLength)
+	for round := range rounds {
+		end := all.Until - (total * (rounds - 1 - round) / rounds).Truncate(time.Microsecond)
+		outage := end - outageLength
+		settings.Until = outage - rest
+		s.drawEpisodes()
+		s.repairAll(settings.Until)
+		s.drawOutage(settings.Until, outage, end)
+		settings.From = end + rest
+	}
+}
+
+// drawOutage kills all servers between the times at and end. In half of the cases one goes down earlier, but not before the time calm,
+// and returns first. It then lacks the last writes, and must not make the others forget them.
+func (s *swarm) drawOutage(calm, at, end time.Duration) {
+	var stale protocols.NodeID
+	if s.oneIn(2) {
+		stale = s.toServer(s.drawNode())
+	}
+	for id := protocols.NodeID(1); int(id) <= len(s.run.Servers()); id++ {
+		from, until := at, end
+		if id == stale {
+			from, until = max(calm, at-outageLength), end-(end-at)/4
+		}
+		s.add(from, spec.Crash{Node: spec.Target{Node: id}, Keep: spec.KeepAll, For: until - from})
+	}
+}
+
 // isolateLate delays what a node receives, and then cuts off what it sends. It hears the others for longer than they hear it, so
 // a leader learns only late that it has been replaced.
 func (s *swarm) isolateLate(node spec.Target, at time.Duration) bool {

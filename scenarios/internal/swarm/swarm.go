@@ -127,6 +127,8 @@ func (s *swarm) drawTimeline() {
 	settings := s.run.Swarm
 	s.downUntil = make([]time.Duration, s.nodes)
 	switch {
+	case s.run.Episodic && s.run.Foreign != nil && settings.MaxDown == s.nodes:
+		s.drawEpisodesWithOutages()
 	case s.run.Episodic:
 		s.drawEpisodes()
 	case settings.Interval > 0:

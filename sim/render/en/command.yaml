@@ -91,6 +91,8 @@ command.run.unplayed-count: "not played: {{.Number}} entries of the timeline; se
 command.run.gave-up: "the protocol sacrificed: {{.Tradeoffs}}"
 command.run.totals: "seed {{.Seed}}, hash {{.Hash}}: {{.Runs}}, {{.Steps}}, {{.Duration}} of simulated time"
 command.run.totals-real: "seed {{.Seed}}: {{.Runs}}, {{.Steps}}, {{.Duration}}"
+command.run.errors: "the clients' most frequent errors: {{.Errors}}"
+command.run.error-count: "{{.Number}} × {{.Error}}"
 command.replay.same: "Replayed {{.Steps}}, exactly as recorded."
 command.replay.counterexample: "a counterexample of {{.Steps}}"
 command.replay.not-violated: "the replayed path does not violate it"

@@ -55,6 +55,8 @@ command.run.unplayed-count: "未执行：时间线中的 {{.Number}} 项；详�
 command.run.gave-up: "协议牺牲了：{{.Tradeoffs}}"
 command.run.totals: "种子 {{.Seed}}，哈希 {{.Hash}}：{{.Runs}}，{{.Steps}}，模拟时间 {{.Duration}}"
 command.run.totals-real: "种子 {{.Seed}}：{{.Runs}}，{{.Steps}}，{{.Duration}}"
+command.run.errors: "客户端最常见的错误：{{.Errors}}"
+command.run.error-count: "{{.Number}} × {{.Error}}"
 command.replay.same: "已重放 {{.Steps}}，与记录完全一致。"
 command.replay.counterexample: "一个 {{.Steps}}的反例"
 command.replay.not-violated: "重放的路径没有违反它"

@@ -244,7 +244,7 @@ func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, serve
 func (l *lab) playOnServer(ctx context.Context, m *reports.Measurements, server *foreign.Server, prefix string) (results []*runner.Result, isViolated bool, err error) {
 	scenario, run, _ := m.RealScenario()
 	for _, seed := range m.Seeds()[:min(len(m.Seeds()), realSeedsMax)] {
-		plan, err := cluster.NewPlan(l.Runner, scenario, cluster.Selection{Run: run, Seed: seed, Server: server})
+		plan, err := cluster.NewPlan(l.Runner, scenario, cluster.Selection{Run: run, Seed: seed, Server: server, SkipsFinalReads: true})
 		options, failure := l.clusterOptions(fmt.Sprint(prefix, "-", seed))
 		if err = cmp.Or(err, failure); err != nil {
 			return nil, false, err

@@ -260,6 +260,7 @@ func (l *lab) printRemarks(result *runner.Result) {
 	if result.Work != nil && (result.Work.Skipped > 0 || result.Run.Foreign == nil) {
 		l.printParagraph(labcli.Count("command.run.skipped-requests", result.Work.Skipped))
 	}
+	l.printClientErrors(result)
 	l.printUnchecked(result.Unchecked, false)
 	if !result.Maintenance.IsZero() {
 		l.printParagraph(i18n.New("command.run.maintenance", "Jobs", result.Maintenance))
@@ -276,6 +277,21 @@ func (l *lab) printRemarks(result *runner.Result) {
 	}
 	if tradeoffs := i18n.Clauses(result.Tradeoffs(0)...); l.Verbose || !tradeoffs.Has("check.tradeoff.nothing") {
 		l.printParagraph(i18n.New("command.run.gave-up", "Tradeoffs", tradeoffs))
+	}
+}
+
+// printClientErrors prints what the clients of a foreign server report, if its run has not passed.
+func (l *lab) printClientErrors(result *runner.Result) {
+	const shownMax = 3
+	if !result.IsForeign || !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected }) {
+		return
+	}
+	var counts []i18n.Message
+	for _, e := range result.FrequentErrors(shownMax) {
+		counts = append(counts, i18n.New("command.run.error-count", "Number", e.Count, "Error", e.Text))
+	}
+	if counts != nil {
+		l.printParagraph(i18n.New("command.run.errors", "Errors", i18n.Clauses(counts...)))
 	}
 }
 

@@ -123,8 +123,7 @@ func (l *lab) planTorture(nameOrPath string, flags *tortureFlags) (plan *cluster
 	case nameOrPath != "":
 		scenario, err = l.readScenario(nameOrPath, &flags.scenarioFlags)
 	default:
-		text, overrides := server.Scenario()
-		scenario, err = l.Parse("the workload "+server.Workload, strings.NewReader(text), append(overrides, flags.sets...)...)
+		scenario, err = cluster.WorkloadScenario(l.Runner, server, flags.sets)
 	}
 	if err != nil {
 		return nil, nil, err

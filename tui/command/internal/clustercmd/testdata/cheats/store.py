@@ -1,0 +1,86 @@
+"""A store of registers and lists, and its client. The second argument says how they cheat."""
+import fcntl
+import json
+import os
+import socket
+import sys
+
+role, cheat = sys.argv[1:]
+
+
+def execute(request, folder):
+    """Executes a request on a folder that has a file for each key."""
+    def read(key):
+        try:
+            with open(f"{folder}/key-{key}") as file:
+                return [int(line) for line in file]
+        except FileNotFoundError:
+            return []
+
+    def append(key, value):
+        with open(f"{folder}/key-{key}", "a") as file:
+            file.write(f"{value}\n")
+
+    if request["type"] == "txn":
+        for step in request["txn"]:
+            if step[0] == "r":
+                step[2] = read(step[1])
+            else:
+                append(step[1], step[2])
+        return {"txn": request["txn"]}
+    current = read(request["key"])[-1:]
+    if request["type"] == "read":
+        return {"value": current[0]} if current else {"type": "error", "code": 20}
+    if request["type"] == "cas" and cheat == "refuses":
+        return {"type": "error", "code": 11, "text": "try again later"}
+    if request["type"] == "cas" and current != [request["from"]]:
+        return {"type": "error", "code": 22}
+    append(request["key"], request.get("value", request.get("to")))
+    return {}
+
+
+def serve():
+    files = os.listdir("data")
+    if cheat == "forgets":
+        for name in files:
+            os.remove("data/" + name)
+    listener = socket.create_server(("", 7001 if cheat == "stays-down" and files else 7000))
+    while True:
+        with listener.accept()[0] as connection:
+            try:
+                request = json.loads(connection.makefile().readline())
+                connection.sendall(json.dumps(execute(request, "data")).encode())
+            except (OSError, ValueError):
+                pass
+
+
+def call(request, host):
+    if cheat == "bypasses":
+        with open("store.lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            return execute(request, ".")
+    code = 11
+    try:
+        with socket.create_connection((host, 7000)) as connection:
+            code = 13
+            connection.sendall(json.dumps(request).encode() + b"\n")
+            return json.load(connection.makefile())
+    except (OSError, ValueError) as error:
+        return {"type": "error", "code": code, "text": str(error)}
+
+
+def run_client():
+    for line in sys.stdin:
+        request = json.loads(line)["body"]
+        reply = {"type": request["type"] + "_ok", "in_reply_to": request["msg_id"]}
+        if request["type"] == "init":
+            host = request["hosts"]["n1"]
+        else:
+            reply.update(call(request, host))
+        print(json.dumps({"body": reply}), flush=True)
+
+
+if role == "serve":
+    serve()
+else:
+    run_client()

@@ -1,0 +1,47 @@
+package clustercmd
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"quorumlab/tui/command/internal/cli"
+)
+
+// No server passes that does not deserve it. The same one passes if it does not cheat.
+func TestCheatingServersDoNotPass(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil || os.Getenv("QUORUMLAB_LARGE") == "" {
+		t.Skip("this test needs python3, and QUORUMLAB_LARGE=1")
+	}
+	needNamespaces(t)
+	const (
+		outage    = "timeline=[{at: 8s, crash: all, for: 2s}]"
+		partition = "timeline=[{at: 6s, partition: {isolate: n3}, for: 4s}]"
+	)
+	for name, test := range map[string]struct {
+		cheat, workload, faults, expect string
+		code                            int
+		says                            string
+	}{
+		"honest":            {"none", "register", outage, "final-reads: holds", cli.ExitOK, "final-reads: holds"},
+		"forgets registers": {"forgets", "register", outage, "linearizable: any", cli.ExitViolated, "acknowledged writes"},
+		"forgets lists":     {"forgets", "txn-list-append", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
+		"stays down":        {"stays-down", "register", outage, "liveness: any", cli.ExitViolated, "has not answered a read"},
+		"refuses swaps":     {"refuses", "register", outage, "", cli.ExitViolated, "try again later"},
+		"bypasses kills":    {"bypasses", "register", outage, "", cli.ExitInconclusive, "while all nodes were down"},
+		"bypasses cuts":     {"bypasses", "txn-list-append", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			command := exec.Command(cli.ProgramName, "torture", "--server", "testdata/cheats/server.yaml", "--setting", "cheat="+test.cheat,
+				"--workload", test.workload, "--dir", filepath.Join(t.TempDir(), "torture"), "--duration", "20s",
+				"--set", test.faults, "--set", "liveness.within=8s", "--set", "expect.all={"+test.expect+"}")
+			out, _ := command.CombinedOutput()
+			if command.ProcessState.ExitCode() != test.code || !strings.Contains(strings.Join(strings.Fields(string(out)), " "), test.says) {
+				t.Errorf("%v: %s", command.ProcessState, out)
+			}
+		})
+	}
+}
