@@ -47,10 +47,21 @@ func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark resource
 			n.cancelWait(id)
 		}
 	}
+	n.releaseAbandoned(forgotten)
 	maps.DeleteFunc(n.Rejected, func(id resource.ID, _ bool) bool { return forgotten(id) })
 	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool {
 		return forgotten(id) && h.Global != resource.Undecided && !n.isForcing(id, reasonHeuristicResolved)
 	})
+}
+
+// releaseAbandoned frees the locks of the transactions that have ended without this participant's vote. A presumed
+// abort is sent only once, so its loss would otherwise block their keys until onUnpreparedTimeout.
+func (n *Node) releaseAbandoned(hasEnded func(resource.ID) bool) {
+	for _, id := range slices.Sorted(maps.Keys(n.Store.Branches)) {
+		if _, isOnePhase := n.OnePhase[id]; hasEnded(id) && !isOnePhase && !n.Store.Branches[id].Prepared {
+			n.Store.Release(id)
+		}
+	}
 }
 
 // cancelWait discards a transaction's request if it is waiting for locks.
