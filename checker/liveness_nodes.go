@@ -371,7 +371,8 @@ func (m *livenessMonitor) sampleTransactions(now time.Duration) {
 		for _, b := range m.run.inDoubt.lockingBranches(m.state.World) {
 			if o := (obligation{duty: learnOutcome, node: b.node, subject: b.transaction}); m.isWatched(b.node) {
 				m.recovery.owe(o, m.startOfDebt(now), now)
-				if m.steadySince != sim.Forever {
+				backoff := m.start - m.run.inDoubt.open[b].at // A timeout that has doubled during the faults may be as long as they were.
+				if m.steadySince != sim.Forever && now >= m.start+backoff {
 					m.steady.owe(o, now, now)
 				}
 			}
