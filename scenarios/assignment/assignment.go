@@ -36,7 +36,7 @@ type Assignment struct {
 	Title string `yaml:"title" jsonschema:"required"`
 	// Interface is what a submission implements: Maelstrom's protocol, which is the default, or the Raft of 6.5840.
 	Interface string `yaml:"interface,omitempty" as:"maelstrom|6.5840"`
-	// TimeLimit is the time on the clock that `grade` gives a submission for its build, and for each stage. Default 5m.
+	// TimeLimit is the time on the clock after which `grade` gives up a build or a stage, and leaves the mark empty. Default 30m.
 	TimeLimit time.Duration `yaml:"time-limit,omitempty" above0:"a time limit"`
 	// MemoryMiB limits the memory of each node, as the key memory-mib of a scenario's program does.
 	MemoryMiB int `yaml:"memory-mib,omitempty" above0:"a size"`
@@ -61,8 +61,8 @@ type Stage struct {
 	Seeds int `yaml:"seeds" jsonschema:"required" above0:"a number of seeds"`
 	// NativeSeeds is their number for a program that runs in real time. Default 2, but at most Seeds.
 	NativeSeeds int `yaml:"native-seeds,omitempty" above0:"a number of seeds"`
-	// Budget is the time on the clock after which `test` leaves out the remaining seeds. `grade` ignores it. Default: none.
-	Budget time.Duration `yaml:"budget,omitempty" above0:"a time"`
+	// QuickSeeds is their number for `test`, which makes the first of the runs that `grade` makes. Default and at most: Seeds.
+	QuickSeeds int `yaml:"quick-seeds,omitempty" above0:"a number of seeds"`
 }
 
 //go:embed builtin reference/node.go
@@ -98,11 +98,14 @@ func read(files fs.FS, name string) (*Assignment, error) {
 		if slices.ContainsFunc(a.Stages[:i], func(s Stage) bool { return s.Name == stage.Name }) {
 			return nil, fmt.Errorf("%s has two stages with the name %s", name, stage.Name)
 		}
+		if stage.QuickSeeds > stage.Seeds {
+			return nil, fmt.Errorf("%s: the stage %s has more quick-seeds than seeds", name, stage.Name)
+		}
 		if _, err := fs.Stat(files, stage.Scenario); err != nil {
 			return nil, fmt.Errorf("%s: the stage %s has the scenario %s, which is not in the assignment's folder", name, stage.Name, stage.Scenario)
 		}
 	}
-	a.files, a.TimeLimit = files, cmp.Or(a.TimeLimit, 5*time.Minute)
+	a.files, a.TimeLimit = files, cmp.Or(a.TimeLimit, 30*time.Minute)
 	return &a, nil
 }
 

@@ -77,8 +77,7 @@ func (m mistake) expectLosses(t *testing.T, a *assignment.Assignment, root *os.R
 		t.Fatal(err)
 	}
 	a.Stages = slices.DeleteFunc(a.Stages, func(s assignment.Stage) bool { return slices.Contains(m.stages, s.Name+"?") })
-	a.TimeLimit *= 10 // Other tests may run meanwhile.
-	options := assignment.Options{Seed: 1, IsGrading: true, Jobs: runtime.GOMAXPROCS(0), Folder: t.TempDir(), CreateFile: createFile}
+	options := assignment.Options{Seed: 1, IsGrading: true, ShrinkRuns: 1, Jobs: runtime.GOMAXPROCS(0), Folder: t.TempDir(), CreateFile: createFile}
 	results, err := a.Test(t.Context(), lab, submission, options)
 	if err != nil {
 		t.Fatal(err)

@@ -31,15 +31,14 @@ import (
 type Options struct {
 	// Seed, from 1, selects one of many disjoint sets of seeds.
 	Seed uint64
-	// Seeds, if not 0, replaces the number of seeds of each stage, and its budget.
+	// Seeds, if not 0, replaces the number of seeds of each stage.
 	Seeds int
 	// Overrides change each stage's scenario. Each has the form path=value.
 	Overrides []string
-	// IsGrading distrusts the submission, tests all stages even after a failure, and replaces their budgets by the
-	// assignment's time limit, which a stage must not reach.
+	// IsGrading distrusts the submission, tests all stages with all their seeds, and goes on after a failure.
 	IsGrading bool
-	// ShrinkTime is how long a failure is shrunk, such as DefaultShrinkTime. If it is 0, the failure is saved as it is.
-	ShrinkTime time.Duration
+	// ShrinkRuns is the work for shrinking a failure, as in scenarios.SaveOptions, such as DefaultShrinkRuns.
+	ShrinkRuns int
 	// Jobs is the number of seeds that run at a time.
 	Jobs int
 	// Folder gets the failures, with the program that they need. It is created if there is one.
@@ -65,6 +64,8 @@ type StageResult struct {
 	Points int `json:"points"`
 	// Runs is the number of runs that were finished.
 	Runs uint64 `json:"runs"`
+	// IsPartlyShrunk is true if the failure may still have faults or requests that it does not need.
+	IsPartlyShrunk bool `json:"partly_shrunk,omitempty"`
 	// Reason says why the stage is not passed, or what its pass leaves unchecked.
 	Reason i18n.Message `json:"reason,omitzero"`
 	// Unexercised lists the invariants that no run could have violated.
@@ -79,8 +80,8 @@ type StageResult struct {
 const (
 	// seedsPerSet is the distance between the sets that Options.Seed selects.
 	seedsPerSet = 1_000_000
-	// DefaultShrinkTime is enough to shrink most failures.
-	DefaultShrinkTime = 20 * time.Second
+	// DefaultShrinkRuns is enough to make most failures readable.
+	DefaultShrinkRuns = 50
 )
 
 // tester tests one submission.
@@ -150,10 +151,13 @@ func (t *tester) build(ctx context.Context) error {
 		limited, cancel = context.WithTimeoutCause(ctx, t.assignment.TimeLimit, fmt.Errorf("the build takes more than %v", t.assignment.TimeLimit))
 		defer cancel()
 	}
-	if err := t.submission.Build(limited, filepath.Join(work, "node"), t.IsGrading); errors.Is(err, gobuild.ErrToolchain) || errors.Is(err, raftlab.ErrCouldForge) {
+	switch err := t.submission.Build(limited, filepath.Join(work, "node"), t.IsGrading); {
+	case limited.Err() != nil:
+		return context.Cause(limited)
+	case errors.Is(err, gobuild.ErrToolchain), errors.Is(err, raftlab.ErrCouldForge), errors.Is(err, raftlab.ErrNotSupplied):
 		return err
-	} else if err != nil {
-		return cmp.Or[error](ctx.Err(), &BuildError{err})
+	case err != nil:
+		return &BuildError{err}
 	}
 	content, err := os.ReadFile(filepath.Join(work, "node"))
 	if err != nil {
@@ -168,22 +172,34 @@ func (t *tester) build(ctx context.Context) error {
 	return errors.Join(os.MkdirAll(t.Folder, 0o777), os.WriteFile(t.program, content, 0o777))
 }
 
+// seedCounts returns the number of seeds that a stage has in this test, and when it is graded.
+func (t *tester) seedCounts(stage *Stage) (own, graded int) {
+	graded = stage.Seeds
+	if !t.submission.IsSandboxed {
+		graded = cmp.Or(stage.NativeSeeds, min(2, graded))
+	}
+	own = graded
+	if !t.IsGrading && stage.QuickSeeds > 0 {
+		own = min(own, stage.QuickSeeds)
+	}
+	return cmp.Or(t.Seeds, own), graded
+}
+
+// watchdogTime returns the time on the clock after which a stage is given up. A student who runs `test` can interrupt it.
+func (t *tester) watchdogTime() time.Duration {
+	if t.IsGrading {
+		return t.assignment.TimeLimit
+	}
+	return 1000 * time.Hour
+}
+
 // sweepOptions returns the sweep of a stage. It always has a budget, so that it ends at its first failure.
 func (t *tester) sweepOptions(stage *Stage, scenario *spec.Scenario) scenarios.SweepOptions {
-	const noLimit = 1000 * time.Hour
-	seeds, budget := stage.Seeds, cmp.Or(stage.Budget, noLimit)
-	if !t.submission.IsSandboxed {
-		seeds = cmp.Or(stage.NativeSeeds, min(2, seeds))
-	}
-	if t.Seeds > 0 {
-		seeds, budget = t.Seeds, noLimit
-	}
-	if t.IsGrading {
-		budget = t.assignment.TimeLimit
-	}
+	seeds, _ := t.seedCounts(stage)
 	first := (t.Seed-1)*seedsPerSet + 1
 	return scenarios.SweepOptions{
-		Scenarios: []*spec.Scenario{scenario}, Mode: scenarios.Mode(stage.Mode), From: first, To: first + uint64(seeds) - 1, Budget: budget, Jobs: t.Jobs,
+		Scenarios: []*spec.Scenario{scenario}, Mode: scenarios.Mode(stage.Mode), From: first, To: first + uint64(seeds) - 1,
+		Budget: t.watchdogTime(), Jobs: t.Jobs,
 		Progress: func(p scenarios.SweepProgress) {
 			t.Progress(i18n.New("assignment.testing", "Stage", stage.Name, "Count", p.Runs))
 		},
@@ -210,17 +226,17 @@ func (t *tester) testStage(ctx context.Context, stage *Stage) (StageResult, erro
 	switch missing := missingEvidence(report); {
 	case len(report.Failed) > 0:
 		return result, t.saveFailure(ctx, report, &result)
-	case report.Done == 0: // No run can be saved, and the machine may be to blame.
-		return result, fmt.Errorf("not one seed of the stage %s has ended within %v", stage.Name, options.Budget)
-	case t.IsGrading && report.Done <= options.To-options.From:
-		result.Reason = i18n.New("assignment.too-slow", "Limit", options.Budget, "Done", report.Done, "Seeds", options.To-options.From+1)
-		return result, t.saveFirstRun(ctx, scenario, options, &result)
+	case report.Done <= options.To-options.From: // The machine may be to blame.
+		return result, fmt.Errorf("the stage %s was given up after its time-limit of %v, with %d seeds done", stage.Name, options.Budget, report.Done)
 	case len(missing) > 0:
 		result.Reason = i18n.New("assignment.never", "Events", i18n.Clauses(missing...))
 		return result, t.saveFirstRun(ctx, scenario, options, &result)
 	default:
 		result.Status, result.Points = verdict.Holds, stage.Points
 		result.Reason = t.describeUnchecked(scenario)
+		if own, graded := t.seedCounts(stage); own < graded {
+			result.Reason = i18n.Sentences(i18n.New("assignment.fewer-seeds", "Seeds", own, "Graded", graded), result.Reason)
+		}
 		for _, key := range report.NeverTested {
 			_, name, _ := strings.Cut(key, ": ")
 			result.Unexercised = append(result.Unexercised, name)
@@ -278,14 +294,15 @@ func missingEvidence(report *scenarios.SweepReport) []string {
 
 // saveFailure shrinks and saves the first failure of a sweep.
 func (t *tester) saveFailure(ctx context.Context, report *scenarios.SweepReport, result *StageResult) error {
-	limited, cancel := context.WithTimeout(ctx, t.ShrinkTime)
+	limited, cancel := context.WithTimeout(ctx, t.watchdogTime())
 	defer cancel()
 	first := report.Failed[:1]
 	t.isNeeded = t.isNeeded || t.submission.IsSandboxed // A native program's trace names its transcript.
 	progress := func(_ *scenarios.Failure, text i18n.Message) { t.Progress(text) }
-	shrunk, err := t.lab.SaveFailures(limited, first, scenarios.SaveOptions{Folder: t.Folder, CreateFile: t.CreateFile, Progress: progress})
+	shrunk, err := t.lab.SaveFailures(limited, first, scenarios.SaveOptions{Folder: t.Folder, CreateFile: t.CreateFile, Progress: progress, ShrinkRuns: t.ShrinkRuns})
 	failure := first[0]
 	if shrunk[0] != nil {
+		result.IsPartlyShrunk = !shrunk[0].Minimal
 		failure = shrunk[0].Failure
 		failure.Trace, failure.ScenarioFile = first[0].Trace, first[0].ScenarioFile
 	}

@@ -1,11 +1,13 @@
 package raftlab
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/token"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 )
 
@@ -92,5 +94,52 @@ func suppliedPersister(sources []*source) []byte {
 	if slices.ContainsFunc(file.syntax.Imports, func(i *ast.ImportSpec) bool { return path.Base(importPath(i)) == "tester1" }) {
 		return nil
 	}
-	return fmt.Appendf(nil, "package %s\n\nimport quorumlab %q\n\ntype Persister = quorumlab.Persister\n", file.syntax.Name, harnessPackage)
+	return fmt.Appendf(nil, persisterText, file.syntax.Name, harnessPackage)
+}
+
+// persisterText declares a Persister with the fields of the course's, which a solution in the same package can read.
+const persisterText = `package %s
+
+import (
+	quorumlabsync "sync"
+
+	quorumlab %q
+)
+
+type Persister struct {
+	*quorumlab.Persister
+	mu                  quorumlabsync.Mutex
+	raftstate, snapshot []byte
+}
+
+func (p *Persister) Wrap(inner *quorumlab.Persister) (state, snapshot *[]byte) {
+	p.Persister = inner
+	return &p.raftstate, &p.snapshot
+}
+`
+
+// ErrNotSupplied is wrapped by the error for a solution that may work with the course's own files, but not with the lab's.
+var ErrNotSupplied = errors.New("the solution needs more of the course's code than the lab supplies")
+
+// missingCourseCode matches what the compiler says about a name that the harness lacks.
+var missingCourseCode = regexp.MustCompile(`undefined: (labrpc\.|labgob\.|raftapi\.|tester\.|MakePersister)|type \S*(Persister|ClientEnd) has no field or method`)
+
+// findAssignedPersister returns an error if a solution assigns to a field of its Persister, which would not reach the disk.
+func findAssignedPersister(sources []*source) error {
+	for _, f := range sources {
+		if f.declares("Persister") {
+			continue
+		}
+		for node := range ast.Preorder(f.syntax) {
+			if assignment, ok := node.(*ast.AssignStmt); ok && slices.ContainsFunc(assignment.Lhs, isPersisterField) {
+				return fmt.Errorf("%w: %s assigns to a field of the Persister\n  hint: use its methods", ErrNotSupplied, f.name)
+			}
+		}
+	}
+	return nil
+}
+
+func isPersisterField(e ast.Expr) bool {
+	field, ok := e.(*ast.SelectorExpr)
+	return ok && (field.Sel.Name == "raftstate" || field.Sel.Name == "snapshot") && namesIn(field.X)["persister"]
 }

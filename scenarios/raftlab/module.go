@@ -45,7 +45,10 @@ func (s *Solution) Build(ctx context.Context, o gobuild.Options) error {
 		return err
 	}
 	o.Exempt = []string{harnessPackage}
-	if err := gobuild.BuildFiles(ctx, files, o); err != nil || !o.IsUntrusted {
+	err = gobuild.BuildFiles(ctx, files, o)
+	if err != nil && missingCourseCode.MatchString(err.Error()) {
+		return fmt.Errorf("%w:\n%w", ErrNotSupplied, err)
+	} else if err != nil || !o.IsUntrusted {
 		return err
 	}
 	return findForgery(files)
@@ -68,6 +71,9 @@ func (s *Solution) moduleFiles() (map[string][]byte, error) {
 			return nil, err
 		}
 		if i == 0 {
+			if err := findAssignedPersister(sources); err != nil {
+				return nil, err
+			}
 			removeCourseCode(sources)
 			if persister := suppliedPersister(sources); persister != nil {
 				files[copyOf(s.Dir)+"/"+persisterFile] = persister

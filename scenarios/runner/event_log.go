@@ -171,7 +171,8 @@ const listedPausesMax = 8
 
 // listedPauses returns the pauses that may explain a run's first violation: of those that begin before it, the
 // ones that end last.
-func (r *Result) listedPauses(all []Pause) []Pause {
+// Those of the violating node come first. nodes holds the node of each step.
+func (r *Result) listedPauses(all []Pause, nodes stepNodes) []Pause {
 	var first uint64
 	for _, v := range r.Verdicts {
 		if v.Fails() && v.Step > 0 && (first == 0 || v.Step < first) {
@@ -180,7 +181,23 @@ func (r *Result) listedPauses(all []Pause) []Pause {
 	}
 	pauses := slices.DeleteFunc(slices.Clone(all), func(p Pause) bool { return p.Step > first })
 	slices.SortStableFunc(pauses, func(a, b Pause) int { return cmp.Compare(b.At+b.Length, a.At+a.Length) })
-	return pauses[:min(len(pauses), listedPausesMax)]
+	var own, others []Pause
+	for _, p := range pauses {
+		if p.Node == nodes[first] {
+			own = append(own, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	return append(own, others...)[:min(len(pauses), listedPausesMax)]
+}
+
+// stepNodes maps the number of a step to the node that has taken it, or that its client has asked.
+type stepNodes map[uint64]protocols.NodeID
+
+// Observe implements sim.Observer.
+func (s stepNodes) Observe(_ *sim.World, step *sim.Step) {
+	s[step.Number] = cmp.Or(step.Node, step.Client.Node)
 }
 
 // events returns the human-readable log of a run that has ended, ordered by SortEvents. The log

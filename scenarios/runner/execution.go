@@ -34,6 +34,8 @@ type Execution struct {
 	programs *external.Cluster
 	// pauses lists the pauses of its goroutines so far.
 	pauses []Pause
+	// stepNodes is nil unless the run has both a program and a log.
+	stepNodes stepNodes
 
 	members  *nemesis.Membership
 	recorder *checker.Recorder
@@ -132,6 +134,10 @@ func (x *Execution) watchPrograms(messages *messageReporter) {
 	x.Watch(x.traffic)
 	x.Watch(x.replies)
 	x.Watch(processSuspender{x.programs})
+	if x.log != nil {
+		x.stepNodes = stepNodes{}
+		x.Watch(x.stepNodes)
+	}
 	if messages != nil {
 		messages.simulator = x.sim
 		x.Watch(messages)
@@ -285,7 +291,7 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 		result.CheckTimeline(x.run.Name, len(x.run.Timeline), result.Playback.Failure, result.Playback.FailureStep)
 	}
 	if x.log != nil {
-		result.Events = x.events(&result.Playback, result.CitedSteps(), result.listedPauses(x.pauses))
+		result.Events = x.events(&result.Playback, result.CitedSteps(), result.listedPauses(x.pauses, x.stepNodes))
 	}
 	if x.cost != nil {
 		result.Cost = new(x.cost.Cost())

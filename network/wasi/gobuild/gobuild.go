@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -124,6 +125,9 @@ func (t *toolchain) findRoot(ctx context.Context) error {
 // untrustedKibibytesMax limits the memory of each of the toolchain's processes.
 const untrustedKibibytesMax = 2 << 20
 
+// machineFailure matches what `go` says if it lacks room, memory, or a module that it may not download.
+var machineFailure = regexp.MustCompile(syscall.ENOSPC.Error() + `|out of memory|cannot allocate memory|signal: killed|disabled by GOPROXY=off`)
+
 // run runs `go` for WASI, and returns its standard output.
 func (t *toolchain) run(ctx context.Context, arguments ...string) (string, error) {
 	if _, err := exec.LookPath(t.program); err != nil {
@@ -148,7 +152,7 @@ func (t *toolchain) run(ctx context.Context, arguments ...string) (string, error
 	switch {
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
-	case err != nil && (arguments[0] == "env" || strings.Contains(stderr.String(), syscall.ENOSPC.Error())):
+	case err != nil && (arguments[0] == "env" || machineFailure.Match(stderr.Bytes())):
 		return "", fmt.Errorf("%w: %s", ErrToolchain, bytes.TrimSpace(stderr.Bytes()))
 	case err != nil && stderr.Len() > 0:
 		return "", CompileError(bytes.TrimSpace(stderr.Bytes()))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -26,6 +27,8 @@ type Membership struct {
 	// proposed holds the changes that a leader has proposed for somebody other than the operator, such
 	// as a client of ZooKeeper, and whose slots no node has delivered yet.
 	proposed []configuration
+	// isFixed is true for a program whose members nobody can change. It must not excuse itself by reporting others.
+	isFixed bool
 }
 
 // configuration is one node's view of which nodes vote.
@@ -50,6 +53,7 @@ func NewMembership(run *spec.Run) *Membership {
 		configurations: slices.Repeat([]configuration{{members: voters}}, nodes),
 		delivered:      make([]uint64, nodes),
 		confirmed:      voters,
+		isFixed:        run.Program != nil && !run.Program.Reconfigure && !external.IsBuiltin(run.Program.Path),
 	}
 }
 
@@ -57,6 +61,9 @@ func NewMembership(run *spec.Run) *Membership {
 // makes in a simulator step. It uses the reports that a node has proposed or adopted a set of voters,
 // delivered a log entry or restored a snapshot.
 func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
+	if m.isFixed {
+		return
+	}
 	switch note.Kind {
 	case protocols.Delivered, protocols.Restored:
 		m.delivered[step.Node-1] = note.Slot

@@ -34,6 +34,8 @@ type SaveOptions struct {
 	// OnUnshrunk, if not nil, is called if minimizing the failure f ends with the error err. The
 	// failure is then saved without being minimized.
 	OnUnshrunk func(f *Failure, err error)
+	// ShrinkRuns, if not 0, replaces the work for minimizing the failure of an external program. Its unit is the failing run.
+	ShrinkRuns int
 }
 
 // SaveFailures minimizes the failing runs that selectFailures chooses from failed, and saves their
@@ -70,7 +72,7 @@ func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, optio
 
 // shrink minimizes a failure, or returns nil if it cannot.
 func (o *SaveOptions) shrink(ctx context.Context, r *runner.Runner, f *Failure) *ShrinkResult {
-	shrunk, err := shrinkUntilStuck(ctx, r, *f, func(text i18n.Message) {
+	shrunk, err := shrinkUntilStuck(ctx, r, *f, o.ShrinkRuns, func(text i18n.Message) {
 		if o.Progress != nil {
 			o.Progress(f, text)
 		}

@@ -70,13 +70,18 @@ const (
 // does not reproduce or ctx ends. If ctx ends after the failure has been reproduced, it also returns
 // the smallest run so far.
 func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
+	return shrinkWithin(ctx, r, failure, 0, progress)
+}
+
+// shrinkWithin is Shrink with another number in place of rerunsMin, unless that is 0.
+func shrinkWithin(ctx context.Context, r *runner.Runner, failure Failure, reruns int, progress func(i18n.Message)) (*ShrinkResult, error) {
 	run := withoutNarration(runner.ExpectOnly(failure.Document.Runs[0], failure.Property))
 	result := &ShrinkResult{Failure: failure, FaultsBefore: len(run.Timeline), OperationsBefore: len(run.Script)}
 	if failure.Property == property.Timeline { // Narration describes the whole run, so nothing can be removed.
 		result.Faults, result.Operations = result.FaultsBefore, result.OperationsBefore
 		return result, nil
 	}
-	s := &shrinker{runner: r, ctx: ctx, failure: &failure, progress: progress}
+	s := &shrinker{runner: r, ctx: ctx, failure: &failure, progress: progress, reruns: uint64(reruns)}
 	if !s.start(run) {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property))
 	}
@@ -107,6 +112,7 @@ type shrinker struct {
 	ctx      context.Context
 	failure  *Failure
 	progress func(i18n.Message)
+	reruns   uint64
 
 	// original is the result of the run as it was before shrinking.
 	original *runner.Result
@@ -139,7 +145,7 @@ func (s *shrinker) start(run spec.Run) bool {
 	}
 	s.original = s.result
 	s.needsControl = s.failure.Mutant != "" && s.violationIn(s.execute(&run, s.seed, "")) == nil
-	if s.stepLimit = rerunsMin * s.cost(); s.result.Failure != nil && s.result.Failure.IsStorm {
+	if s.stepLimit = cmp.Or(s.reruns, rerunsMin) * s.cost(); s.result.Failure != nil && s.result.Failure.IsStorm {
 		s.stepLimit = stepsMax // Each run with the storm takes all the steps that it may.
 	} else if run.Program == nil {
 		s.stepLimit = max(s.stepLimit, stepsMax)

@@ -91,7 +91,7 @@ func (s *sweeper) takeReport() (report *Report, hasLostSeed bool) {
 
 // shrinkUntilStuck is like Shrink, but returns no result if shrinking goes on for too long after the end
 // of ctx. A smaller run may block a node although the failing run did not.
-func shrinkUntilStuck(ctx context.Context, r *runner.Runner, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
+func shrinkUntilStuck(ctx context.Context, r *runner.Runner, failure Failure, reruns int, progress func(i18n.Message)) (*ShrinkResult, error) {
 	var mu sync.Mutex // It guards progress, which must not be called after this function has returned.
 	defer func() {
 		mu.Lock()
@@ -103,7 +103,7 @@ func shrinkUntilStuck(ctx context.Context, r *runner.Runner, failure Failure, pr
 	go func() {
 		// Parallel turns the panic of a broken contract into an error, since no caller can recover it here.
 		result <- runner.Parallel(ctx, 1, 1, func(ctx context.Context, _ uint64) (err error) {
-			shrunk, err = Shrink(ctx, r, failure, func(text i18n.Message) {
+			shrunk, err = shrinkWithin(ctx, r, failure, reruns, func(text i18n.Message) {
 				mu.Lock()
 				defer mu.Unlock()
 				progress(text)

@@ -120,7 +120,7 @@ func (n *node) start(m message, makeRaft reflect.Value) {
 	}
 	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, makeRaft.Type().In(3).Elem()), 0)
 	go n.readApplyChannel(applyCh)
-	arguments := []reflect.Value{reflect.ValueOf(peers), reflect.ValueOf(n.self), reflect.ValueOf(&Persister{node: n}), applyCh}
+	arguments := []reflect.Value{reflect.ValueOf(peers), reflect.ValueOf(n.self), n.newPersister(makeRaft.Type().In(2)), applyCh}
 	n.raft = makeRaft.Call(arguments)[0].Interface().(peer)
 	close(n.made)
 

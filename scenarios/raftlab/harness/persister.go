@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"log"
 	"os"
+	"reflect"
 	"slices"
 )
 
@@ -15,7 +16,34 @@ const dataFolder = "/data"
 
 // Persister holds a node's Raft state and its snapshot. It has the methods of all years of the course. Each that saves
 // is atomic, and returns after an fsync, during which the lab may crash the node.
-type Persister struct{ node *node }
+type Persister struct {
+	node *node
+	// state and snapshot point to the fields of a wrapper, or are nil.
+	state, snapshot *[]byte
+}
+
+// wrapper is a Persister in the solution's own package.
+type wrapper interface {
+	Wrap(*Persister) (state, snapshot *[]byte)
+}
+
+// newPersister returns the node's Persister as a value of the given type, which is *Persister or a wrapper.
+func (n *node) newPersister(t reflect.Type) reflect.Value {
+	p := &Persister{node: n}
+	outer, isWrapper := reflect.New(t.Elem()).Interface().(wrapper)
+	if !isWrapper {
+		return reflect.ValueOf(p)
+	}
+	p.state, p.snapshot = outer.Wrap(p)
+	p.updateWrapper()
+	return reflect.ValueOf(outer)
+}
+
+func (p *Persister) updateWrapper() {
+	if p.state != nil {
+		*p.state, *p.snapshot = slices.Clone(p.node.disk.state), slices.Clone(p.node.disk.snapshot)
+	}
+}
 
 // Save replaces both the Raft state and the snapshot.
 func (p *Persister) Save(state, snapshot []byte) { p.save(&state, &snapshot) }
@@ -72,6 +100,7 @@ func (p *Persister) save(state, snapshot *[]byte) {
 	if !isSame {
 		n.votes.saves++
 		d.write()
+		p.updateWrapper()
 	}
 	n.touch()
 }

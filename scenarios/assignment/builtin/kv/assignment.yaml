@@ -1,6 +1,6 @@
 title: A replicated key-value store
-# `grade` gives a submission this much time for its build, and again for each stage.
-time-limit: 5m
+# `grade` gives up a build or a stage after this time, and leaves the mark empty.
+time-limit: 30m
 memory-mib: 256
 # A stage gives all its points if no seed fails, and otherwise none. A native program runs in real
 # time, so it gets fewer seeds.

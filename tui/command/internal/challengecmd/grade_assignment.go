@@ -53,7 +53,7 @@ type marks struct {
 	Student string `json:"student"`
 	// Sandbox is "wasi", "none", or "" if no program was found.
 	Sandbox string `json:"sandbox"`
-	// Points is the sum of all stages. It is nil if the submission has no sandbox and was not run, or if the test has failed by itself.
+	// Points is the sum of all stages. It is nil if the submission was not found or not run, or if its test could not be finished.
 	Points *int `json:"points"`
 	// Stages is empty if the submission has not been run.
 	Stages []stageMarks `json:"stages"`
@@ -117,14 +117,14 @@ const (
 	// gradingJobsMax is how many runs of five large nodes fit into that.
 	gradingJobsMax = 2
 	// gradingOverhead is the time that a stage may take besides its runs, and that the process has to end after a signal.
-	gradingOverhead = 2 * assignment.DefaultShrinkTime
+	gradingOverhead = 40 * time.Second
 )
 
 // gradeInAProcess has another process mark the submission flags.student. If that finds a way to exhaust the memory or
 // to loop forever, it costs no other student's marks.
 func gradeInAProcess(ctx context.Context, e *labcli.Env, a *assignment.Assignment, folder string, flags assignmentFlags) marks {
 	m := marks{Student: flags.student, Stages: []stageMarks{}}
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(1+2*len(a.Stages))*(a.TimeLimit+gradingOverhead)) // A slow run is repeated for its trace.
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(1+2*len(a.Stages))*(a.TimeLimit+gradingOverhead)) // Shrinking has the same limit.
 	defer cancel()
 	program, err := os.Executable()
 	arguments := []string{
@@ -161,8 +161,7 @@ func gradeProgram(ctx context.Context, e *labcli.Env, a *assignment.Assignment, 
 		}
 	}
 	if entry.Mode()&os.ModeSymlink != 0 {
-		m.Error = "the submission is a symbolic link, which might lead to another's"
-		return m, nil
+		return m, errors.New("the submission is a symbolic link, which might lead to another's")
 	}
 	root, err := os.OpenRoot(cmp.Or(folder, "."))
 	if err != nil {
@@ -171,8 +170,7 @@ func gradeProgram(ctx context.Context, e *labcli.Env, a *assignment.Assignment, 
 	defer root.Close()
 	submission, err := a.Find(root, name)
 	if err != nil {
-		m.Error = err.Error()
-		return m, nil
+		return m, err
 	}
 	if m.Sandbox = "wasi"; !submission.IsSandboxed {
 		if m.Sandbox = "none"; !flags.runsNative {
@@ -182,7 +180,7 @@ func gradeProgram(ctx context.Context, e *labcli.Env, a *assignment.Assignment, 
 	}
 	stages, err := a.Test(ctx, e.Lab, submission, assignment.Options{
 		Seed: flags.seed, IsGrading: true, Jobs: min(runtime.GOMAXPROCS(0), gradingJobsMax), Folder: filepath.Join(flags.keep, m.Student), CreateFile: cli.CreateFile,
-		ShrinkTime: assignment.DefaultShrinkTime,
+		ShrinkRuns: assignment.DefaultShrinkRuns,
 	})
 	if errors.As(err, new(*assignment.BuildError)) {
 		m.Error, err = err.Error(), nil

@@ -120,7 +120,8 @@ func (l *lab) testSubmission(ctx context.Context, path string, flags submissionF
 		l.Hint("note: %s runs in real time and on real files, so a seed does not repeat its run, and a missing fsync is not noticed", path)
 	}
 	options.Jobs, options.Folder, options.CreateFile, options.Progress = runtime.GOMAXPROCS(0), flags.keep, cli.CreateFile, l.updateProgress
-	if options.ShrinkTime = assignment.DefaultShrinkTime; !l.JSON {
+	options.ShrinkRuns = assignment.DefaultShrinkRuns
+	if !l.JSON {
 		fmt.Fprintln(l.Out, l.title(path, a.Title))
 		options.OnResult = l.printStage
 	}
@@ -193,6 +194,9 @@ func (l *lab) printLastStage(ctx context.Context, last *assignment.StageResult, 
 	result.Verdicts = []verdict.Verdict{f.Verdict}
 	l.printEvents(events, result)
 	l.printVerdict(f.Verdict)
+	if last.IsPartlyShrunk {
+		l.printParagraph(i18n.New("assignment.partly-shrunk", "Command", cli.CommandLine("shrink", f.Trace)))
+	}
 	fmt.Fprintln(l.Out)
 	l.printStepCommand(f.Verdict, f.Trace)
 	return nil
