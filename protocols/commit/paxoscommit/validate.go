@@ -16,7 +16,7 @@ func (n *Node) isWellFormed(message protocols.Message) bool {
 	case ProposePrepared:
 		return n.namesInstances(m.Transaction, m.Managers) && max(m.Watermark, m.FirstSeq) <= maxSeq
 	case Phase1a:
-		return n.namesInstances(m.Transaction, m.Managers)
+		return n.namesInstances(m.Transaction, m.Managers) && max(m.Watermark, m.FirstSeq) <= maxSeq
 	case Phase2a:
 		return n.namesInstances(m.Transaction, m.Managers)
 	case Decide:
