@@ -343,6 +343,15 @@ func TestPromisesNeedTheirAssumptions(t *testing.T) {
 	}
 }
 
+func TestLatencyIsThatOfTheNamedLeader(t *testing.T) {
+	row := summarizeScenario(t, `{name: moved, protocol: zab, regions: {west: 1, east: 2}, round-trips: {west <-> east: 80ms}, clients: [{at: east}],
+		workload: {random: {from: 1s, rate: 5/s}}, timeline: [{at: 5s, lead: west}], failures: {one: {at: 8s, crash: east1}}, until: 9s,
+		targets: {write-latency: 50ms}}`, 1).Rows[0]
+	if row.Targets.Status != verdict.Violated {
+		t.Error(row.Targets.Describe())
+	}
+}
+
 // Flexible Paxos survives the loss of one of two equal regions only if its leader is in the other.
 func TestVerdictNamesUntriedLeaders(t *testing.T) {
 	r := summarizeScenario(t, `{name: leaders, protocol: paxos, parameters: {q1: 3, q2: 2}, regions: {a: 2, b: 2}, round-trips: {a <-> b: 2ms},

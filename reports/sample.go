@@ -170,8 +170,10 @@ func (s *sample) hasOnlyLinkFaults() bool {
 // newSample returns a sample with the faults, the operations and the leader of a run. It removes from result.Faults the
 // handovers that precede the other faults, since those only place the leader.
 func newSample(result *runner.Result, seed uint64) *sample {
+	isLeaderPlaced := false
 	for len(result.Faults) > 1 && result.Faults[0].Kind == sim.FaultHandover {
 		result.Faults = result.Faults[1:]
+		isLeaderPlaced = true
 	}
 	s := &sample{
 		seed: seed, steps: result.Steps, faults: result.Faults, end: int64(result.Duration),
@@ -192,6 +194,9 @@ func newSample(result *runner.Result, seed uint64) *sample {
 	side := nodeSide(result, leader.Node, start)
 	if side == sideAll {
 		side = leader.Node
+	}
+	if isLeaderPlaced { // The earlier requests had another leader.
+		s.before.From = max(s.before.From, int64(leader.At))
 	}
 	s.leaderNode = id
 	s.leader = placeName(cmp.Or(result.Run.RegionOf(id), side))
