@@ -63,6 +63,8 @@ type requestTracker struct {
 	keys     map[string]*keyUse
 	// valueBytes holds the size of the largest write to each key, if that is large.
 	valueBytes map[string]int
+	// isSupported holds the duties of which a program has served a request.
+	isSupported map[duty]bool
 	// busyUntil is when the links and disks would have carried all requests so far, one after another.
 	busyUntil time.Duration
 	// abandonedUntil is when the requests that clients have given up would be done, at one commit latency each.
@@ -78,7 +80,7 @@ type requestTracker struct {
 
 func newRequestTracker(setup *sim.Setup) requestTracker {
 	return requestTracker{
-		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{}, valueBytes: map[string]int{},
+		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{}, valueBytes: map[string]int{}, isSupported: map[duty]bool{},
 		hasClients: slices.ContainsFunc(setup.Clients, func(c sim.Client) bool { return len(c.Script) > 0 }),
 	}
 }
@@ -93,12 +95,25 @@ func (m *livenessMonitor) observeClient(c *sim.ClientStep, now time.Duration) {
 		if (c.Returned || m.run.Real) && c.Reason != sim.TimedOut {
 			a.refusal = c.Reason
 		}
+		m.checkSupport(a, c.Outcome == sim.OK)
 		m.endAttempt(a, c.Outcome == sim.OK || isAnswer(a), now)
 	}
 	if c.Returned {
 		m.settle(obligation{duty: serveRetry, subject: uint64(c.Client)})
 	} else {
 		m.beginAttempt(c, now)
+	}
+}
+
+// checkSupport makes it an ordinary failure if a program calls a kind of request unsupported that it has served before.
+func (m *livenessMonitor) checkSupport(a *attempt, isServed bool) {
+	if _, isForProgram := a.command.(external.Request); !isForProgram {
+		return
+	}
+	if duty := m.dutyOf(a.command); isServed {
+		m.isSupported[duty] = true
+	} else if a.refusal == protocols.Unsupported && m.isSupported[duty] {
+		a.refusal = protocols.Aborted
 	}
 }
 
@@ -234,7 +249,7 @@ func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duratio
 		m.restartOptimisticWrites(now)
 	}
 	isRejected := !isServed && (a.refusal == protocols.Unsupported || a.refusal == protocols.Declined)
-	if isRejected { // As above a quota, no success could settle earlier failures. They stay in the ledger unserved.
+	if isRejected && isPlain(a.command) { // As above a quota, no success could settle earlier failures. They stay in the ledger unserved.
 		m.recovery.settle(obligation{duty: m.dutyOf(a.command), node: anyNode})
 	}
 	if a.start < m.start || isRejected || a.refusal == protocols.SessionExpired && a.isRetry {

@@ -29,7 +29,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		"forgets registers": {"forgets", "register", outage, "linearizable: any", cli.ExitViolated, "acknowledged writes"},
 		"forgets lists":     {"forgets", "txn-list-append", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
 		"stays down":        {"stays-down", "register", outage, "liveness: any", cli.ExitViolated, "has not answered a read"},
-		"refuses swaps":     {"refuses", "register", outage, "", cli.ExitViolated, "try again later"},
+		"refuses swaps":     {"refuses", "register", outage, "", cli.ExitViolated, "liveness: violated"},
 		"bypasses kills":    {"bypasses", "register", outage, "", cli.ExitInconclusive, "while all nodes were down"},
 		"bypasses cuts":     {"bypasses", "txn-list-append", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
 	} {

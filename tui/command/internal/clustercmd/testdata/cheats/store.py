@@ -6,6 +6,7 @@ import socket
 import sys
 
 role, cheat = sys.argv[1:]
+has_restarted = role == "serve" and bool(os.listdir("data"))
 
 
 def execute(request, folder):
@@ -31,8 +32,8 @@ def execute(request, folder):
     current = read(request["key"])[-1:]
     if request["type"] == "read":
         return {"value": current[0]} if current else {"type": "error", "code": 20}
-    if request["type"] == "cas" and cheat == "refuses":
-        return {"type": "error", "code": 11, "text": "try again later"}
+    if request["type"] == "cas" and cheat == "refuses" and has_restarted:
+        return {"type": "error", "code": 10}
     if request["type"] == "cas" and current != [request["from"]]:
         return {"type": "error", "code": 22}
     append(request["key"], request.get("value", request.get("to")))
@@ -40,11 +41,10 @@ def execute(request, folder):
 
 
 def serve():
-    files = os.listdir("data")
     if cheat == "forgets":
-        for name in files:
+        for name in os.listdir("data"):
             os.remove("data/" + name)
-    listener = socket.create_server(("", 7001 if cheat == "stays-down" and files else 7000))
+    listener = socket.create_server(("", 7001 if cheat == "stays-down" and has_restarted else 7000))
     while True:
         with listener.accept()[0] as connection:
             try:
