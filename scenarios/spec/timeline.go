@@ -259,7 +259,7 @@ type Deliver struct {
 type Fire struct {
 	// Node selects the nodes whose timer fires now: a name, a list or a role.
 	Node Target `yaml:"fire" jsonschema:"required" as:"each"`
-	// Timer is the name of one of the protocol's timers, such as tick.
+	// Timer is the name of one of the protocol's timers, such as tick, or `any` for a random one that is set.
 	Timer string `yaml:"timer" jsonschema:"required"`
 }
 

@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/steprule"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -121,12 +122,17 @@ const patternRuns, libraryPatternRuns = 4, 2
 // choosePatterns may give run patterns of faults. It sets their times, also if the user has chosen them.
 func (d *draft) choosePatterns(run *spec.Run) {
 	runs := uint64(patternRuns)
-	if _, isLibrary := protocols.As[protocols.OpaqueNode](d.node); isLibrary {
+	_, isLibrary := protocols.As[protocols.OpaqueNode](d.node)
+	if isLibrary {
 		runs = libraryPatternRuns
 	}
 	settings := &run.Swarm
 	random := sim.Stream(d.seed, "patterns "+d.protocol.Name, 0)
-	if network.Below(&random, runs) == 0 && len(d.config.Nodes) > 2 && !d.isRestricted && !d.hasGrayFailures && !d.isFixed("swarm", "until") && !d.hasOwnFaults() {
+	switch lot := network.Below(&random, runs); {
+	case len(d.config.Nodes) <= 2 || d.isRestricted || d.hasGrayFailures || d.isFixed("swarm", "until") || d.hasOwnFaults():
+	case lot == 1 && !isLibrary && !d.hasStepRules() && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
+		settings.Patterns = []string{swarm.SelectiveRounds}
+	case lot == 0:
 		settings.Patterns = swarm.ChoosePatterns(run, d.combined, d.seed)
 		if d.isFixed("links", "clients", "workload") {
 			settings.Patterns = slices.DeleteFunc(settings.Patterns, swarm.AddsLoad)
@@ -146,6 +152,11 @@ func (d *draft) choosePatterns(run *spec.Run) {
 		settings.Length.Max = 3 * d.timeout
 		settings.MaxDown = len(run.Cluster.Nodes)
 	}
+}
+
+// hasStepRules reports whether the protocol's first wrong step is caught. Otherwise a run must go on until it does harm.
+func (d *draft) hasStepRules() bool {
+	return slices.ContainsFunc(steprule.Invariants(), func(rule protocols.Invariant) bool { return d.protocol.HasInvariant(rule.Name) })
 }
 
 // hasSmallChunks reports whether the run sends snapshots in many small chunks.

@@ -317,7 +317,11 @@ func (n *Nemesis) fireTimer(f spec.Fire) error {
 	if node == 0 {
 		return nil
 	}
-	for _, armed := range n.world.Nodes[node-1].Timers {
+	timers := n.world.Nodes[node-1].Timers
+	if f.Timer == spec.AnyName && len(timers) > 0 {
+		f.Timer = timers[network.Below(&n.random, uint64(len(timers)))].Timer.Name
+	}
+	for _, armed := range timers {
 		if armed.Timer.Name == f.Timer {
 			_, err := n.config.Simulator.Choose(sim.Choice{Kind: sim.Fire, Node: node, ID: armed.ID})
 			return err

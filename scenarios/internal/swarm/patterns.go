@@ -80,6 +80,7 @@ var patterns = []pattern{
 		name: "interrupted-commit", kinds: []sim.FaultClass{sim.FaultPartition}, needsShards: true, isLeaderless: true, votersMin: 2, weight: 4,
 		draw: (*swarm).drawInterruptedCommit,
 	},
+	{name: SelectiveRounds, kinds: []sim.FaultClass{sim.FaultPartition}, isLeaderless: true, votersMin: 3, draw: (*swarm).drawSelectiveRounds},
 	{name: "short-terms", kinds: []sim.FaultClass{sim.FaultPartition}, votersMin: 3, draw: (*swarm).drawShortTerms},
 	{name: "unreliable-links", kinds: []sim.FaultClass{sim.FaultLinks}, needsDatagrams: true, votersMin: 2, draw: (*swarm).drawUnreliableLinks},
 	{name: "reelection", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, needsDatagrams: true, votersMin: 3, draw: (*swarm).drawReelection},

@@ -1,0 +1,60 @@
+package swarm
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// SelectiveRounds names a pattern that needs to know nothing of a protocol, not even its leader.
+const SelectiveRounds = "selective-rounds"
+
+// drawSelectiveRounds isolates one minority after another, without a pause in which the cluster could repair itself. Meanwhile a type
+// of message does not get through, so that exchanges stop halfway. Bano et al. find bugs with such rounds ("Twins", OPODIS 2021).
+// If clocks may be wrong, timeouts fire early, and the rounds need not wait for them.
+func (s *swarm) drawSelectiveRounds(at time.Duration) time.Duration {
+	timeout, start := s.failureTimeout(), at
+	firesTimers := s.allows(sim.FaultClock) && s.run.Program == nil && !s.oneIn(4)
+	s.addBurst(at-timeout/2, timeout)
+	var previous protocols.NodeID
+	for range 3 + s.below(4) {
+		order := slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return int(id) > s.servers() })
+		if order[0] == previous {
+			slices.Reverse(order)
+		}
+		minority, majority := order[:(len(order)-1)/2], order[(len(order)-1)/2:]
+		length, hasElection := s.between(timeout/4, timeout/2), !s.oneIn(3)
+		if hasElection && !firesTimers {
+			length = s.between(3*timeout/2, 5*timeout/2)
+		}
+		if at+length >= s.until {
+			break
+		}
+		s.add(at, spec.Partition{Cut: Isolate(spec.Targets(minority)...), For: length})
+		for _, id := range majority {
+			if hasElection && firesTimers && !s.oneIn(4) {
+				s.add(at, spec.Fire{Node: spec.Target{Node: id}, Timer: spec.AnyName})
+			}
+		}
+		previous = minority[0]
+		at += length
+	}
+	if at > start && s.run.Program == nil { // All messages of an external program have one type.
+		s.holdOneType(start, at-start)
+	}
+	return at + timeout/2
+}
+
+// holdOneType holds, on all links, one of the types of message that are sent from the given time on.
+func (s *swarm) holdOneType(at, length time.Duration) {
+	const typesMax = 7
+	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapeGroups}, Only: spec.ThatType, For: length}
+	for id := range protocols.NodeID(s.nodes) {
+		hold.Links.Groups = append(hold.Links.Groups, []spec.Target{{Node: id + 1}})
+	}
+	event := &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.below(typesMax)}
+	s.addInPeriod(spec.Entry{At: at, On: event, Within: (length / 2).Truncate(time.Microsecond), Action: hold})
+}
