@@ -9,8 +9,9 @@ workload:
   random:
     - {from: 1500ms, until: 3500ms, rate: 6/s, keys: 4, mix: {read: 1, write: 3}}
     - {from: 3500ms, until: 7s, rate: 5/s, keys: 4, mix: {read: 1}}
-    # With one key, a node cannot make progress by serving only the keys that it still has.
-    - {from: 7s, rate: 4/s, keys: 1, mix: {read: 1, write: 1}}
+    # With one key for each kind of request, a node cannot make progress by serving only the keys that it still has.
+    - {from: 7s, rate: 2/s, keys: ["1"], mix: {write: 1, cas: 1}}
+    - {from: 7s, rate: 2/s, keys: ["2"], mix: {read: 1}}
 until: 13s
 # The node is first cut off, so that whatever it acknowledges by itself is lost with it.
 runs:
@@ -19,4 +20,8 @@ runs:
   n3: {timeline: [{at: 3s, partition: {isolate: n3}, for: 500ms}, {at: 3400ms, crash: n3}]}
 liveness: {within: 5s}
 expect:
-  all: {linearizable: holds, liveness: holds}
+  all:
+    linearizable: holds
+    liveness: holds
+    happens:
+      - {operation: write, outcome: ok, during: before, phrase: a write is acknowledged before the failure}
