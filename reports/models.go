@@ -46,9 +46,13 @@ func modelHierarchy(withIsolation bool) []Model {
 		}
 	}
 	for i := range models {
-		models[i].Statement = find(property.All(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Statement
+		models[i].Statement = definitionOf(models[i].Name).Statement
 	}
 	return models
+}
+
+func definitionOf(model string) *invariant.Description {
+	return find(property.All(), func(d *invariant.Description) bool { return d.Name == model })
 }
 
 // checkModels checks a history against each consistency model or isolation level, with a limit on

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
-	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
@@ -32,7 +31,7 @@ func (r *Report) modelTable() section {
 	t := section{Class: "models", Title: i18n.New("report.heading.models"), Note: i18n.New("report.note.models"), Columns: columns("protocol")}
 	for _, m := range r.Models {
 		t.Columns = append(t.Columns, modelName(m.Name))
-		statement := invariant.Description{Name: m.Name, Statement: m.Statement}.Describe()
+		statement := definitionOf(m.Name).Describe()
 		t.Items = append(t.Items, item{Term: modelName(m.Name), Text: statement})
 	}
 	for i := range r.Rows {

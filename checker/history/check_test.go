@@ -187,7 +187,7 @@ func hardHistory() History {
 	for i, value := range []string{"p", "q", "p", "q", "p"} { // Only a search finds that there is one write too few.
 		history = append(history, read(100+i, 51, value, int64(6+2*i), int64(7+2*i)))
 		if i > 0 {
-			history = append(history, write(110+i, uint64(60+i), value, 5, 20))
+			history = append(history, write(110+i, uint64(60+i), value, 2, 20)) // The history never falls quiet.
 		}
 	}
 	return history
