@@ -22,8 +22,9 @@ import (
 func planFinalReads(run *spec.Run, seed uint64) {
 	*run = workload.Generate(*run, seed)
 	settle := checker.FinalSettleTime(new(runner.Expectations(run)), run.Deadline)
-	at := max(run.Until+time.Millisecond, min(runner.LastFaultEnd(run), run.Until)+settle)
-	if workload.AddFinalReads(run, at) {
+	faultsEnd := min(runner.LastFaultEnd(run), run.Until)
+	at := max(run.Until+time.Millisecond, faultsEnd+settle)
+	if workload.AddFinalReads(run, faultsEnd, at) {
 		run.Foreign.FinalReadsAt = at
 	}
 }
@@ -63,25 +64,40 @@ func (b *backend) playFinalReads(ctx context.Context) error {
 }
 
 func (b *backend) runFinalReader(ctx context.Context, c *sim.Client) {
-	if tcp.Sleep(ctx, c.Script[0].At-b.now()) {
-		client := b.connect(ctx, c, adminapi.RetryOptions{AttemptTimeout: c.Timeout})
-		b.runClient(ctx, c, retryingReader{client, cmp.Or(b.config.Run.Liveness, defaultRecoveryLimit)}, &sim.ClientStep{})
+	if !tcp.Sleep(ctx, c.Script[0].At-b.now()) {
+		return
 	}
+	reader := &retryingReader{
+		Client:    b.connect(ctx, c, adminapi.RetryOptions{AttemptTimeout: c.Timeout}),
+		limit:     cmp.Or(b.config.Run.Liveness, defaultRecoveryLimit),
+		checkPort: func() error { return b.checkForeignPort(ctx, c.Contacts[0]) },
+	}
+	b.runClient(ctx, c, reader, &sim.ClientStep{})
 }
 
 // retryingReader repeats a read until it succeeds, or a time is up. A read changes nothing, so all attempts count as one operation.
 type retryingReader struct {
 	Client
 	limit time.Duration
+	// checkPort must succeed once, because a client program may ask another node than its own.
+	checkPort  func() error
+	isPortOpen bool
 }
 
 // Do implements Client.
-func (r retryingReader) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
+func (r *retryingReader) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
 	deadline := time.Now().Add(r.limit)
 	for {
-		result, err := r.Client.Do(ctx, command)
+		result, err := r.attempt(ctx, command)
 		if err == nil || errors.Is(err, foreign.ErrMisbehaves) || time.Now().After(deadline) || !tcp.Sleep(ctx, retryInterval) {
 			return result, err
 		}
 	}
+}
+
+func (r *retryingReader) attempt(ctx context.Context, command protocols.Command) (protocols.Result, error) {
+	if r.isPortOpen = r.isPortOpen || r.checkPort() == nil; !r.isPortOpen {
+		return nil, foreign.Refusal("the node does not serve at its port")
+	}
+	return r.Client.Do(ctx, command)
 }

@@ -11,10 +11,10 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// AddFinalReads adds a client at each node, which reads every key that the script writes, from the given time on. run must be a
+// AddFinalReads adds a client at each node, which reads every key that the script writes, from the time at on. run must be a
 // result of Generate. It reports false, and changes nothing, unless the script writes registers or has Maelstrom's transactions.
-func AddFinalReads(run *spec.Run, at time.Duration) bool {
-	script := withUniqueKeys(run.Script, run.Until)
+func AddFinalReads(run *spec.Run, faultsEnd, at time.Duration) bool {
+	script := withUniqueKeys(run.Script, faultsEnd)
 	reads := readsOfWrittenKeys(script)
 	if reads == nil {
 		return false
@@ -35,23 +35,28 @@ func AddFinalReads(run *spec.Run, at time.Duration) bool {
 	return true
 }
 
-// withUniqueKeys returns a script in which some writes are followed by one to a key that nothing else writes. The next write to a busy
-// register would hide the loss of the one before.
+// withUniqueKeys returns a script in which some updates before the given time are repeated on a key that is never changed again. The next
+// write to a busy register would hide the loss of the one before.
 func withUniqueKeys(script []spec.Operation, until time.Duration) (extended []spec.Operation) {
 	const (
 		intervalMin = 100 * time.Millisecond
 		keysMax     = 2000
-		firstKey    = 1_000_000_000 // It is above all generated keys and values, and fits into 32 bits.
+		firstKey    = 1_000_000_000 // It is above all generated keys, and fits into 32 bits.
 	)
 	interval := max(intervalMin, until/keysMax)
 	var next time.Duration
 	for i, o := range script {
 		extended = append(extended, o)
-		if o.Kind == spec.Write && o.At >= next {
-			key := strconv.Itoa(firstKey + i)
-			extended = append(extended, spec.Operation{At: o.At, Client: o.Client, Kind: spec.Write, Key: key, Value: key})
-			next = o.At + interval
+		if o.Kind != spec.Write && o.Kind != spec.CAS || o.At < next || o.At >= until {
+			continue
 		}
+		first := spec.Operation{At: o.At, Client: o.Client, Kind: spec.Write, Key: strconv.Itoa(firstKey + i), Value: "1"}
+		second := spec.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: first.Key, Value: "2"}
+		if o.Kind == spec.CAS {
+			second.Expect = first.Value
+		}
+		extended = append(extended, first, second)
+		next = o.At + interval
 	}
 	return extended
 }
