@@ -183,7 +183,8 @@ type Guarantees struct {
 	// Conditional lists the properties that it promises only if all faults are of the kinds in
 	// ToleratedFaults, and links and disks are fast compared with a tick.
 	Conditional []string
-	// ToleratedFaults lists the kinds of fault under which the Conditional properties hold.
+	// ToleratedFaults lists the kinds of fault under which the Conditional properties hold, such as "crash" and
+	// "partition". If there are no such properties, a list that is not empty names the only faults that generated runs get.
 	ToleratedFaults []string
 	// NeedsClocks is true if safety depends on clocks, as it does with leases. Clocks then never
 	// jump, and drift by at most DriftMax.
@@ -268,6 +269,11 @@ func Find(list []Protocol, name string) (Protocol, bool) {
 		}
 	}
 	return Protocol{}, false
+}
+
+// LimitsFaults reports whether the protocol promises nothing under other faults than g.ToleratedFaults.
+func (g *Guarantees) LimitsFaults() bool {
+	return len(g.ToleratedFaults) > 0 && len(g.Conditional) == 0
 }
 
 // AllCheckModels returns l.CheckModels, followed by l.DeepCheckModels.

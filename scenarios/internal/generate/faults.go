@@ -129,7 +129,8 @@ func (d *draft) choosePatterns(run *spec.Run) {
 	settings := &run.Swarm
 	random := sim.Stream(d.seed, "patterns "+d.protocol.Name, 0)
 	switch lot := network.Below(&random, runs); {
-	case len(d.config.Nodes) <= 2 || d.isRestricted || d.hasGrayFailures || d.isFixed("swarm", "until") || d.hasOwnFaults():
+	case len(d.config.Nodes) <= 2, d.isRestricted && !d.guarantees.LimitsFaults():
+	case d.hasGrayFailures || d.isFixed("swarm", "until") || d.hasOwnFaults():
 	case lot == 1 && !isLibrary && !d.hasStepRules() && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
 		settings.Patterns = []string{swarm.SelectiveRounds}
 	case lot == 0:

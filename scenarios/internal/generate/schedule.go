@@ -66,6 +66,7 @@ func (d *draft) drawSchedule() {
 	d.drawLongerTick()
 	d.timeout = d.protocol.Timeouts.Unit(d.config.Parameters, d.config.Tick)
 	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
+	d.isRestricted = d.isRestricted || d.guarantees.LimitsFaults() && !d.isFixed("swarm.faults")
 	d.chooseOwnFaults()
 	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && !d.isLong() && !d.isFixed("liveness") && d.oneIn(5)
 	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults", "swarm.patterns") &&

@@ -219,6 +219,7 @@ command.check.omitted-faults: "Not explored: {{.Faults}}. `quorumlab run` inject
 command.check.unexplored: "Not explored: {{.Gaps}}."
 command.check.gap: "add --set {{.Setting}} to explore {{.Text}}"
 command.check.selected-run: "checking the run {{.Run}}; use --run to check {{.Others}} instead"
+command.check.grown: "the protocol declares no bounds, so they were raised for as long as a search had at most {{.States}} (--max-states); too large were: {{.Bounds}}"
 command.order.breadth: "breadth first"
 command.order.depth: "depth first"
 command.reduction.symmetry: "symmetry"

@@ -169,6 +169,7 @@ command.check.omitted-faults: "未探索：{{.Faults}}。`quorumlab run` 会注�
 command.check.unexplored: "未探索：{{.Gaps}}。"
 command.check.gap: "加上 --set {{.Setting}} 可探索{{.Text}}"
 command.check.selected-run: "正在检查运行 {{.Run}}；可用 --run 改为检查 {{.Others}}"
+command.check.grown: "协议没有声明界限，因此逐步放宽，直到一次搜索超过 {{.States}}（--max-states）；过大的有：{{.Bounds}}"
 command.order.breadth: "广度优先"
 command.order.depth: "深度优先"
 command.reduction.symmetry: "对称性"

@@ -183,6 +183,8 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	var result *scenarios.CheckResult
 	if scenario != nil {
 		result, err = l.Check(ctx, scenario, options)
+	} else if l.declaresNoBounds(name) && !flags.describesOneSearch() {
+		result, err = l.checkGrowing(ctx, model, options)
 	} else {
 		result, err = l.CheckModel(ctx, model, options)
 	}
@@ -191,6 +193,22 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	}
 	// With a result, err can only be an interrupt.
 	return cmp.Or(l.showCheck(result, flags), err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{result.Status()})))
+}
+
+// declaresNoBounds reports whether name is that of a protocol which leaves the bounds of its search to the lab.
+func (l *lab) declaresNoBounds(name string) bool {
+	protocol, err := l.Catalog.Lookup(name)
+	return err == nil && protocol.Lab.CheckBounds == nil
+}
+
+// checkGrowing searches with growing bounds, and says which were too large.
+func (l *lab) checkGrowing(ctx context.Context, model *explore.Definition, options scenarios.CheckOptions) (*scenarios.CheckResult, error) {
+	result, tooLarge, err := l.CheckGrowing(ctx, model, options)
+	if l.Progress.Clear(); tooLarge != nil {
+		states := labcli.Count("command.count.states", cmp.Or(options.Search.MaxStates, scenarios.DefaultGrowingStates))
+		l.Hint("%s", l.Text(i18n.New("command.check.grown", "States", states, "Bounds", i18n.List(tooLarge...))))
+	}
+	return result, err
 }
 
 // checkSmallModels calls search with the index of each of a protocol's small models, and prints
