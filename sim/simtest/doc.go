@@ -9,7 +9,8 @@
 //	-- output --   the expected result; go test -update rewrites it
 //
 // A protocol's external test package runs all files with [Run]. Each script is executed twice, and
-// both runs must give the same output and the same final state.
+// both runs must give the same output and the same final state. After every step, the invariants that the
+// protocol defines by a predicate or a watcher must hold, except those that depend on time.
 //
 // # Setup
 //
@@ -17,6 +18,7 @@
 //	members: n1 n2           the initial voters (must follow nodes); default all
 //	clients: alice bob       a count or names; default c1 c2 c3
 //	seed: 1
+//	violates: one-value      the invariants that the script must violate; default none
 //	reads: local             any other key is a parameter of the protocol
 //
 // A tick is 100ms. While time passes, a packet takes 1ms to 5ms and an fsync 1ms to 4ms, and a

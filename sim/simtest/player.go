@@ -25,6 +25,9 @@ type player struct {
 	// verbosity is the word with which the current line asks for more output ("closely") or less
 	// ("quietly"), or "" if it has neither.
 	verbosity string
+	// invariants holds those that are checked, and violates names those that the script is to violate.
+	invariants []*ownInvariant
+	violates   []string
 	// muted suppresses all output.
 	muted bool
 	// notes holds the milestones that nodes have reported since the script began, or since its last

@@ -100,6 +100,7 @@ func executeScript(protocol protocols.Protocol, file string, content []byte) (ou
 				read = p.executeLine
 			case line != "":
 				read(line)
+				p.checkInvariants()
 			}
 		})
 		if failure == nil {
@@ -114,5 +115,5 @@ func executeScript(protocol protocols.Protocol, file string, content []byte) (ou
 	if p.text.Len() == 0 {
 		return "", "", []error{fmt.Errorf("%s: there is no script", file)}
 	}
-	return p.text.String(), string(p.setup.Codec.Canonical(p.sim.World.State)), problems
+	return p.text.String(), string(p.setup.Codec.Canonical(p.sim.World.State)), append(problems, p.missingViolations(file)...)
 }

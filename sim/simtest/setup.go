@@ -43,6 +43,8 @@ func (p *player) applySetting(line string) {
 		p.setup.Names = parseNames(words, "n")
 	case key == "members":
 		p.setup.Members = slices.Sorted(slices.Values(p.nodes(words)))
+	case key == "violates":
+		p.violates = words
 	case key == "seed":
 		p.seed = uint64(parseNumber(strings.TrimSpace(value)))
 	case key == "clients":
@@ -55,7 +57,7 @@ func (p *player) applySetting(line string) {
 	case parameter:
 		p.setup.Parameters[key] = strings.TrimSpace(value)
 	default:
-		keys := append(slices.Sorted(maps.Keys(p.setup.Parameters)), "nodes", "members", "clients", "seed")
+		keys := append(slices.Sorted(maps.Keys(p.setup.Parameters)), "nodes", "members", "clients", "seed", "violates")
 		fail("no setting or parameter %q: %s", key, hint.For(key, keys))
 	}
 }
@@ -93,4 +95,8 @@ func (p *player) startSimulator() {
 		StreamTimeout: 15 * time.Second, DialTimeout: 10 * time.Millisecond, AuditEvery: 1,
 	})
 	p.sim.Watch(p)
+	p.invariants = ownInvariants(p.setup.Protocol)
+	for _, invariant := range p.invariants {
+		p.sim.Watch(invariant)
+	}
 }
