@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"quorumlab/protocols"
@@ -82,6 +83,9 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 		if config.Parameters[ProceduresParameter] == "" {
 			g.Extra = append(g.Extra, "zookeeper-model")
 		} else { // The operator may stop the service, and has invariants of its own.
+			if slices.Contains(g.Waived, "liveness") { // Proposers that duel forever, for example, decide no withdrawal either.
+				g.Waived = append(g.Waived, "procedure-ends")
+			}
 			g.Waived = append(g.Waived, "liveness", "convergence")
 		}
 		// A server sends a probe in each tick.
