@@ -365,3 +365,18 @@ func TestVerdictNamesUntriedLeaders(t *testing.T) {
 		t.Errorf("the heading is %s", title)
 	}
 }
+
+func TestBriefFiguresClaimNoFalseBound(t *testing.T) {
+	figureOf := func(least, median, most float64) *Figure {
+		f := new(Figure)
+		f.Min, f.Max = least, most
+		f.Median = median
+		return f
+	}
+	if got := figureOf(97.5, 100, 100).describePercent(); got.Text != "97–100%" {
+		t.Errorf("the share is %s", got)
+	}
+	if got := figureOf(9000, 9500, 10_000).describeLongest(); !got.Equal(figureOf(10_000, 10_000, 10_000).describeTime()) {
+		t.Errorf("the longest time is %s", got)
+	}
+}

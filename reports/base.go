@@ -75,9 +75,9 @@ func (r *ReplicaReport) describeDivergence() i18n.Message {
 	case r.DivergentKeys.Max == 0:
 		return i18n.New("report.base.no-divergence")
 	case r.IsDivergenceOpen:
-		return i18n.New("report.base.divergence-open", "Percent", r.DivergentKeys.describePercent(), "Time", r.Divergence.describeTime())
+		return i18n.New("report.base.divergence-open", "Percent", r.DivergentKeys.describePercent(), "Time", r.Divergence.describeLongest())
 	}
-	return i18n.New("report.base.divergence", "Percent", r.DivergentKeys.describePercent(), "Time", r.Divergence.describeTime())
+	return i18n.New("report.base.divergence", "Percent", r.DivergentKeys.describePercent(), "Time", r.Divergence.describeLongest())
 }
 
 func (r *ReplicaReport) describeConvergence() i18n.Message {

@@ -162,6 +162,9 @@ func (f *Figure) describeBriefly(format func(float64) string, tolerance float64)
 }
 
 func (f *Figure) describePercent() i18n.Message {
+	if f != nil && f.Median == 100 && f.Min < 100 && !f.varies(0) { // "100%" would claim that no run had less.
+		return i18n.Plain(fmt.Sprintf("%d–100%%", int(f.Min)))
+	}
 	return f.describeBriefly(func(percent float64) string { return formatWholePercent(percent / 100) }, 0)
 }
 
@@ -172,6 +175,13 @@ func (f *Figure) describeCount() i18n.Message {
 // describeMillis and describeSeconds describe a time that was measured in milliseconds, without the unit.
 func (f *Figure) describeMillis() i18n.Message  { return f.describeBriefly(formatBriefly, 1) }
 func (f *Figure) describeSeconds() i18n.Message { return f.describeBriefly(formatSeconds, 0) }
+
+// describeLongest is describeTime for use after "up to": a single number is the maximum, and not the median.
+func (f *Figure) describeLongest() i18n.Message {
+	longest := *f
+	longest.Median = f.Max
+	return longest.describeTime()
+}
 
 // describeTime describes a time that was measured in milliseconds, with the unit that suits it. f must not be nil.
 func (f *Figure) describeTime() i18n.Message {
