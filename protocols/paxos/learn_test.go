@@ -1,6 +1,8 @@
 package paxos
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -42,5 +44,26 @@ func TestChosenValuesInALinkAreNotSentAgain(t *testing.T) {
 	first := countSent(1)
 	if overlapping, next := countSent(2), countSent(first+1); first < 2 || overlapping > 0 || next == 0 {
 		t.Errorf("the replies have %d, %d and %d values", first, overlapping, next)
+	}
+}
+
+// A lagging node votes in a late slot before it learns the earlier ones. While that vote is retained, so are all records after it.
+func TestJournalOfALaggingNodeStaysWithinItsDeclaredLength(t *testing.T) {
+	const interval, retained, lateSlot = 10, 8, 13
+	parameters := map[string]string{"snapshot": strconv.Itoa(interval), "retain": strconv.Itoa(retained)}
+	c := newCluster(t, parameters)
+	n := c.nodes[2]
+	c.receive(2, 1, Accept{Ballot: n.Promised, First: lateSlot, Values: []protocols.Record{Noop{}}})
+	var lengths []int
+	for slot := uint64(1); slot < 5*interval; slot++ {
+		c.receive(2, 1, Learn{First: slot, Lineage: n.Lineage, Ballots: []Ballot{n.Promised}, Values: []protocols.Record{Noop{}}, Chosen: slot})
+		lengths = append(lengths, int(n.Storage.Next-n.Storage.First))
+	}
+	declared := guarantees(protocols.Config{Parameters: parameters}).LengthsMax
+	if peak := slices.Max(lengths); peak <= declared["Log.Entries"] || peak > declared["Disk.Log"] {
+		t.Errorf("the journal has up to %d records, but the declared lengths are %v", peak, declared)
+	}
+	if last := lengths[len(lengths)-1]; last > declared["Log.Entries"] {
+		t.Errorf("the journal has not shrunk: %v", lengths)
 	}
 }
