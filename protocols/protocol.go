@@ -227,9 +227,10 @@ type Guarantees struct {
 	// between two repairs, the nodes serve again without the write, so linearizability is not
 	// promised. It is 0 if the nodes would wait for the lost data instead.
 	CopiesMin int
-	// WaivedAfterRollback lists the properties that are not promised once a disk has been replaced by
-	// an older copy, because the nodes may fail to notice that.
-	WaivedAfterRollback []string
+	// KeptAfterRollback is for nodes that may fail to notice that a disk was replaced by an older copy. It lists the
+	// invariants that hold nevertheless. If it is not empty, no other invariant is promised after such a fault, not even
+	// an application's, and neither are consistency models and convergence.
+	KeptAfterRollback []string
 	// LengthsMax is for a protocol that lists "bounded-cost" in Extra. It says how long the settings let a
 	// node's logs grow between two snapshots. They may be longer while the node lacks a quorum, or a peer catches
 	// up. A key has the form Type.Field, and "Disk.Log" stands for the records on disk.

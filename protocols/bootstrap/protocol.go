@@ -76,9 +76,8 @@ func wrap(name string, inner protocols.Protocol) protocols.Protocol {
 		g.ToleratesGrayFailures = false // The first start needs every member.
 		// A node that reaches no peer with evidence of its rollback votes as if its disk were intact. The
 		// invariants of this package say what is guaranteed nevertheless.
-		g.WaivedAfterRollback = []string{"linearizable", "strict-serializable", "convergence"}
-		for _, invariant := range inner.Lab.Invariants {
-			g.WaivedAfterRollback = append(g.WaivedAfterRollback, invariant.Name)
+		for _, invariant := range invariants(!inner.SupportsLearners) {
+			g.KeptAfterRollback = append(g.KeptAfterRollback, invariant.Name)
 		}
 		return g
 	}

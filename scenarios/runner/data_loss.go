@@ -26,8 +26,10 @@ func FitDataLoss(run *spec.Run, protocol protocols.Protocol, guarantees protocol
 		if fault.Unnoticed {
 			waived = append(waived, brokenByUnnoticedRollback(protocol, guarantees)...)
 		}
-		if fault.Older > 0 {
-			waived = append(waived, guarantees.WaivedAfterRollback...)
+		if fault.Older > 0 && len(guarantees.KeptAfterRollback) > 0 {
+			isKept := func(name string) bool { return slices.Contains(guarantees.KeptAfterRollback, name) }
+			waived = append(waived, slices.DeleteFunc(safetyProperties(protocol, guarantees), isKept)...)
+			waived = append(waived, property.Convergence)
 		}
 		if guarantees.CopiesMin == 1 {
 			waived = append(waived, property.Linearizable)
@@ -57,12 +59,19 @@ func FitDataLoss(run *spec.Run, protocol protocols.Protocol, guarantees protocol
 
 // brokenByUnnoticedRollback returns the properties that need not hold once a quorum has forgotten what it has decided.
 func brokenByUnnoticedRollback(protocol protocols.Protocol, guarantees protocols.Guarantees) []string {
-	names := []string{property.Linearizable, property.StrictestIsolation()}
-	for _, invariant := range protocol.Lab.Invariants {
-		names = append(names, invariant.Name)
-	}
+	names := safetyProperties(protocol, guarantees)
 	if !guarantees.DetectsDivergence {
 		names = append(names, property.Liveness, property.Convergence, property.BoundedCost)
+	}
+	return names
+}
+
+// safetyProperties returns the consistency models of a protocol, its invariants and those of its applications.
+func safetyProperties(protocol protocols.Protocol, guarantees protocols.Guarantees) []string {
+	names := append([]string{property.Linearizable, property.StrictestIsolation()}, guarantees.Extra...)
+	names = slices.DeleteFunc(names, func(name string) bool { return name == property.BoundedCost })
+	for _, invariant := range protocol.Lab.Invariants {
+		names = append(names, invariant.Name)
 	}
 	return names
 }

@@ -26,6 +26,9 @@ func TestSwarmWaivesWhatADataLossMayViolate(t *testing.T) {
 		{"quorumstore\nparameters: {n: 3, r: 2, w: 2}", "linearizable", never},
 		{"bootstrap", "leader-completeness", rollsBack},
 		{"bootstrap", "rollback-detected", never},
+		{"bootstrap-zookeeper\napplications: {operator: [o1]}", "procedure-atomic", rollsBack},
+		{"bootstrap-zookeeper\napplications: {fuzzer: [f1]}", "zookeeper-model", rollsBack},
+		{"zookeeper\napplications: {operator: [o1]}", "procedure-atomic", never},
 		{"raft", "leader-completeness", never},
 	} {
 		text := "name: loss\nprotocol: " + test.protocol + "\nuntil: 20s\nswarm: {faults: [disk]}\nexpect: {all: {linearizable: holds}}\n"
