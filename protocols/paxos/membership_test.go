@@ -19,3 +19,17 @@ func TestRepairedWaitsForEveryConfiguration(t *testing.T) {
 		}
 	}
 }
+
+func TestAppliedChangeIsAnsweredHoweverLateItTakesEffect(t *testing.T) {
+	c := newCluster(t, nil)
+	n := c.nodes[2]
+	n.Writes = []PendingWrite{{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}, Submitted: true, ReplyAfter: n.Chosen + 1}}
+	for range 10 * n.requestTimeout() {
+		n.clientsOnTick(0, &protocols.Effects{})
+	}
+	n.Chosen++
+	var out protocols.Effects
+	if n.finishWrites(&out); len(out) != 1 {
+		t.Errorf("the effects are %v, want the reply", out)
+	}
+}
