@@ -97,15 +97,23 @@ func (s *shape) equalElements(p, q unsafe.Pointer, depth int) bool {
 	return true
 }
 
-// equalMaps is equal for two maps. It compares their encodings, in which the entries are sorted.
+// equalMaps is equal for two maps. Two keys have the same encoding only if they are equal in Go; see checkKey.
 func (s *shape) equalMaps(a, b reflect.Value, depth int) bool {
 	if a.Len() != b.Len() {
 		return false
 	}
-	room := scratchBuffers.Get().(*[]byte)
-	defer scratchBuffers.Put(room)
-	*room = s.appendMap((*room)[:0], a, depth)
-	middle := len(*room)
-	*room = s.appendMap(*room, b, depth)
-	return bytes.Equal((*room)[:middle], (*room)[middle:])
+	x, y := s.getScratch(), s.getScratch()
+	defer s.putScratch(x)
+	defer s.putScratch(y)
+	for x.walk.Reset(a); x.next(); {
+		other := b.MapIndex(x.key)
+		if !other.IsValid() {
+			return false
+		}
+		y.elem.Set(other)
+		if !s.elem.equal(x.elem.Addr().UnsafePointer(), y.elem.Addr().UnsafePointer(), deeper(depth)) {
+			return false
+		}
+	}
+	return true
 }
