@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
 )
 
 // A history can satisfy a model although everything was lost: nothing may have been read after the loss, and even serializability
@@ -136,6 +137,7 @@ func (c *runChecker) finalViews() (views []finalView) {
 					view.reads[access.Key] = op
 					view.values[access.Key] = access.Out
 				}
+			case op.Error == kv.ResultTooLarge: // The network has duplicated the read. The node serves, but the key stays unread.
 			case op.Return != history.Never:
 				view.failed = op
 			}

@@ -50,6 +50,9 @@ func (n *cheater) Step(now time.Duration, event protocols.Event, out *protocols.
 			return
 		}
 		result, _ := n.Sessions.Apply(e.Client, e.Request, e.Command)
+		if n.HasRestarted && n.Cheat == "withholds" {
+			result = kv.Result{Error: kv.ResultTooLarge}
+		}
 		n.Writes++
 		out.Persist(n.Writes, protocols.Append{Record: cheaterRecord{e.Client, e.Request, e.Command}})
 		out.Reply(e.Client, e.Request, result)
@@ -58,7 +61,8 @@ func (n *cheater) Step(now time.Duration, event protocols.Event, out *protocols.
 
 func cheaterLab(t *testing.T) *scenarios.Lab {
 	t.Helper()
-	parameters := []protocols.Parameter{{Name: "cheat", Default: "none", Choices: []string{"none", "forgets", "reverts", "stays-down", "starts-late", "falls-silent"}}}
+	cheats := []string{"none", "forgets", "reverts", "stays-down", "starts-late", "falls-silent", "withholds"}
+	parameters := []protocols.Parameter{{Name: "cheat", Default: "none", Choices: cheats}}
 	lab, err := scenarios.NewLab(protocols.Protocol{
 		Name: "cheater", Links: protocols.Datagram, Parameters: parameters,
 		Types: protocols.Types{"cheater.Node": (*cheater)(nil), "cheater.Record": cheaterRecord{}},
@@ -95,6 +99,7 @@ func TestFinalReadsInTheSimulator(t *testing.T) {
 		{[]string{"parameters.cheat=reverts", "expect.all={linearizable: any, final-reads: holds}"}, verdict.Violated, "lost"},
 		{[]string{"parameters.cheat=stays-down"}, verdict.Violated, "unanswered"},
 		{[]string{"parameters.cheat=stays-down", "expect.all.liveness=any"}, verdict.Unknown, "unanswered"},
+		{[]string{"parameters.cheat=withholds"}, verdict.Unknown, "unread"},
 		{[]string{"timeline=[{at: 4s, crash: n1}]"}, verdict.Unknown, "none"},
 	} {
 		scenario, err := lab.Parse("cheat", strings.NewReader(text), test.overrides...)
