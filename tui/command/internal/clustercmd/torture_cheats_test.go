@@ -26,6 +26,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		says                            string
 	}{
 		"honest":            {"none", "register", outage, "final-reads: holds", cli.ExitOK, "final-reads: holds"},
+		"forgets unharmed":  {"forgets", "register", "timeline=[]", "", cli.ExitOK, "the nodes were never all down at once"},
 		"forgets registers": {"forgets", "register", outage, "linearizable: any", cli.ExitViolated, "acknowledged writes"},
 		"forgets lists":     {"forgets", "txn-list-append", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
 		"stays down":        {"stays-down", "register", outage, "", cli.ExitViolated, "has not answered a read"},
