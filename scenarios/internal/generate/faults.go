@@ -118,7 +118,7 @@ func sortKey(entry spec.Entry) time.Duration {
 
 // One run in patternRuns has patterns in place of independent faults. Of an adapted library only the outcome
 // is seen, and no rule is checked at its steps, so a bug shows only if the run goes on to exploit it. It
-// therefore gets patterns in one run of libraryPatternRuns.
+// therefore gets patterns in one run of libraryPatternRuns. A new protocol without step rules gets them in two further runs of patternRuns.
 const patternRuns, libraryPatternRuns = 4, 2
 
 // choosePatterns may give run patterns of faults. It sets their times, also if the user has chosen them.
@@ -128,13 +128,16 @@ func (d *draft) choosePatterns(run *spec.Run) {
 	if isLibrary {
 		runs = libraryPatternRuns
 	}
+	isNew := !isLibrary && !runner.HasStepRules(d.protocol)
 	settings := &run.Swarm
 	random := sim.Stream(d.seed, "patterns "+d.protocol.Name, 0)
 	switch lot := network.Below(&random, runs); {
 	case len(d.config.Nodes) <= 2, d.isRestricted && !d.guarantees.LimitsFaults():
 	case d.hasGrayFailures || d.isFixed("swarm", "until") || d.hasOwnFaults():
-	case lot == 1 && !isLibrary && !runner.HasStepRules(d.protocol) && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
+	case lot == 1 && isNew && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
 		settings.Patterns = []string{swarm.SelectiveRounds}
+	case lot == 2 && isNew:
+		settings.Patterns = swarm.ChooseExploits(run, d.combined, d.seed)
 	case lot == 0:
 		settings.Patterns = swarm.ChoosePatterns(run, d.combined, d.seed)
 		if d.isFixed("links", "clients", "workload") {

@@ -45,6 +45,8 @@ type pattern struct {
 	votersMin    int
 	// weight is how often the pattern is chosen, compared with the others. With 0, it is drawn only if a scenario names it.
 	weight int
+	// exploitWeight is the same for the runs that must exploit a bug to show it; see ChooseExploits.
+	exploitWeight int
 	// draw schedules the faults from the given time on, and returns when the next sequence may begin.
 	draw func(s *swarm, at time.Duration) time.Duration
 }
@@ -82,13 +84,23 @@ var patterns = []pattern{
 		draw: (*swarm).drawInterruptedCommit,
 	},
 	{name: SelectiveRounds, kinds: []sim.FaultClass{sim.FaultPartition}, isLeaderless: true, votersMin: 3, draw: (*swarm).drawSelectiveRounds},
-	{name: "short-terms", kinds: []sim.FaultClass{sim.FaultPartition}, votersMin: 3, draw: (*swarm).drawShortTerms},
-	{name: "unreliable-links", kinds: []sim.FaultClass{sim.FaultLinks}, needsDatagrams: true, votersMin: 2, draw: (*swarm).drawUnreliableLinks},
-	{name: "reelection", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, needsDatagrams: true, votersMin: 3, draw: (*swarm).drawReelection},
-	{name: "late-votes", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, votersMin: 3, draw: (*swarm).drawLateVotes},
+	{
+		name: "isolated-commit", kinds: []sim.FaultClass{sim.FaultPartition}, isLeaderless: true, votersMin: 3, exploitWeight: 4,
+		draw: (*swarm).drawIsolatedCommit,
+	},
+	{name: "short-terms", kinds: []sim.FaultClass{sim.FaultPartition}, votersMin: 3, exploitWeight: 4, draw: (*swarm).drawShortTerms},
+	{
+		name: "unreliable-links", kinds: []sim.FaultClass{sim.FaultLinks}, needsDatagrams: true, isLeaderless: true, votersMin: 2, exploitWeight: 1,
+		draw: (*swarm).drawUnreliableLinks,
+	},
+	{
+		name: "reelection", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, needsDatagrams: true, votersMin: 3, exploitWeight: 1,
+		draw: (*swarm).drawReelection,
+	},
+	{name: "late-votes", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, votersMin: 3, exploitWeight: 1, draw: (*swarm).drawLateVotes},
 	{
 		name: "late-after-restart", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold, sim.FaultCrash}, needsDatagrams: true, votersMin: 3,
-		draw: (*swarm).drawLateAfterRestart,
+		exploitWeight: 1, draw: (*swarm).drawLateAfterRestart,
 	},
 	{
 		name: GrayNode, kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultLinks}, needsGrayFailures: true, isSole: true, isLeaderless: true, votersMin: 3,
@@ -165,12 +177,22 @@ func FittingPatterns(run *spec.Run, protocol protocols.Protocol) []string {
 // ChoosePatterns returns up to three of the FittingPatterns for a seed. Each pattern draws its own lots, and
 // the lowest win, so a new pattern changes only the runs that get it (rendezvous hashing).
 func ChoosePatterns(run *spec.Run, protocol protocols.Protocol, seed uint64) []string {
+	return chooseByWeight(run, protocol, seed, func(p *pattern) int { return p.weight })
+}
+
+// ChooseExploits is ChoosePatterns for a protocol whose steps no rule checks. Its bug shows only if the run goes on until an
+// entry is lost, so it gets the patterns that follow up on a commit or an election.
+func ChooseExploits(run *spec.Run, protocol protocols.Protocol, seed uint64) []string {
+	return chooseByWeight(run, protocol, seed, func(p *pattern) int { return p.exploitWeight })
+}
+
+func chooseByWeight(run *spec.Run, protocol protocols.Protocol, seed uint64, weightOf func(*pattern) int) []string {
 	lots := map[string]uint64{}
-	names := slices.DeleteFunc(FittingPatterns(run, protocol), func(name string) bool { return patternNamed(name).weight == 0 })
+	names := slices.DeleteFunc(FittingPatterns(run, protocol), func(name string) bool { return weightOf(patternNamed(name)) == 0 })
 	for _, name := range names {
 		random := streamOf(run, seed, "lot of "+name)
 		lots[name] = random.Uint64()
-		for range patternNamed(name).weight - 1 {
+		for range weightOf(patternNamed(name)) - 1 {
 			lots[name] = min(lots[name], random.Uint64())
 		}
 	}

@@ -4,10 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
+
+// typesMax is about the most types of message that a protocol sends in one exchange.
+const typesMax = 7
 
 // SelectiveRounds names a pattern that needs to know nothing of a protocol, not even its leader.
 const SelectiveRounds = "selective-rounds"
@@ -50,11 +54,31 @@ func (s *swarm) drawSelectiveRounds(at time.Duration) time.Duration {
 
 // holdOneType holds, on all links, one of the types of message that are sent from the given time on.
 func (s *swarm) holdOneType(at, length time.Duration) {
-	const typesMax = 7
 	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapeGroups}, Only: spec.ThatType, For: length}
 	for id := range protocols.NodeID(s.nodes) {
 		hold.Links.Groups = append(hold.Links.Groups, []spec.Target{{Node: id + 1}})
 	}
 	event := &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.below(typesMax)}
 	s.addInPeriod(spec.Entry{At: at, On: event, Within: (length / 2).Truncate(time.Microsecond), Action: hold})
+}
+
+// drawIsolatedCommit lets requests compete on links that lose and reorder messages, and cuts off a node as soon as it has
+// applied one. It cannot tell the others then, who must find that entry from their own votes alone.
+func (s *swarm) drawIsolatedCommit(at time.Duration) time.Duration {
+	const percent = spec.OneMillion / 100
+	timeout := s.failureTimeout()
+	s.addBurst(at, timeout/4)
+	if s.run.Links.Kind == protocols.Datagram {
+		change := spec.ConditionsChange{Loss: new(network.Probability((5 + s.below(20)) * percent))}
+		change.Reorder.Chance = new(network.Probability((20 + s.below(40)) * percent))
+		change.Reorder.Delay = new(network.UniformDelay(0, s.between(timeout/8, timeout)))
+		s.addInPeriod(spec.Entry{At: at, Action: spec.LinksChange{Change: change, For: timeout}})
+	}
+	event := &spec.Event{Note: string(protocols.Delivered), Count: 1 + s.below(1+s.below(4))}
+	if !slices.Contains(s.protocol.Notes(), protocols.Delivered) { // One of its types of message announces a commit.
+		event = &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.below(typesMax)}
+	}
+	absence := s.between(timeout, 3*timeout)
+	s.addInPeriod(spec.Entry{At: at, On: event, Within: timeout, Action: spec.Partition{Cut: s.drawMinorityWith(thatNode), For: absence}})
+	return at + absence
 }

@@ -1,0 +1,77 @@
+package scenarios_test
+
+import (
+	"runtime"
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/checker/effort"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/testdata/simplepaxos"
+	"quorumlab/scenarios/testdata/vr"
+)
+
+// These protocols are written as by a new user, who declares nothing that would guide the search.
+func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
+	if !effort.Long() {
+		t.Skip("set QUORUMLAB_LARGE=1")
+	}
+	const seedsWithBug, seedsWithout = 3000, 100 // The first take about two CPU minutes, if none fails.
+	for _, test := range []struct {
+		wrong, right protocols.Protocol
+		property     string
+		overrides    []string
+	}{
+		{simplepaxos.Protocol("wrong", true), simplepaxos.Protocol("right", false), "state-machine-safety", nil},
+		// Its log is only in memory, so it rightly stays down once a majority has crashed.
+		{vr.Protocol("wrong", true, false), vr.Protocol("right", false, false), "commits-survive", []string{"expect.all.liveness=any"}},
+	} {
+		lab, err := scenarios.NewLab(test.wrong, test.right)
+		if err != nil {
+			t.Fatal(err)
+		}
+		failuresOf := func(name string, seeds uint64) []scenarios.Failure {
+			report, err := lab.Sweep(t.Context(), scenarios.SweepOptions{
+				Protocols: []string{name}, Overrides: test.overrides, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
+				Budget: time.Hour, // With a budget, a sweep ends at its first failure.
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return report.Failed
+		}
+		failed := failuresOf("wrong", seedsWithBug)
+		if !slices.ContainsFunc(failed, func(f scenarios.Failure) bool { return f.Property == test.property }) {
+			t.Errorf("no run violates %s; %d fail otherwise", test.property, len(failed))
+		}
+		for _, f := range failuresOf("right", seedsWithout) {
+			t.Errorf("without the bug, seed %d violates %s", f.Seed, f.Property)
+		}
+	}
+}
+
+func TestOnlyAnUncheckedLogGetsTheDefaultInvariant(t *testing.T) {
+	plain := simplepaxos.Protocol("plain", false)
+	silent, weak := plain, plain
+	silent.Name, silent.Lab.Milestones = "silent", nil
+	weak.Name = "weak"
+	weak.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
+		return protocols.Guarantees{Waived: []string{"linearizable"}}
+	}
+	lab, err := scenarios.NewLab(plain, silent, weak)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, declared := range append(catalog.All(), plain, silent, weak) {
+		checked, err := lab.Catalog.Lookup(declared.Name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if isAdded := len(checked.Lab.Invariants) > len(declared.Lab.Invariants); isAdded != (declared.Name == plain.Name) {
+			t.Errorf("%s gets an invariant: %t", declared.Name, isAdded)
+		}
+	}
+}
