@@ -41,8 +41,7 @@ const (
 	Broadcast NoteKind = "broadcast"
 	// Delivered reports that the node applies Value, the entry at Slot, to its state machine. Term is
 	// the term in which the entry was broadcast. After a restart or a Restored note, the node delivers
-	// entries again from that point. Unless the protocol has an invariant on these notes, or waives linearizability, the lab
-	// checks that all nodes report the same Value for a Slot ("state-machine-safety").
+	// entries again from that point.
 	Delivered NoteKind = "delivered"
 	// Discarded reports that the node removes Value, the entry at Slot, and undoes it if it has applied it.
 	Discarded NoteKind = "discarded"

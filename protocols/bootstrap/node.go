@@ -361,7 +361,8 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 				continue
 			}
 			if p := n.peer(e.To); !p.IsOpen {
-				p.Held, p.NeedsContact, heldAny = append(p.Held, e.Message), true, true
+				p.hold(now, e.Message)
+				heldAny = true
 				(*out)[i] = protocols.Note{Kind: protocols.SendDeferred, Value: e}
 			} else if p.ReportedWrites != n.Writes {
 				*out = slices.Insert(*out, i, n.reportProgress(p))

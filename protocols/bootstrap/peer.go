@@ -12,6 +12,10 @@ import (
 // connection broke.
 const maxHeldMessages = 256
 
+// helloRepeatInterval is how long messages are held before the Hello is sent again. A peer that loses power during the
+// handshake closes no connection, and only a message shows that it has forgotten it.
+const helloRepeatInterval = time.Second
+
 // Peer is this node's state for its connection with one other node. Before consensus messages may
 // pass, the two nodes exchange Hello messages to check that neither disk has lost writes, as after
 // a restore from a backup. A broken connection resets everything except ID, HasAnswered and
@@ -45,6 +49,8 @@ type Peer struct {
 	IsOpen bool
 	// Held holds the consensus messages for the peer that wait until IsOpen is true.
 	Held []protocols.Message `cost:"256"` // This is maxHeldMessages.
+	// WaitingSince is when the first of those was held, or when the Hello was last repeated for them.
+	WaitingSince time.Duration
 }
 
 // peer returns the state of the connection with a node. It adds an entry for a node that is not in
@@ -242,6 +248,16 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 		out.Send(p.ID, message)
 	}
 	p.Held = nil
+	p.WaitingSince = 0
+}
+
+// hold keeps a consensus message for the peer until the handshake is complete.
+func (p *Peer) hold(now time.Duration, message protocols.Message) {
+	if len(p.Held) == 0 {
+		p.WaitingSince = now
+	}
+	p.Held = append(p.Held, message)
+	p.NeedsContact = true
 }
 
 // reportProgress returns the action of sending a message to the peer p. The message says how many
@@ -259,6 +275,10 @@ func (n *Node) reportProgress(p *Peer) protocols.Effect {
 func (n *Node) connectForHeldMessages(now time.Duration, out *protocols.Effects) {
 	for i := range n.Peers {
 		p := &n.Peers[i]
+		if len(p.Held) > 0 && now-p.WaitingSince >= helloRepeatInterval {
+			p.SentRound = 0
+			p.WaitingSince = now
+		}
 		if len(p.Held) > 0 {
 			n.updatePeer(p, out)
 		}

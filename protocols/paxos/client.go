@@ -336,7 +336,7 @@ func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 		switch {
 		case refusal != "":
 			out.Refuse(w.Client, w.Request, refusal)
-		case w.Age > 8*n.requestTimeout() && w.ReplyAfter == 0:
+		case w.Age > 8*n.requestTimeout():
 			// The client has given up long ago.
 		default:
 			if !w.Submitted || n.starvedBytes() == 0 { // On a stream a copy would block the report of its loss.

@@ -56,8 +56,6 @@ type ReconfigRejected struct {
 type PendingReconfig struct {
 	// Request is the ID of the request to the consensus protocol, or 0 if no change is in progress.
 	Request uint64
-	// RequestedAt is when the leader made that request.
-	RequestedAt time.Duration
 	// From is the server that the client is connected to.
 	From protocols.NodeID
 	// Entry writes the new configuration to /zookeeper/config once the change has succeeded.
@@ -148,7 +146,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 		s.proposeConfig(now, m.Entry, out)
 		return
 	}
-	s.Reconfig = PendingReconfig{Request: s.nextRequestID(), RequestedAt: now, From: from, Entry: m.Entry}
+	s.Reconfig = PendingReconfig{Request: s.nextRequestID(), From: from, Entry: m.Entry}
 	s.stepReplicator(now, protocols.Requested{Request: s.Reconfig.Request, Command: command}, out)
 }
 
@@ -211,14 +209,6 @@ func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	s.proposeConfig(now, c.Entry, out)
-}
-
-// abandonReconfig stops waiting for a change that has outlasted every session timeout, because the consensus protocol may
-// have dropped the request. The outcome is unknown, and the client's connection has been closed by now.
-func (s *Server) abandonReconfig(now time.Duration) {
-	if s.Reconfig.Request != 0 && now-s.Reconfig.RequestedAt > time.Duration(s.Options.MaxSessionTimeout)*time.Millisecond {
-		s.Reconfig = PendingReconfig{}
-	}
 }
 
 // proposeConfig proposes the entry that writes a client's membership change to /zookeeper/config.

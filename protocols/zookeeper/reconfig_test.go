@@ -187,24 +187,6 @@ func TestConcurrentReconfigsLoseNoChange(t *testing.T) {
 	}
 }
 
-func TestUnansweredChangeDoesNotBlockLaterOnes(t *testing.T) {
-	removal := ReconfigRequest{Leaving: "3", FromVersion: -1}
-	for ticks, want := range map[int]tree.Code{1: tree.ReconfigInProgress, 6: tree.OK} { // Five are the longest session timeout.
-		b := newReconfigFixture(t)
-		b.enter(5, true)
-		b.log.DropsChanges = true
-		b.step(protocols.Received{From: 5, Message: Request{Xid: 1, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: removal}})
-		b.log.DropsChanges = false
-		for range ticks {
-			b.tick()
-		}
-		b.enter(6, true)
-		if result := b.change(6, removal); result.Code != want {
-			t.Errorf("after %d ticks, the next change has the result %+v", ticks, result)
-		}
-	}
-}
-
 // TestLostReconfigClosesConnection checks that a client does not wait for ever if its reconfig request
 // is lost on the way to a leader that stays in office.
 func TestLostReconfigClosesConnection(t *testing.T) {

@@ -16,8 +16,6 @@ type fakeLog struct {
 	Led     protocols.NodeID // who leads
 	// Refuses is why it does not change the members.
 	Refuses string
-	// DropsChanges is true if it neither makes nor answers a change of members.
-	DropsChanges bool
 }
 
 func (l *fakeLog) StateMachine() protocols.StateMachine { return l.Replica }
@@ -29,9 +27,7 @@ func (l *fakeLog) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 			out.Reply(e.Client, e.Request, nil)
 			return
 		}
-		if change, ok := e.Command.(protocols.Reconfigure); ok && l.DropsChanges {
-			return
-		} else if ok && l.Refuses != "" {
+		if change, ok := e.Command.(protocols.Reconfigure); ok && l.Refuses != "" {
 			out.Refuse(e.Client, e.Request, l.Refuses)
 			return
 		} else if ok {

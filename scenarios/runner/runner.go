@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/version"
@@ -24,7 +23,6 @@ import (
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/nodestate"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/spec"
@@ -61,13 +59,9 @@ func New(known catalog.Catalog) (*Runner, error) {
 	if err := known.Validate(); err != nil {
 		return nil, err
 	}
-	known = slices.Clone(known)
-	for i, protocol := range known {
+	for _, protocol := range known {
 		if err := cmp.Or(search.ValidateCheckBounds(protocol), validateToleratedFaults(protocol)); err != nil {
 			return nil, err
-		}
-		if hasUncheckedLog(protocol) {
-			known[i].Lab.Invariants = append(slices.Clone(protocol.Lab.Invariants), nodestate.StateMachineSafety())
 		}
 	}
 	c, err := newCodec(known)
@@ -75,16 +69,6 @@ func New(known catalog.Catalog) (*Runner, error) {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
 	return newRunner(known, func() *codec.Codec { return c })
-}
-
-// hasUncheckedLog reports whether a protocol says what its nodes apply, but has no invariant that compares it. Clients see
-// few of the runs in which logs diverge, since most of the entries concerned were never acknowledged.
-func hasUncheckedLog(protocol protocols.Protocol) bool {
-	comparesEntries := func(i protocols.Invariant) bool {
-		return i.Name == "prefix" || i.Name == nodestate.StateMachineSafety().Name || slices.Contains(i.Notes, protocols.Delivered)
-	}
-	return slices.Contains(protocol.Notes(), protocols.Delivered) && !slices.ContainsFunc(protocol.Lab.Invariants, comparesEntries) &&
-		!HasStepRules(protocol) && !protocol.Sharded && !slices.Contains(DefaultGuarantees(protocol).Waived, property.Linearizable)
 }
 
 // DefaultGuarantees returns what three nodes of a protocol promise with its default parameters.

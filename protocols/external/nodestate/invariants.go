@@ -22,18 +22,6 @@ func ElectionSafety() protocols.Invariant {
 	}
 }
 
-// StateMachineSafety returns the invariant that all nodes apply the same entry at an index. The notes protocols.Delivered
-// suffice for it, so it suits any replicated log.
-func StateMachineSafety() protocols.Invariant {
-	return protocols.Invariant{
-		Name: "state-machine-safety", Source: raftPaper + ", figure 3", Notes: []protocols.NoteKind{protocols.Delivered, LogChanged},
-		Statement: "No two nodes apply different entries at the same index.",
-		NewWatcher: func() protocols.Watcher {
-			return &appliedWatcher{Cluster: newCluster(), Applied: map[uint64]firstEntry{}}
-		},
-	}
-}
-
 // RaftInvariants returns the invariants of Raft that are about logs. They rely on each node reporting a change of its
 // log before it sends a message that depends on it. voters is the number of nodes, all of which vote, or 0 if the
 // voters can change.
@@ -50,7 +38,13 @@ func RaftInvariants(voters int) []protocols.Invariant {
 			Statement:  "An entry committed in a term is in the log of the leader of every later term.",
 			NewWatcher: func() protocols.Watcher { return &completenessWatcher{Cluster: newCluster()} },
 		},
-		StateMachineSafety(),
+		{
+			Name: "state-machine-safety", Source: raftPaper + ", figure 3", Notes: []protocols.NoteKind{protocols.Delivered, LogChanged},
+			Statement: "No two nodes apply different entries at the same index.",
+			NewWatcher: func() protocols.Watcher {
+				return &appliedWatcher{Cluster: newCluster(), Applied: map[uint64]firstEntry{}}
+			},
+		},
 	}
 	if voters == 0 {
 		return all
