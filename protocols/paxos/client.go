@@ -320,8 +320,20 @@ func (n *Node) refusalOf(now time.Duration, w *PendingWrite) string {
 		return protocols.Busy
 	case w.Age > n.requestTimeout() && !n.Overload.HasBacklog():
 		return protocols.NoQuorum
+	case w.Age > n.abandonmentTimeout() && n.isAwaitedByService(w):
+		return protocols.NoQuorum
 	}
 	return ""
+}
+
+// abandonmentTimeout returns the number of heartbeat intervals after which a client has long given up a request.
+func (n *Node) abandonmentTimeout() uint64 { return 8 * n.requestTimeout() }
+
+// isAwaitedByService reports whether w is a change of members that must get an answer. A service that runs on the leader
+// makes one at a time, and waits for it until the leader changes.
+func (n *Node) isAwaitedByService(w *PendingWrite) bool {
+	_, isChange := w.Command.(protocols.Reconfigure)
+	return isChange && w.Client == 0 && n.CurrentLeader() == n.Self
 }
 
 // clientsOnTick forwards pending requests again and drops those that have timed out. The leader
@@ -336,7 +348,7 @@ func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 		switch {
 		case refusal != "":
 			out.Refuse(w.Client, w.Request, refusal)
-		case w.Age > 8*n.requestTimeout():
+		case w.Age > n.abandonmentTimeout() && !n.isAwaitedByService(w):
 			// The client has given up long ago.
 		default:
 			if !w.Submitted || n.starvedBytes() == 0 { // On a stream a copy would block the report of its loss.

@@ -20,16 +20,19 @@ func TestRepairedWaitsForEveryConfiguration(t *testing.T) {
 	}
 }
 
-func TestAppliedChangeIsAnsweredHoweverLateItTakesEffect(t *testing.T) {
-	c := newCluster(t, nil)
-	n := c.nodes[2]
-	n.Writes = []PendingWrite{{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}, Submitted: true, ReplyAfter: n.Chosen + 1}}
-	for range 10 * n.requestTimeout() {
+// A service makes no other change while it waits, so its request must not be dropped like that of a client.
+func TestSlowChangeOfAServiceIsAnswered(t *testing.T) {
+	c := newCluster(t, map[string]string{"alpha": "1"})
+	n := c.nodes[1]
+	c.step(1, protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}})
+	for range 2 * n.abandonmentTimeout() {
 		n.clientsOnTick(0, &protocols.Effects{})
 	}
-	n.Chosen++
-	var out protocols.Effects
-	if n.finishWrites(&out); len(out) != 1 {
-		t.Errorf("the effects are %v, want the reply", out)
+	if len(n.Writes) != 1 {
+		t.Fatalf("these requests wait: %v", n.Writes)
+	}
+	c.drain()
+	if len(n.Writes) != 0 || len(n.latestConfiguration().Members) != 2 {
+		t.Errorf("the members are %v, and these requests wait: %v", n.latestConfiguration().Members, n.Writes)
 	}
 }
