@@ -229,7 +229,7 @@ type Guarantees struct {
 	CopiesMin int
 	// KeptAfterRollback is for nodes that may fail to notice that a disk was replaced by an older copy. It lists the
 	// invariants that hold nevertheless. If it is not empty, no other invariant is promised after such a fault, not even
-	// an application's, and neither are consistency models and convergence.
+	// an application's, and neither are linearizability, strict serializability, the models in Extra, and convergence.
 	KeptAfterRollback []string
 	// LengthsMax is for a protocol that lists "bounded-cost" in Extra. It says how long the settings let a
 	// node's logs grow between two snapshots. They may be longer while the node lacks a quorum, or a peer catches

@@ -14,7 +14,7 @@ import (
 	"quorumlab/scenarios/testdata/vr"
 )
 
-// These protocols are written as by a new user, who declares nothing that would guide the search.
+// These protocols are written as by a new user, who declares no bounds, guarantees or faults.
 func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 	if !effort.Long() {
 		t.Skip("set QUORUMLAB_LARGE=1")
@@ -25,7 +25,7 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 		property     string
 		overrides    []string
 	}{
-		{simplepaxos.Protocol("wrong", true), simplepaxos.Protocol("right", false), "state-machine-safety", nil},
+		{simplepaxos.Protocol("wrong", true), simplepaxos.Protocol("right", false), "total-order", nil},
 		// Its log is only in memory, so it rightly stays down once a majority has crashed.
 		{vr.Protocol("wrong", true, false), vr.Protocol("right", false, false), "commits-survive", []string{"expect.all.liveness=any"}},
 	} {
@@ -55,17 +55,18 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 
 func TestOnlyAnUncheckedLogGetsTheDefaultInvariant(t *testing.T) {
 	plain := simplepaxos.Protocol("plain", false)
-	silent, weak := plain, plain
+	silent, weak, speculative := plain, plain, plain
+	speculative.Name, speculative.Lab.OtherNotes = "speculative", []protocols.NoteKind{protocols.Discarded}
 	silent.Name, silent.Lab.Milestones = "silent", nil
 	weak.Name = "weak"
 	weak.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
 		return protocols.Guarantees{Waived: []string{"linearizable"}}
 	}
-	lab, err := scenarios.NewLab(plain, silent, weak)
+	lab, err := scenarios.NewLab(plain, silent, weak, speculative)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, declared := range append(catalog.All(), plain, silent, weak) {
+	for _, declared := range append(catalog.All(), plain, silent, weak, speculative) {
 		checked, err := lab.Catalog.Lookup(declared.Name)
 		if err != nil {
 			t.Fatal(err)

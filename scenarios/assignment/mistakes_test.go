@@ -122,3 +122,22 @@ func TestStoreMistakes(t *testing.T) {
 		t.Run(m.name, func(t *testing.T) { m.expectLosses(t, open(t, assignment.KeyValueStore), m.plant(t, "reference")) })
 	}
 }
+
+// Until 2024 the Persister was in the student's package, so a solution may read its fields after a restart.
+func TestSolutionMayReadTheFieldsOfItsPersister(t *testing.T) {
+	edit := func(old, replacement string) []string { return []string{"", "raft.go", old, replacement} }
+	older := mistake{edits: [][]string{
+		edit("\ttester \"6.5840/tester1\"\n", ""),
+		edit("persister *tester.Persister\n", "persister *Persister\n"),
+		edit("persister *tester.Persister,", "persister *Persister,"),
+		{"", "persist.go", "rf.persister.ReadRaftState()", "rf.persister.raftstate"},
+	}}
+	root := older.plant(t, "testdata/raft1")
+	if err := root.WriteFile("persister.go", []byte("package raft\n\ntype Persister struct{ raftstate, snapshot []byte }\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	a := open(t, assignment.RaftLab)
+	a.Stages = slices.DeleteFunc(a.Stages, func(s assignment.Stage) bool { return s.Name != "persistence" })
+	a.Stages[0].Seeds = 5
+	older.expectLosses(t, a, root)
+}

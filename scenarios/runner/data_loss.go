@@ -33,6 +33,9 @@ func FitDataLoss(run *spec.Run, protocol protocols.Protocol, guarantees protocol
 		}
 		if guarantees.CopiesMin == 1 {
 			waived = append(waived, property.Linearizable)
+			if protocol.HasInvariant(TotalOrder) {
+				waived = append(waived, TotalOrder)
+			}
 		} else if guarantees.CopiesMin > 1 {
 			fault.IfRecoverable = true
 			run.Timeline[i].Action = fault

@@ -59,9 +59,13 @@ func New(known catalog.Catalog) (*Runner, error) {
 	if err := known.Validate(); err != nil {
 		return nil, err
 	}
-	for _, protocol := range known {
+	known = slices.Clone(known)
+	for i, protocol := range known {
 		if err := cmp.Or(search.ValidateCheckBounds(protocol), validateToleratedFaults(protocol)); err != nil {
 			return nil, err
+		}
+		if hasUncheckedLog(protocol) {
+			known[i].Lab.Invariants = append(slices.Clone(protocol.Lab.Invariants), totalOrder())
 		}
 	}
 	c, err := newCodec(known)

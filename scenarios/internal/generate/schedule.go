@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -174,6 +175,9 @@ func (d *draft) expect(run *spec.Run) {
 	}
 	if _, hasClients := d.applications[clientApplication]; len(d.applications) > 1 || d.applications != nil && !hasClients {
 		waived = slices.Concat(waived, []string{property.Convergence}) // The other applications write until the end.
+	}
+	if slices.Contains(waived, property.Linearizable) {
+		waived = slices.Concat(waived, []string{runner.TotalOrder})
 	}
 	_, isReplica := protocols.As[protocols.Replica](d.node)
 	if isReplica && !d.protocol.Sharded && !slices.Contains(waived, property.Convergence) {

@@ -385,3 +385,20 @@ func TestShrinkKeepsARunFair(t *testing.T) {
 		}
 	}
 }
+
+func TestRunEndsAtItsViolationWhenNoWorkIsLeft(t *testing.T) {
+	lab := newTestLab(t)
+	report, err := Run(t.Context(), lab, Options{Scenarios: parseScenario(t, lab, lossyScenario), From: 1, To: 1, Mode: Scripted})
+	if err != nil || len(report.Failed) != 1 {
+		t.Fatalf("%+v, %v", report, err)
+	}
+	s := &shrinker{runner: lab, ctx: t.Context(), failure: &report.Failed[0]}
+	if !s.start(report.Failed[0].Document.Runs[0]) {
+		t.Fatal("the run does not fail again")
+	}
+	s.stepLimit = s.steps
+	s.endAtViolation()
+	if s.run.Until < 9*time.Second || s.run.Until > 10*time.Second {
+		t.Errorf("the run ends at %v, but its stale read begins at 9 s", s.run.Until)
+	}
+}

@@ -20,6 +20,7 @@ invariant.integrity.not-broadcast: "{{.Node}} delivered {{.Txn}}, which no node 
 invariant.total-order.duplicate: "Duplicate delivery: {{.Node}} delivered {{.Txn}} a second time; {{.Peer}} first delivered it at step {{.Step}}."
 invariant.total-order.skipped: "Skipped transaction: {{.Node}} delivered {{.Txn}} without {{.Earlier}}, but {{.Peer}} had delivered both by step {{.Step}}."
 invariant.total-order.inserted: "Different order: {{.Node}} delivered {{.Txn}} after {{.Earlier}}, but at step {{.Step}} {{.Peer}} delivered it without that predecessor."
+invariant.total-order: "{{.Node}} applies request {{.Request}} of client {{.Client}} in slot {{.Slot}}, where {{.Peer}} has applied request {{.PeerRequest}} of client {{.PeerClient}}."
 invariant.prefix.diverged: "Logs diverged at position {{.Position}}: {{.Node}} delivered {{.Txn}}, but {{.Peer}} delivered {{.PeerTxn}} at step {{.Step}}."
 invariant.zab-agreement.diverged-from-itself: "Logs diverged: {{.Node}} delivered {{.Txn}}, but its log no longer has {{.EarlierTxn}}, which it had delivered at step {{.Step}}."
 invariant.zab-agreement.diverged: "Logs diverged: {{.Node}} delivered {{.Txn}} but not {{.PeerTxn}}, while {{.Peer}} delivered only the latter, at step {{.Step}}."

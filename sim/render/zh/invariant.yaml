@@ -20,6 +20,7 @@ invariant.integrity.not-broadcast: "{{.Node}} 交付了{{.Txn}}，但没有任�
 invariant.total-order.duplicate: "重复交付：{{.Node}} 第二次交付了{{.Txn}}；{{.Peer}} 在第 {{.Step}} 步首次交付了它。"
 invariant.total-order.skipped: "跳过事务：{{.Node}} 交付了{{.Txn}}，却没有先交付{{.Earlier}}；而 {{.Peer}} 到第 {{.Step}} 步已交付了两者。"
 invariant.total-order.inserted: "顺序不同：{{.Node}} 在{{.Earlier}}之后交付了{{.Txn}}，而 {{.Peer}} 在第 {{.Step}} 步交付后者时并未先交付前者。"
+invariant.total-order: "{{.Node}} 在槽位 {{.Slot}} 应用了客户端 {{.Client}} 的请求 {{.Request}}，而 {{.Peer}} 在该处应用的是客户端 {{.PeerClient}} 的请求 {{.PeerRequest}}。"
 invariant.prefix.diverged: "日志在第 {{.Position}} 个位置分叉：{{.Node}} 交付了{{.Txn}}，而 {{.Peer}} 在第 {{.Step}} 步交付了{{.PeerTxn}}。"
 invariant.zab-agreement.diverged-from-itself: "日志分叉：{{.Node}} 交付了{{.Txn}}，但它的日志中已没有它在第 {{.Step}} 步交付过的{{.EarlierTxn}}。"
 invariant.zab-agreement.diverged: "日志分叉：{{.Node}} 交付了{{.Txn}}而没有交付{{.PeerTxn}}；{{.Peer}} 在第 {{.Step}} 步只交付了后者。"
