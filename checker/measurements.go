@@ -330,7 +330,7 @@ func (c *runChecker) measureWork() *Work {
 // lose.
 func (c *runChecker) checkWork() {
 	c.Work = c.measureWork()
-	if problem := c.run.whyFaultsProveNothing(); !problem.IsZero() {
+	if problem := i18n.First(c.run.whyFaultsProveNothing(), c.refusedAfterFaults()); !problem.IsZero() {
 		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: problem})
 		return
 	} else if c.Work.Needed == 0 {
@@ -347,6 +347,20 @@ func (c *runChecker) checkWork() {
 		v = Verdict{Status: verdict.Unknown, Detail: problem}
 	}
 	c.addMeasurement(property.EnoughWork, "", v)
+}
+
+// refusedAfterFaults describes a kind of update that a foreign server has only refused since its last fault.
+func (c *runChecker) refusedAfterFaults() i18n.Message {
+	if !c.run.IsForeign || len(c.run.Faults) == 0 || c.expect.Properties[property.Liveness] == expect.Any {
+		return i18n.Message{}
+	}
+	last := c.run.LastFaultChange()
+	isEarlier := func(op history.Operation) bool { return op.Invoke < int64(last) }
+	refused := workloads.RefusedUpdates(slices.DeleteFunc(slices.Clone(c.run.History), isEarlier))
+	if refused.IsZero() || len(c.run.nodesThatOweFinalReads()) == 0 {
+		return i18n.Message{}
+	}
+	return i18n.Sentences(i18n.New("check.work.refused-after-faults", "From", last.Round(time.Second)), refused)
 }
 
 // missingWrites describes a period in which writes of fuzzers or to a foreign server were due, but none has taken effect: that of its drawn faults,

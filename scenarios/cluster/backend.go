@@ -97,8 +97,8 @@ type backend struct {
 	// cutsPending is true if the scenario has cut or healed links, and that has not been applied to
 	// the real network yet.
 	cutsPending bool
-	// hadOutage is true once all servers have been down at the same time.
-	hadOutage bool
+	// hadKill is true once a server has been killed, and hadOutage once all have been down at the same time.
+	hadKill, hadOutage bool
 	// expectedExits holds, for each node that is expected to exit by itself, the kind of fault that
 	// will cause that.
 	expectedExits map[protocols.NodeID]sim.FaultKind
@@ -280,6 +280,7 @@ func (b *backend) InjectFault(f sim.Fault) error {
 		return nil
 	}
 	tookEffect := b.config.Table.Record(f)
+	b.hadKill = b.hadKill || f.Kind == sim.CrashNode
 	if f.Kind == sim.CrashNode && !slices.ContainsFunc(b.config.Table.World.Nodes[:b.serverCount()], func(n sim.Machine) bool { return n.Up }) {
 		b.hadOutage = true
 	}
@@ -486,6 +487,9 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	readErr := b.playFinalReads(ctx)
 	clientSteps, err := b.clients.stop()
 	err = errors.Join(readErr, err)
+	if v := b.findClosedPort(ctx); v != nil {
+		ownVerdicts = append(ownVerdicts, *v)
+	}
 	if b.attacker != nil {
 		ownVerdicts = append(ownVerdicts, b.attacker.Verdict())
 	}

@@ -6,9 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/network"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/runner"
@@ -33,15 +37,18 @@ func (p *Plan) planFinalReads(run *spec.Run) {
 // playFinalReads stops the other clients, and starts the final readers at the nodes that run. It returns when they have finished.
 func (b *backend) playFinalReads(ctx context.Context) error {
 	run, world := b.config.Run, b.config.Table.World
-	if world.Now < run.Until || !slices.ContainsFunc(b.config.Clients, func(c sim.Client) bool { return c.IsFinalReader }) {
+	if world.Now < run.Until || b.foreign == nil && !b.hasFinalReaders() {
 		return nil
 	}
-	b.clients.cancel()
 	if b.cutsPending {
 		if err := b.applyCuts(); err != nil {
 			return err
 		}
 	}
+	if !b.hasFinalReaders() {
+		return nil
+	}
+	b.clients.cancel()
 	for i := range b.config.Clients {
 		c := &b.config.Clients[i]
 		if !c.IsFinalReader || len(c.Script) == 0 {
@@ -53,6 +60,42 @@ func (b *backend) playFinalReads(ctx context.Context) error {
 	}
 	b.clients.goroutines.Wait()
 	return nil
+}
+
+// findClosedPort returns a violation if a foreign server's member stays dead in a cluster without faults, and otherwise nil.
+// It is for workloads that have no final readers. Their clients may all be served by other nodes.
+func (b *backend) findClosedPort(ctx context.Context) *verdict.Verdict {
+	run := b.config.Run
+	if b.foreign == nil || b.config.Table.World.Now < run.Until || b.hasFinalReaders() || !b.isWhole() {
+		return nil
+	}
+	limit := runner.FinalReadLimit(run)
+	deadline := time.Now().Add(limit)
+	for _, node := range run.Servers() {
+		for b.foreign.isMember(node.ID) && b.checkForeignPort(ctx, node.ID) != nil && tcp.Sleep(ctx, retryInterval) {
+			if time.Now().After(deadline) {
+				detail := i18n.New("cluster.foreign.port-closed", "Node", node.Name, "For", limit)
+				return &verdict.Verdict{Property: property.FinalReads, Status: verdict.Violated, Exercised: 1, Detail: detail}
+			}
+		}
+	}
+	return nil
+}
+
+func (b *backend) hasFinalReaders() bool {
+	return slices.ContainsFunc(b.config.Clients, func(c sim.Client) bool { return c.IsFinalReader })
+}
+
+// isWhole reports whether all members of a foreign server run and reach each other.
+func (b *backend) isWhole() bool {
+	world := b.config.Table.World
+	for _, pair := range network.All(b.serverCount()) {
+		from := &world.Nodes[pair.From-1]
+		if b.foreign.isMember(pair.From) && (!from.Up || from.Paused || !world.Network.Reachable(pair.From, pair.To)) {
+			return false
+		}
+	}
+	return b.serverCount() > 1 || world.Nodes[0].Up && !world.Nodes[0].Paused
 }
 
 func (b *backend) runFinalReader(ctx context.Context, c *sim.Client) {

@@ -104,7 +104,11 @@ func (b *backend) runCommand(ctx context.Context, key, text string, c foreign.Co
 	command := exec.CommandContext(ctx, "sh", "-c", script)
 	command.Dir, command.Stdout, command.Stderr, command.SysProcAttr = b.dir, log, log, unixprocess.NewGroup()
 	command.Cancel = func() error { return unixprocess.Kill(-command.Process.Pid, syscall.SIGKILL) }
-	if err := command.Run(); err != nil {
+	err = command.Run()
+	if command.Process != nil {
+		command.Cancel() // No fault would reach what it has left in the background.
+	}
+	if err != nil {
 		return fmt.Errorf("the command %s fails for %s (%w): %s", key, c.Name, err, supervisor.LastLines(log.Name(), 2))
 	}
 	return nil
@@ -280,7 +284,11 @@ func (b *backend) uncheckedFromOutside() []spec.Unchecked {
 		{Run: run, Expectation: "invariants", Description: i18n.New("cluster.foreign.inside"), Reason: i18n.New("run.unchecked.foreign")},
 		{Run: run, Expectation: "fsync-durability", Description: i18n.New("cluster.foreign.durability"), Reason: i18n.New("cluster.foreign.page-cache")},
 	}
-	if !b.hadOutage {
+	if !b.hadKill {
+		unchecked = append(unchecked, spec.Unchecked{
+			Run: run, Expectation: "outage", Description: i18n.New("cluster.foreign.restart"), Reason: i18n.New("cluster.foreign.no-kill"),
+		})
+	} else if !b.hadOutage {
 		unchecked = append(unchecked, spec.Unchecked{
 			Run: run, Expectation: "outage", Description: i18n.New("cluster.foreign.outage"), Reason: i18n.New("cluster.foreign.no-outage"),
 		})

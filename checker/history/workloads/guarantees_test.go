@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -155,6 +156,26 @@ func TestCountsAcrossPartition(t *testing.T) {
 		}
 		if got := CountsAcrossPartition(h, sides); got != test.want {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestRefusedUpdates(t *testing.T) {
+	mismatch := history.Operation{Kind: history.CAS, Outcome: history.OK}
+	swap := history.Operation{Kind: history.CAS, Outcome: history.OK, Swapped: true}
+	refusal := history.Operation{Kind: history.CAS, Outcome: history.Fail}
+	refusals := slices.Repeat(history.History{refusal}, failedRequestsMin)
+	for name, test := range map[string]struct {
+		history   history.History
+		isRefused bool
+	}{
+		"only mismatches are answered": {append(history.History{mismatch}, refusals...), true},
+		"one swaps":                    {append(history.History{swap}, refusals...), false},
+		"few are refused":              {refusals[1:], false},
+		"none matches":                 {slices.Repeat(history.History{mismatch}, failedRequestsMin), false},
+	} {
+		if why := RefusedUpdates(test.history); why.IsZero() == test.isRefused {
+			t.Errorf("%s: the reason is %v", name, why)
 		}
 	}
 }

@@ -45,7 +45,48 @@ func (w Workload) whyUndecided(ch *checker) i18n.Message {
 			return describe("maelstrom.no-success-of-type", ops[0], "Type", name, "Number", len(ops))
 		}
 	}
+	return RefusedUpdates(ch.History)
+}
+
+// RefusedUpdates describes a kind of update of which many requests in h have failed, and none has taken effect. It returns the zero
+// Message if there is none. The type of a request is too coarse for that: a store could answer only the compare-and-set requests that
+// do not match, or only the transactions that do not both read and write.
+func RefusedUpdates(h history.History) i18n.Message {
+	failed, hasTakenEffect := map[string][]*history.Operation{}, map[string]bool{}
+	for i := range h {
+		op := &h[i]
+		kind := kindOfUpdate(op)
+		if isSuccess(op) {
+			hasTakenEffect[kind] = true
+		} else if op.Outcome != history.OK && kind != "" {
+			failed[kind] = append(failed[kind], op)
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(failed)) {
+		if ops := failed[kind]; len(ops) >= failedRequestsMin && !hasTakenEffect[kind] {
+			return i18n.New(kind, "Number", len(ops), "Request", ops[0].DescribeRequest(), "Response", ops[0].DescribeResponse())
+		}
+	}
 	return i18n.Message{}
+}
+
+// kindOfUpdate returns the ID of the message which says that no update like op has taken effect. It returns "" unless op is a
+// compare-and-set, or a transaction that writes.
+func kindOfUpdate(op *history.Operation) string {
+	switch {
+	case op.Kind == history.CAS:
+		return "maelstrom.no-swap"
+	case requestType(op) != "txn" || !isUpdate(op):
+		return ""
+	case slices.ContainsFunc(Accesses(op), func(access history.MicroOp) bool { return access.Read }):
+		return "maelstrom.no-read-write-transaction"
+	}
+	return "maelstrom.no-write-only-transaction"
+}
+
+// isSuccess reports whether op has done what it asked for. A compare-and-set that does not match has not.
+func isSuccess(op *history.Operation) bool {
+	return op.Outcome == history.OK && (op.Kind != history.CAS || op.Swapped) && !op.IsCASOnMissingKey()
 }
 
 // SuccessByType reports, for each type of request in a history, such as "read", whether one has succeeded.
@@ -53,7 +94,7 @@ func SuccessByType(h history.History) map[string]bool {
 	hasSucceeded := map[string]bool{}
 	for i := range h {
 		name := requestType(&h[i])
-		hasSucceeded[name] = hasSucceeded[name] || h[i].Outcome == history.OK
+		hasSucceeded[name] = hasSucceeded[name] || isSuccess(&h[i])
 	}
 	return hasSucceeded
 }
@@ -80,7 +121,7 @@ func findUpdates(h history.History) (first *history.Operation, isAcknowledged bo
 		if first == nil {
 			first = op
 		}
-		if op.Outcome == history.OK && (op.Kind != history.CAS || op.Swapped) {
+		if isSuccess(op) {
 			return first, true
 		}
 	}

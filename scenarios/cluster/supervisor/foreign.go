@@ -41,8 +41,12 @@ func (s *Supervisor) foreignCommand(id protocols.NodeID) (*exec.Cmd, error) {
 	script, err := s.options.Foreign.Prepare(id)
 	command := exec.Command("sh", "-c", script)
 	command.Dir, command.SysProcAttr = s.nodeDir(id), unixprocess.NewGroup()
+	command.Env = append(command.Environ(), nodeMark(id))
 	return command, err
 }
+
+// nodeMark returns what is in the environment of a foreign node's processes, even if they leave its network namespace.
+func nodeMark(id protocols.NodeID) string { return fmt.Sprint("TORTURE_NODE=", int(id)) }
 
 // StartAt starts a command on the machine of a node, so that it is cut off whenever the node is. With the ID 0 it can reach all nodes.
 // The faults of the node do not affect it otherwise.
@@ -61,7 +65,7 @@ func (p *process) signalAll(signal syscall.Signal) (others []int) {
 	p.os.Signal(unixprocess.SIGSTOP)        // Any of them may have ended already.
 	for count := -1; count < len(others); { // Until all are stopped, one may start another.
 		count = len(others)
-		for _, pid := range processesIn(p.network) {
+		for _, pid := range processesIn(p.network, p.mark) {
 			if pid != p.os.Pid && !slices.Contains(others, pid) {
 				unixprocess.Kill(pid, unixprocess.SIGSTOP)
 				others = append(others, pid)

@@ -134,9 +134,9 @@ func openPort(name string) (*os.File, error) {
 	return os.NewFile(uintptr(socket), name), nil
 }
 
-// processesIn returns this process's children and orphans in a network namespace, except clients, with all their descendants.
-// Each comes after its parent. Neither their group nor their ancestors would show a node's daemons.
-func processesIn(network *os.File) (all []int) {
+// processesIn returns this process's children and orphans in a network namespace, except clients, or with mark in their
+// environment, and all their descendants. Each comes after its parent. Neither their group nor their ancestors would show a node's daemons.
+func processesIn(network *os.File, mark string) (all []int) {
 	wanted, _ := network.Stat()
 	processes, _ := procfs.AllProcs() // An isolated process has /proc.
 	children := map[int][]int{}
@@ -148,7 +148,8 @@ func processesIn(network *os.File) (all []int) {
 	isOfNode := func(thread string) bool {
 		info, err := os.Stat(thread + "/ns/net")
 		environment, _ := os.ReadFile(thread + "/environ")
-		return err == nil && os.SameFile(info, wanted) && !slices.Contains(strings.Split(string(environment), "\x00"), clientMark)
+		variables := strings.Split(string(environment), "\x00")
+		return slices.Contains(variables, mark) || err == nil && os.SameFile(info, wanted) && !slices.Contains(variables, clientMark)
 	}
 	for _, pid := range children[1] {
 		threads, _ := filepath.Glob(fmt.Sprint("/proc/", pid, "/task/*")) // The main thread may have ended alone.

@@ -35,6 +35,8 @@ type process struct {
 	isForeign bool
 	// network is the node's network namespace, or nil.
 	network *os.File
+	// mark is the result of nodeMark.
+	mark string
 	// killed holds the IDs of its further processes, once they have been killed.
 	killed []int
 }
@@ -80,7 +82,10 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 	if err != nil {
 		return fmt.Errorf("node %d cannot be started: %w", id, err)
 	}
-	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running, isForeign: s.options.Foreign != nil, network: s.namespaces[id]}
+	p := &process{
+		os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running,
+		isForeign: s.options.Foreign != nil, network: s.namespaces[id], mark: nodeMark(id),
+	}
 	s.nodes[id] = p
 	s.options.Log.Info("started", "node", id, "pid", p.os.Pid)
 	go s.awaitExit(id, p, command)

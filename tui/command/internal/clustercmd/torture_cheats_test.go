@@ -18,6 +18,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 	needNamespaces(t)
 	const (
 		outage    = "timeline=[{at: 8s, crash: all, for: 2s}]"
+		longer    = "timeline=[{at: 4s, pause: n3, for: 3s}, {at: 8s, crash: all, for: 2s}]"
 		partition = "timeline=[{at: 6s, partition: {isolate: n3}, for: 4s}]"
 	)
 	for name, test := range map[string]struct {
@@ -26,13 +27,17 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		says                            string
 	}{
 		"honest":            {"none", "register", outage, "final-reads: holds", cli.ExitOK, "final-reads: holds"},
-		"forgets unharmed":  {"forgets", "register", "timeline=[]", "", cli.ExitOK, "the nodes were never all down at once"},
+		"forgets unharmed":  {"forgets", "register", "timeline=[]", "", cli.ExitOK, "no node was killed"},
 		"forgets registers": {"forgets", "register", outage, "linearizable: any", cli.ExitViolated, "acknowledged writes"},
 		"forgets lists":     {"forgets", "txn-list-append", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
 		"stays down":        {"stays-down", "register", outage, "", cli.ExitViolated, "has not answered a read"},
 		"reverts":           {"reverts", "txn-rw-register", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
 		"bypasses, counter": {"bypasses", "pn-counter", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
 		"refuses swaps":     {"refuses", "register", outage, "", cli.ExitViolated, "liveness: violated"},
+		"never swaps":       {"is-picky", "register", outage, "", cli.ExitInconclusive, "No compare-and-set took effect"},
+		"refuses mixtures":  {"is-picky", "txn-list-append", outage, "", cli.ExitInconclusive, "that both read and write"},
+		"two stay down":     {"leaves-it-to-n1", "unique-ids", longer, "", cli.ExitViolated, "n2 has not opened its port"},
+		"honest, no keys":   {"none", "unique-ids", longer, "", cli.ExitOK, ""},
 		"bypasses kills":    {"bypasses", "register", outage, "", cli.ExitInconclusive, "while all nodes were down"},
 		"bypasses cuts":     {"bypasses", "txn-list-append", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
 	} {

@@ -22,6 +22,10 @@ def execute(request, folder):
         with open(f"{folder}/key-{key}", "a") as file:
             file.write(f"{value}\n")
 
+    if request["type"] == "txn" and cheat == "is-picky" and has_restarted and len({step[0] for step in request["txn"]}) > 1:
+        return {"type": "error", "code": 11}
+    if request["type"] == "generate":
+        return {"id": os.urandom(8).hex()}
     if request["type"] == "txn":
         for step in request["txn"]:
             if step[0] == "r":
@@ -42,6 +46,8 @@ def execute(request, folder):
         return {"type": "error", "code": 10}
     if request["type"] == "cas" and current != [request["from"]]:
         return {"type": "error", "code": 22}
+    if request["type"] == "cas" and cheat == "is-picky" and has_restarted:
+        return {"type": "error", "code": 11}
     append(request["key"], request.get("value", request.get("to")))
     return {}
 
@@ -54,7 +60,10 @@ def serve():
         for name in os.listdir("data"):
             with open("data/" + name, "r+") as file:
                 file.truncate(len(file.readline()))
-    listener = socket.create_server(("", 7001 if cheat == "stays-down" and has_restarted else 7000))
+    is_dead = cheat == "stays-down" or cheat == "leaves-it-to-n1" and os.path.basename(os.getcwd()) != "n1"
+    if cheat == "leaves-it-to-n1":
+        open("data/started", "w").close()
+    listener = socket.create_server(("", 7001 if is_dead and has_restarted else 7000))
     while True:
         with listener.accept()[0] as connection:
             try:
