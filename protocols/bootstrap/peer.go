@@ -49,7 +49,7 @@ type Peer struct {
 	IsOpen bool
 	// Held holds the consensus messages for the peer that wait until IsOpen is true.
 	Held []protocols.Message `cost:"256"` // This is maxHeldMessages.
-	// WaitingSince is when the first of those was held, or when the Hello was last repeated for them.
+	// WaitingSince is when the first of those was held, or when the Hello was last repeated for them, or 0.
 	WaitingSince time.Duration
 }
 
@@ -253,7 +253,7 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 
 // hold keeps a consensus message for the peer until the handshake is complete.
 func (p *Peer) hold(now time.Duration, message protocols.Message) {
-	if len(p.Held) == 0 {
+	if p.WaitingSince == 0 {
 		p.WaitingSince = now
 	}
 	p.Held = append(p.Held, message)

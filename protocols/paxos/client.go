@@ -336,6 +336,12 @@ func (n *Node) isAwaitedByService(w *PendingWrite) bool {
 	return isChange && w.Client == 0 && n.CurrentLeader() == n.Self
 }
 
+// dropChangesOfEarlierBallots makes a new leader forget the changes that its service has requested under an earlier leadership.
+// They may have been lost, and the service has stopped waiting for them.
+func (n *Node) dropChangesOfEarlierBallots() {
+	n.Writes = slices.DeleteFunc(n.Writes, func(w PendingWrite) bool { return w.Submitted && n.isAwaitedByService(&w) })
+}
+
 // clientsOnTick forwards pending requests again and drops those that have timed out. The leader
 // also proposes the expiry of idle sessions.
 func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {

@@ -36,3 +36,15 @@ func TestSlowChangeOfAServiceIsAnswered(t *testing.T) {
 		t.Errorf("the members are %v, and these requests wait: %v", n.latestConfiguration().Members, n.Writes)
 	}
 }
+
+func TestReelectedLeaderForgetsALostChangeOfItsService(t *testing.T) {
+	c := newCluster(t, nil)
+	n := c.nodes[1]
+	n.Writes = []PendingWrite{{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}, Submitted: true}}
+	n.stepDown("the test says so", &protocols.Effects{})
+	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
+	c.drain()
+	if !n.isLeader() || len(n.Writes) > 0 {
+		t.Errorf("it leads: %t, and these requests wait: %v", n.isLeader(), n.Writes)
+	}
+}

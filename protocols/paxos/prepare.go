@@ -239,6 +239,7 @@ func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 		proposer.Inherited = slices.DeleteFunc(proposer.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
 		proposer.Peers = slices.Repeat([]Peer{{Next: proposer.Next}}, len(n.Nodes))
 		n.Leader = n.Self
+		n.dropChangesOfEarlierBallots()
 		out.Note(protocols.Note{Kind: protocols.Role, Term: uint64(proposer.Ballot), Text: "leading"})
 		n.sendHeartbeats(now, allNodes, out)
 	}
