@@ -349,14 +349,14 @@ func (c *runChecker) checkWork() {
 	c.addMeasurement(property.EnoughWork, "", v)
 }
 
-// refusedAfterFaults describes a kind of update that a foreign server has only refused since its last fault.
+// refusedAfterFaults describes a kind of request that a foreign server has only refused since its last fault.
 func (c *runChecker) refusedAfterFaults() i18n.Message {
 	if !c.run.IsForeign || len(c.run.Faults) == 0 || c.expect.Properties[property.Liveness] == expect.Any {
 		return i18n.Message{}
 	}
 	last := c.run.LastFaultChange()
 	isEarlier := func(op history.Operation) bool { return op.Invoke < int64(last) }
-	refused := workloads.RefusedUpdates(slices.DeleteFunc(slices.Clone(c.run.History), isEarlier))
+	refused := workloads.RefusedRequests(slices.DeleteFunc(slices.Clone(c.run.History), isEarlier))
 	if refused.IsZero() || len(c.run.nodesThatOweFinalReads()) == 0 {
 		return i18n.Message{}
 	}

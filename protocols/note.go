@@ -41,7 +41,7 @@ const (
 	Broadcast NoteKind = "broadcast"
 	// Delivered reports that the node applies Value, the entry at Slot, to its state machine. Term is
 	// the term in which the entry was broadcast. After a restart or a Restored note, the node delivers
-	// entries again from that point.
+	// entries again from that point. Slot counts from 1 in one log that all nodes share; a protocol without such a log leaves it 0.
 	Delivered NoteKind = "delivered"
 	// Discarded reports that the node removes Value, the entry at Slot, and undoes it if it has applied it.
 	Discarded NoteKind = "discarded"

@@ -53,6 +53,27 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 	}
 }
 
+// A node that does not show its state machine may never read Config.Machine, which holds the initial values.
+func TestOnlyReplicasGetInitialValues(t *testing.T) {
+	lab, err := scenarios.NewLab(simplepaxos.Protocol("replica", false), vr.Protocol("other", false, false))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"replica", "other"} {
+		hasInitialValues := false
+		for seed := range uint64(20) {
+			scenario, err := lab.Generate(name, 1+seed)
+			if err != nil {
+				t.Fatal(err)
+			}
+			hasInitialValues = hasInitialValues || len(scenario.Runs[0].Initial) > 0
+		}
+		if hasInitialValues != (name == "replica") {
+			t.Errorf("%s gets initial values: %t", name, hasInitialValues)
+		}
+	}
+}
+
 func TestOnlyAnUncheckedLogGetsTheDefaultInvariant(t *testing.T) {
 	plain := simplepaxos.Protocol("plain", false)
 	silent, weak, speculative := plain, plain, plain

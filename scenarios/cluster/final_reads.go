@@ -73,7 +73,7 @@ func (b *backend) findClosedPort(ctx context.Context) *verdict.Verdict {
 	deadline := time.Now().Add(limit)
 	for _, node := range run.Servers() {
 		for b.foreign.isMember(node.ID) && b.checkForeignPort(ctx, node.ID) != nil && tcp.Sleep(ctx, retryInterval) {
-			if time.Now().After(deadline) {
+			if b.checkExits() != nil || time.Now().After(deadline) { // That restarts a node which may exit.
 				detail := i18n.New("cluster.foreign.port-closed", "Node", node.Name, "For", limit)
 				return &verdict.Verdict{Property: property.FinalReads, Status: verdict.Violated, Exercised: 1, Detail: detail}
 			}

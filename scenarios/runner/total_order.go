@@ -33,7 +33,7 @@ func totalOrder() protocols.Invariant {
 		Source:    "Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
 		Notes:     []protocols.NoteKind{protocols.Delivered},
 		NewWatcher: func() protocols.Watcher {
-			return &totalOrderWatcher{First: map[uint64]appliedRequest{}, LastSlots: map[protocols.NodeID]uint64{}}
+			return &totalOrderWatcher{First: map[logPosition]appliedRequest{}, Last: map[protocols.NodeID]logPosition{}}
 		},
 	}
 }
@@ -41,11 +41,14 @@ func totalOrder() protocols.Invariant {
 // totalOrderWatcher checks the invariant TotalOrder. It compares only the identity of requests, because the rest of an entry,
 // such as its ballot, may rightly differ between nodes.
 type totalOrderWatcher struct {
-	// First holds the request that was first applied in each slot.
-	First map[uint64]appliedRequest
-	// LastSlots holds the slot that each node has reported last. Of several requests in one slot, the first is compared.
-	LastSlots map[protocols.NodeID]uint64
+	// First holds the request that was first applied at each position.
+	First map[logPosition]appliedRequest
+	// Last holds the position that each node has reported last.
+	Last map[protocols.NodeID]logPosition
 }
+
+// logPosition is a slot, and the index of a request within its batch.
+type logPosition struct{ Slot, Index uint64 }
 
 // appliedRequest is a client's request, and the node that has applied it.
 type appliedRequest struct {
@@ -57,14 +60,18 @@ type appliedRequest struct {
 // Observe implements protocols.Watcher.
 func (w *totalOrderWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	request, isRequest := note.Value.(protocols.ClientRequest)
-	if !isRequest || note.Slot == w.LastSlots[note.Node] {
+	if !isRequest || note.Slot == 0 {
 		return false, violation
 	}
-	w.LastSlots[note.Node] = note.Slot
+	position := logPosition{Slot: note.Slot}
+	if last := w.Last[note.Node]; last.Slot == note.Slot {
+		position.Index = last.Index + 1
+	}
+	w.Last[note.Node] = position
 	client, number := request.Origin()
-	first, isKnown := w.First[note.Slot]
+	first, isKnown := w.First[position]
 	if !isKnown {
-		w.First[note.Slot] = appliedRequest{Client: client, Number: number, Node: note.Name}
+		w.First[position] = appliedRequest{Client: client, Number: number, Node: note.Name}
 	} else if first.Client != client || first.Number != number {
 		violation = i18n.New("invariant.total-order", "Node", note.Name, "Request", number, "Client", uint64(client), "Slot", note.Slot,
 			"Peer", first.Node, "PeerRequest", first.Number, "PeerClient", uint64(first.Client))

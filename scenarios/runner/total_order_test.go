@@ -20,6 +20,7 @@ func TestTotalOrderComparesOnlyRequests(t *testing.T) {
 		"another request": {1, []protocols.Record{ballotEntry{1, 1}}, []protocols.Record{ballotEntry{1, 2}}, true, true},
 		"another ballot":  {1, []protocols.Record{ballotEntry{1, 1}}, []protocols.Record{ballotEntry{2, 1}}, true, false},
 		"a batch":         {1, []protocols.Record{ballotEntry{1, 1}, ballotEntry{1, 2}}, []protocols.Record{ballotEntry{1, 1}, ballotEntry{1, 2}}, true, false},
+		"another batch":   {1, []protocols.Record{ballotEntry{1, 1}, ballotEntry{1, 2}}, []protocols.Record{ballotEntry{1, 1}, ballotEntry{1, 3}}, true, true},
 		"no slot":         {0, []protocols.Record{ballotEntry{1, 1}}, []protocols.Record{ballotEntry{1, 2}}, false, false},
 		"no value":        {1, []protocols.Record{nil}, []protocols.Record{nil}, false, false},
 	} {

@@ -160,7 +160,7 @@ func TestCountsAcrossPartition(t *testing.T) {
 	}
 }
 
-func TestRefusedUpdates(t *testing.T) {
+func TestRefusedRequests(t *testing.T) {
 	mismatch := history.Operation{Kind: history.CAS, Outcome: history.OK}
 	swap := history.Operation{Kind: history.CAS, Outcome: history.OK, Swapped: true}
 	refusal := history.Operation{Kind: history.CAS, Outcome: history.Fail}
@@ -174,7 +174,7 @@ func TestRefusedUpdates(t *testing.T) {
 		"few are refused":              {refusals[1:], false},
 		"none matches":                 {slices.Repeat(history.History{mismatch}, failedRequestsMin), false},
 	} {
-		if why := RefusedUpdates(test.history); why.IsZero() == test.isRefused {
+		if why := RefusedRequests(test.history); why.IsZero() == test.isRefused {
 			t.Errorf("%s: the reason is %v", name, why)
 		}
 	}

@@ -18,40 +18,46 @@ const failedRequestsMin = 10
 // whyUndecided says why a run without a violation proves nothing. The message is zero if the run
 // passes. Without these rules, a node that refuses all updates or all reads would pass.
 func (w Workload) whyUndecided(ch *checker) i18n.Message {
-	describe := func(id string, op *history.Operation, namesAndValues ...any) i18n.Message {
-		return i18n.New(id, append(namesAndValues, "Request", op.DescribeRequest(), "Response", op.DescribeResponse())...)
-	}
 	firstUpdate, isUpdated := findUpdates(ch.History)
 	switch {
 	case len(ch.History) == 0:
 		return i18n.New("maelstrom.no-request")
 	case ch.succeeded == 0:
-		return describe("maelstrom.no-success", &ch.History[0])
+		return describeFailure("maelstrom.no-success", &ch.History[0])
 	case firstUpdate == nil && !w.isStateless:
 		return i18n.New("maelstrom.no-update-requested")
 	case firstUpdate != nil && !isUpdated:
-		return describe("maelstrom.no-update", firstUpdate)
+		return describeFailure("maelstrom.no-update", firstUpdate)
 	case !ch.whyUnknown.IsZero():
 		return ch.whyUnknown
 	}
+	return RefusedRequests(ch.History)
+}
+
+func describeFailure(id string, op *history.Operation, namesAndValues ...any) i18n.Message {
+	return i18n.New(id, append(namesAndValues, "Request", op.DescribeRequest(), "Response", op.DescribeResponse())...)
+}
+
+// RefusedRequests describes a kind of request of which many in h have failed, and none has succeeded. It returns the zero Message
+// if there is none.
+func RefusedRequests(h history.History) i18n.Message {
 	byType := map[string][]*history.Operation{}
-	for i := range ch.History {
-		op := &ch.History[i]
+	for i := range h {
+		op := &h[i]
 		byType[requestType(op)] = append(byType[requestType(op)], op)
 	}
 	for _, name := range slices.Sorted(maps.Keys(byType)) {
 		ops := byType[name]
 		if len(ops) >= failedRequestsMin && !slices.ContainsFunc(ops, func(op *history.Operation) bool { return op.Outcome == history.OK }) {
-			return describe("maelstrom.no-success-of-type", ops[0], "Type", name, "Number", len(ops))
+			return describeFailure("maelstrom.no-success-of-type", ops[0], "Type", name, "Number", len(ops))
 		}
 	}
-	return RefusedUpdates(ch.History)
+	return refusedUpdates(h)
 }
 
-// RefusedUpdates describes a kind of update of which many requests in h have failed, and none has taken effect. It returns the zero
-// Message if there is none. The type of a request is too coarse for that: a store could answer only the compare-and-set requests that
-// do not match, or only the transactions that do not both read and write.
-func RefusedUpdates(h history.History) i18n.Message {
+// refusedUpdates is RefusedRequests for the kinds that the type of a request does not tell apart. A store could answer only the
+// compare-and-set requests that do not match, or only the transactions that do not both read and write.
+func refusedUpdates(h history.History) i18n.Message {
 	failed, hasTakenEffect := map[string][]*history.Operation{}, map[string]bool{}
 	for i := range h {
 		op := &h[i]
@@ -64,7 +70,7 @@ func RefusedUpdates(h history.History) i18n.Message {
 	}
 	for _, kind := range slices.Sorted(maps.Keys(failed)) {
 		if ops := failed[kind]; len(ops) >= failedRequestsMin && !hasTakenEffect[kind] {
-			return i18n.New(kind, "Number", len(ops), "Request", ops[0].DescribeRequest(), "Response", ops[0].DescribeResponse())
+			return describeFailure(kind, ops[0], "Number", len(ops))
 		}
 	}
 	return i18n.Message{}
@@ -86,7 +92,7 @@ func kindOfUpdate(op *history.Operation) string {
 
 // isSuccess reports whether op has done what it asked for. A compare-and-set that does not match has not.
 func isSuccess(op *history.Operation) bool {
-	return op.Outcome == history.OK && (op.Kind != history.CAS || op.Swapped) && !op.IsCASOnMissingKey()
+	return op.Outcome == history.OK && (op.Kind != history.CAS || op.Swapped)
 }
 
 // SuccessByType reports, for each type of request in a history, such as "read", whether one has succeeded.
@@ -94,7 +100,7 @@ func SuccessByType(h history.History) map[string]bool {
 	hasSucceeded := map[string]bool{}
 	for i := range h {
 		name := requestType(&h[i])
-		hasSucceeded[name] = hasSucceeded[name] || isSuccess(&h[i])
+		hasSucceeded[name] = hasSucceeded[name] || h[i].Outcome == history.OK
 	}
 	return hasSucceeded
 }

@@ -128,15 +128,14 @@ func (d *draft) choosePatterns(run *spec.Run) {
 	if isLibrary {
 		runs = libraryPatternRuns
 	}
-	isNew := !isLibrary && !runner.HasStepRules(d.protocol)
 	settings := &run.Swarm
 	random := sim.Stream(d.seed, "patterns "+d.protocol.Name, 0)
 	switch lot := network.Below(&random, runs); {
 	case len(d.config.Nodes) <= 2, d.isRestricted && !d.guarantees.LimitsFaults():
 	case d.hasGrayFailures || d.isFixed("swarm", "until") || d.hasOwnFaults():
-	case lot == 1 && isNew && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
+	case lot == 1 && d.isNewProtocol() && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
 		settings.Patterns = []string{swarm.SelectiveRounds}
-	case lot == 2 && isNew:
+	case lot == 2 && d.isNewProtocol():
 		settings.Patterns = swarm.ChooseExploits(run, d.combined, d.seed)
 	case lot == 0:
 		settings.Patterns = swarm.ChoosePatterns(run, d.combined, d.seed)
@@ -158,6 +157,12 @@ func (d *draft) choosePatterns(run *spec.Run) {
 		settings.Length.Max = 3 * d.timeout
 		settings.MaxDown = len(run.Cluster.Nodes)
 	}
+}
+
+// isNewProtocol reports whether the protocol is neither an adapted library, nor has rules for its steps.
+func (d *draft) isNewProtocol() bool {
+	_, isLibrary := protocols.As[protocols.OpaqueNode](d.node)
+	return !isLibrary && !runner.HasStepRules(d.protocol)
 }
 
 // hasSmallChunks reports whether the run sends snapshots in many small chunks.

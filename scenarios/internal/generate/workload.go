@@ -218,7 +218,7 @@ func (d *draft) drawMix() (keys, mix string) {
 		}
 		return strconv.Itoa(count), mix
 	}
-	if d.hasManyKeys() && d.applications == nil {
+	if d.hasManyKeys() && d.applications == nil && d.mayHaveInitialValues() {
 		var entries []string
 		count, value := manyKeyCount, strings.Repeat("x", 100)
 		if d.ownFaults == catchUp { // The transfer of a snapshot must outlast the heavy load.
@@ -230,7 +230,7 @@ func (d *draft) drawMix() (keys, mix string) {
 			entries = append(entries, fmt.Sprintf("old%d: %s", i+1, value))
 		}
 		d.writeLine("initial: {%s}", strings.Join(entries, ", "))
-	} else if d.oneIn(4) {
+	} else if d.oneIn(4) && d.mayHaveInitialValues() {
 		d.writeLine("initial: {k1: first}")
 	}
 	if d.ownFaults == distantNode { // Only writes make the others compact their logs.
@@ -238,4 +238,10 @@ func (d *draft) drawMix() (keys, mix string) {
 	}
 	return pick(d, "1", "1", "1", "2", "3", "12"), pick(d,
 		"{read: 1, write: 1}", "{read: 1, write: 1}", "{read: 3, write: 1}", "{read: 1, write: 3}", "{read: 3, write: 2, cas: 2, delete: 1}")
+}
+
+// mayHaveInitialValues reports whether the nodes are known to start from Config.Machine. A new protocol may keep its values itself.
+func (d *draft) mayHaveInitialValues() bool {
+	_, isReplica := protocols.As[protocols.Replica](d.node)
+	return isReplica || d.protocol.Sharded || !d.isNewProtocol()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"quorumlab/checker/property"
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -315,6 +316,10 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		shrunk, saveErr = l.SaveFailures(ctx, report.Failed, l.saveOptions(flags.keep))
 	} else if len(report.Failed) > 0 {
 		l.Hint("to shrink the first failures and keep their traces, use --keep FOLDER")
+	}
+	isUnsafe := func(f scenarios.Failure) bool { return f.Property != property.Liveness }
+	if sweep.Budget > 0 && !sweep.KeepGoing && len(report.Failed) > 0 && !slices.ContainsFunc(report.Failed, isUnsafe) {
+		l.Hint("the sweep has ended at a failure of liveness; to go on looking for violations of safety, use --keep-going")
 	}
 	l.showSweep(report, shrunk)
 	if flags.results != "" && err == nil && ctx.Err() == nil {
