@@ -129,9 +129,10 @@ func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 // own instead of forwarding.
 func (n *Node) submit(now time.Duration, w *PendingWrite, out *protocols.Effects) {
 	switch {
-	case w.ReplyAfter > 0:
+	case w.ReplyAfter > 0, n.isExpiredChange(w):
 	case w.Submitted && w.Client == 0: // Without a session, every copy would be executed.
 	case n.isLeader() && n.mustPostpone(w.Command): // It is tried again at each tick, and refused in the end.
+	case w.isChangeOfService() && (!n.isLeader() || n.isProposing(isChangeOfMembers)): // Another change may outdate it.
 	case n.isLeader():
 		if n.admitWrite(now, w) {
 			n.enqueue(Command{Client: w.Client, Request: w.Request, Command: w.Command})
@@ -332,8 +333,13 @@ func (n *Node) abandonmentTimeout() uint64 { return 8 * n.requestTimeout() }
 // isAwaitedByService reports whether w is a change of members that must get an answer. A service that runs on the leader
 // makes one at a time, and waits for it until the leader changes.
 func (n *Node) isAwaitedByService(w *PendingWrite) bool {
+	return w.isChangeOfService() && n.CurrentLeader() == n.Self
+}
+
+// isChangeOfService reports whether w is a change of members from the service that runs on this node, which has no session.
+func (w *PendingWrite) isChangeOfService() bool {
 	_, isChange := w.Command.(protocols.Reconfigure)
-	return isChange && w.Client == 0 && n.CurrentLeader() == n.Self
+	return isChange && w.Client == 0
 }
 
 // dropChangesOfEarlierBallots makes a new leader forget the changes that its service has requested under an earlier leadership.

@@ -146,6 +146,38 @@ func (n *Node) mustPostpone(command protocols.Command) bool {
 	return isChange && !n.knowsDisksOfQuorum(change.Members)
 }
 
+func isChangeOfMembers(value protocols.Record) bool {
+	command, _ := value.(Command)
+	_, isChange := command.Command.(protocols.Reconfigure)
+	return isChange
+}
+
+// isExpiredChange reports whether w is a change of members that must not be sent again, because the leader would
+// have refused it by now. Its client may have given up, and a late copy would undo the next change.
+func (n *Node) isExpiredChange(w *PendingWrite) bool {
+	_, isChange := w.Command.(protocols.Reconfigure)
+	return isChange && w.Submitted && w.Age > n.requestTimeout()
+}
+
+// refuseChangesOfService is called when the members have changed. The service has derived any change
+// that still waits from the former members, so that would undo this one.
+func (n *Node) refuseChangesOfService(out *protocols.Effects) {
+	n.Writes = slices.DeleteFunc(n.Writes, func(w PendingWrite) bool {
+		isOutdated := !w.Submitted && w.isChangeOfService()
+		if isOutdated {
+			out.Refuse(w.Client, w.Request, protocols.Conflict)
+		}
+		return isOutdated
+	})
+}
+
+// onDisconnected records that a peer may have crashed, and may return with another disk.
+func (n *Node) onDisconnected(peer protocols.NodeID) {
+	if position, isKnown := n.positionOf(peer); isKnown && n.Proposer.Stage >= Preparing {
+		n.Proposer.Disconnected |= bit(position)
+	}
+}
+
 // knowsDisksOfQuorum reports whether enough of the given members could vote with the disks that a change would
 // list for them. Otherwise they could never choose their own readmission. The leader must have heard from
 // them lately, because a silent node may have any disk by now. That must hold for each new member, which would
@@ -158,7 +190,7 @@ func (n *Node) knowsDisksOfQuorum(members []protocols.NodeID) bool {
 		if proposer.AckedRound[p] > 0 {
 			hasListedDisk = proposer.AckedDisk[p] == n.Disks[p]
 		}
-		isKnown := hasListedDisk && proposer.Silence[p] <= n.Options.ElectionTimeout
+		isKnown := hasListedDisk && proposer.Silence[p] <= n.Options.ElectionTimeout && proposer.Disconnected&bit(p) == 0
 		if p == n.Position {
 			isKnown = n.Incarnation.Disk == n.Disks[p]
 		}
@@ -272,20 +304,21 @@ func (n *Node) proposeReadmissions(now time.Duration, out *protocols.Effects) {
 	}
 	for p, id := range n.Nodes {
 		r := Readmission{Node: id, Disk: proposer.AckedDisk[p]}
-		if proposer.AckedRound[p] > 0 && n.Disks[p] != r.Disk && !n.isProposing(r) {
+		isSame := func(value protocols.Record) bool { return value == r }
+		if proposer.AckedRound[p] > 0 && n.Disks[p] != r.Disk && !n.isProposing(isSame) {
 			proposer.Queue = append(proposer.Queue, r)
 		}
 	}
 	n.propose(now, out)
 }
 
-// isProposing reports whether the leader has value in its queue of values to propose, or has
-// proposed it and not yet applied it.
-func (n *Node) isProposing(value protocols.Record) bool {
+// isProposing reports whether the leader has a matching value in its queue of values to propose, or has
+// proposed one and not yet applied it.
+func (n *Node) isProposing(matches func(protocols.Record) bool) bool {
 	for slot := n.Chosen + 1; slot < n.Proposer.Next; slot++ {
-		if n.Log.entryAt(slot).Value == value {
+		if matches(n.Log.entryAt(slot).Value) {
 			return true
 		}
 	}
-	return slices.Contains(n.Proposer.Queue, value)
+	return slices.ContainsFunc(n.Proposer.Queue, matches)
 }

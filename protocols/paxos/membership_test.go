@@ -37,6 +37,19 @@ func TestSlowChangeOfAServiceIsAnswered(t *testing.T) {
 	}
 }
 
+// The service's change lists all members, so it would undo an operator's change that it has not seen.
+func TestChangeOfAServiceDoesNotUndoAnother(t *testing.T) {
+	c := newCluster(t, map[string]string{"alpha": "1"})
+	n := c.nodes[1]
+	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}})
+	c.step(1, protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2, 3}}})
+	c.drain()
+	n.clientsOnTick(0, &protocols.Effects{})
+	if len(n.Writes) != 0 || len(n.latestConfiguration().Members) != 2 {
+		t.Errorf("the members are %v, and these requests wait: %v", n.latestConfiguration().Members, n.Writes)
+	}
+}
+
 func TestReelectedLeaderForgetsALostChangeOfItsService(t *testing.T) {
 	c := newCluster(t, nil)
 	n := c.nodes[1]

@@ -65,6 +65,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)
 	case protocols.Disconnected: // Lost messages are retransmitted on a later tick.
+		n.onDisconnected(e.Peer)
 	}
 	if wasFull && !n.WriteWindow.IsFull() && n.DivergedFrom == 0 {
 		n.submitWaiting(now, out)

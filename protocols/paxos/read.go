@@ -279,6 +279,7 @@ func (m HeartbeatReply) handle(n *Node, now time.Duration, from int, out *protoc
 		return
 	}
 	proposer.Silence[from] = 0
+	proposer.Disconnected &^= bit(from)
 	n.probeLargeMessages(from, &m)
 	proposer.Peers[from].Window.AckThrough(now, m.Learned, n.Options.electionTimeout())
 	n.sendBacklog(now, from, out)

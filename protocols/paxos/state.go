@@ -332,6 +332,8 @@ type Proposer struct {
 	// Silence holds the number of half ticks (heartbeat intervals) since each node last answered a
 	// heartbeat.
 	Silence []uint64
+	// Disconnected is the bit set of nodes whose connection has broken since they last answered a heartbeat.
+	Disconnected uint64
 	// GrantExpiry holds the local time up to which the leader relies on each node's lease grant.
 	GrantExpiry []time.Duration
 	// LeaseExpiry is the local time at which the leader's lease ends, as last reported in the

@@ -112,7 +112,7 @@ func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 func (n *Node) submit(now time.Duration, w *Write, out *protocols.Effects) {
 	window, bytes := &n.Clients.Window, flow.EntryOverhead+w.Command.Size()
 	switch {
-	case n.Leader == 0, w.Sent && w.Command.Client == 0, !w.Admitted && window.IsFull():
+	case n.Leader == 0, w.Sent && w.Command.Client == 0, n.isExpiredChange(w), !w.Admitted && window.IsFull():
 		return
 	case w.Admitted && !window.IsOverdue(time.Duration(w.SinceSent)*n.Options.Tick, bytes, n.Options.electionTimeout()):
 		return
@@ -129,6 +129,16 @@ func (n *Node) submit(now time.Duration, w *Write, out *protocols.Effects) {
 	w.Sent = true
 	w.Admitted = true
 	w.SinceSent = 0
+}
+
+// requestTicks returns the number of ticks for which a node keeps a request that it cannot pass on.
+func (n *Node) requestTicks() uint64 { return 2 * n.Options.ElectionTicks }
+
+// isExpiredChange reports whether w is a change of members that must not be sent again, because the leader would
+// have refused it by now. Its client may have given up, and a late copy would undo the next change.
+func (n *Node) isExpiredChange(w *Write) bool {
+	_, isChange := w.Command.Command.(protocols.Reconfigure)
+	return isChange && w.Sent && w.Age > n.requestTicks()
 }
 
 // submitWaiting submits the writes that wait for room in the window, oldest first.
@@ -212,7 +222,7 @@ func (n *Node) resubmit(now time.Duration, out *protocols.Effects) {
 // onRetryTimeout resends requests that may have been lost, at growing intervals, and gives up on
 // requests that have waited too long.
 func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
-	c, timeoutTicks := &n.Clients, 2*n.Options.ElectionTicks
+	c, timeoutTicks := &n.Clients, n.requestTicks()
 	c.RetryTimerSet = false
 	if c.Window.IsStuck(now, n.Options.electionTimeout()) {
 		n.resubmit(now, out)

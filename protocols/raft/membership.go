@@ -116,11 +116,24 @@ func (n *Node) canChangeMembers() bool {
 	return len(n.Configurations) == 1 && n.CommitIndex >= n.Leadership.NoopIndex
 }
 
+// onDisconnected records that a peer may have crashed, and may return with another disk.
+func (n *Node) onDisconnected(peer protocols.NodeID) {
+	if p := n.progressOf(peer); n.Role == Leader && p != nil {
+		p.Disconnected = true
+	}
+}
+
+// isConnected reports whether a change of members may rely on the server p. A new leader counts
+// every server as responsive at first, so p must also have acknowledged an entry.
+func (n *Node) isConnected(p *Progress) bool {
+	return p == n.progressOf(n.Self.Node) || p.Match > 0 && n.isResponsive(p) && !p.Disconnected
+}
+
 // isCaughtUp reports whether the server p is close enough to the leader's log to vote without
 // delaying commits (Raft thesis, section 4.2.1).
 func (n *Node) isCaughtUp(p *Progress) bool {
 	window := uint64(n.Options.MaxBatchEntries * n.Options.MaxInFlight)
-	return n.isResponsive(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.CommitIndex
+	return n.isConnected(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.CommitIndex
 }
 
 // reconfigure starts to change the cluster's members to ids, on behalf of a client's request. It
@@ -149,7 +162,7 @@ func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protoco
 func (n *Node) proposeConfiguration(next Configuration, out *protocols.Effects) bool {
 	protocols.Assert(n.canChangeMembers(), "a change of members follows a committed configuration and an entry of the leader's term")
 	current := n.configuration()
-	if !n.hasQuorum(&next, n.isResponsive) {
+	if !n.hasQuorum(&next, n.isConnected) {
 		return false
 	}
 	differences := len(current.Voters) + len(next.Voters)

@@ -52,6 +52,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 			n.Candidacy = grayfailure.Candidacy{}
 		}
 	case protocols.Disconnected: // Lost messages are resent on timeouts.
+		n.onDisconnected(e.Peer)
 	}
 	if n.Role == Leader {
 		n.advanceCommit(now, out)

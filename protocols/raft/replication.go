@@ -127,7 +127,10 @@ func (n *Node) onAppendReply(now time.Duration, from protocols.NodeID, m AppendR
 	if p.Server.Disk != m.Disk { // With a new disk the node is a different server.
 		*p = Progress{Server: Server{from, m.Disk}, Next: p.Next, Probing: true, AwaitedIndex: p.AwaitedIndex}
 	}
-	p.MissedHeartbeats, p.Round, p.Lease = 0, max(p.Round, m.Round), max(p.Lease, m.Lease)
+	p.MissedHeartbeats = 0
+	p.Disconnected = false
+	p.Round = max(p.Round, m.Round)
+	p.Lease = max(p.Lease, m.Lease)
 	n.probeLargeMessages(p, &m)
 	switch {
 	case m.Rejected == 0:

@@ -169,6 +169,8 @@ type Progress struct {
 
 	// MissedHeartbeats counts the heartbeats since the server's last reply.
 	MissedHeartbeats uint64
+	// Disconnected is true if the connection to the server has broken since its last reply.
+	Disconnected bool
 	// EchoedPadding is true if the server has answered one of the oversized heartbeats with which
 	// the leader currently tests whether large messages get through.
 	EchoedPadding bool

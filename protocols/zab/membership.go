@@ -293,7 +293,7 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 // then on, commits need a quorum of both the old and the new members. The leader announces
 // its commit with COMMITANDACTIVATE and INFORMANDACTIVATE.
 //
-// A new member must have been heard from, unless the command gives its address. ZooKeeper's
+// A new member must be connected and synchronized, unless the command gives its address. ZooKeeper's
 // clients add servers in that way before they start them. Such a member is recorded with
 // unknownDisk, and gets its vote like one whose disk was replaced. Until then a quorum is a majority
 // of the other members, so the ensemble tolerates the same failures as without the new one.
@@ -397,7 +397,7 @@ func (n *Node) votingDisks(command protocols.Reconfigure) []uint64 {
 		switch {
 		case isAway && n.ActiveConfig.Voters[p] != noDisk:
 			disks[i] = uint64(n.ActiveConfig.Voters[p])
-		case isAway && hasAddress(command, i): // It may start with another disk than it last reported.
+		case isAway: // It may start with another disk than it last reported.
 			disks[i] = uint64(unknownDisk)
 		default:
 			disks[i] = uint64(n.Disks[p])
