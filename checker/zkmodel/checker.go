@@ -35,6 +35,8 @@ type Checker struct {
 	calmPeriod
 	// servedZxids holds the highest zxid at which each server has served a client, across its restarts.
 	servedZxids map[protocols.NodeID]int64
+	// changeLimit is the calm time within which the consensus protocol must make or refuse a change of members.
+	changeLimit time.Duration
 }
 
 // server is what the checker knows about the current incarnation of a server.
@@ -95,6 +97,7 @@ func newChecker(setup *sim.Setup) checker.Monitor {
 		setup: setup, result: verdict.Verdict{Property: property.ZooKeeperModel, Status: verdict.Holds},
 		servers: make([]server, setup.Servers()), clients: make([]libraryClient, setup.Protocol.Lab.Applications),
 		committedLog: newCommittedLog(initial),
+		changeLimit:  changeTimeouts*setup.Protocol.Timeouts.Unit(setup.Parameters, setup.Tick) + slackTicks*setup.Tick,
 		servedZxids:  map[protocols.NodeID]int64{},
 		meter:        newCostMeter(initial, setup.Parameters),
 		calmPeriod:   calmPeriod{heard: map[int64]time.Duration{}, dueSince: map[*znode]time.Duration{}, overdue: map[attachment]bool{}},

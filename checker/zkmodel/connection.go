@@ -54,6 +54,8 @@ type request struct {
 	// hasMetOtherChange is true if the leader has rejected the request to change the members while
 	// another change may have been in progress.
 	hasMetOtherChange bool
+	// lastSeen is the calm time at which a request to change the members last waited at a server, or reached the leader.
+	lastSeen time.Duration
 }
 
 // needsLog reports whether a server may not answer a request with this opcode by itself.
@@ -61,7 +63,7 @@ func needsLog(op tree.Op) bool { return !isRead(op) && !isWatchRequest(op) && op
 
 // onRequest records a request that a server has received.
 func (c *Checker) onRequest(s *server, conn *connection, m zookeeper.Request) {
-	r := &request{Request: m, oldestZxid: s.zxid, oldestVoters: max(0, len(c.voters)-2)}
+	r := &request{Request: m, oldestZxid: s.zxid, oldestVoters: max(0, len(c.voters)-2), lastSeen: c.calmTime}
 	if m.Operation.Op == tree.Reconfigure {
 		c.reconfigs = append(c.reconfigs, r)
 		for i := range c.servers {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -179,14 +180,14 @@ func (c *Checker) reconfigRefusal(s *server, conn *connection, r *request, got t
 
 // protocolRefusal returns the code with which the replicating protocol may refuse a request that is
 // valid at the given zxid and asks for the given voters. It prefers got. The protocol may lack a
-// quorum, or be making a change of its own, such as readmitting a replaced disk. But it is consulted
-// only if the voters change; otherwise the request must succeed, and the result is OK.
+// quorum. Soon after a fault it may also be making a change of its own, such as readmitting a replaced
+// disk. But it is consulted only if the voters change; otherwise the request must succeed, and the result is OK.
 func (c *Checker) protocolRefusal(s *server, zxid int64, voters []protocols.NodeID, got tree.Code) tree.Code {
 	listsAllVoters := len(s.node.Options.Specs) >= len(c.servers)
 	switch {
 	case listsAllVoters && slices.Equal(voters, c.listedVoters(zxid)):
 		return tree.OK
-	case got == tree.ReconfigInProgress, got == tree.BadArguments && c.mayBeUnusable(voters):
+	case got == tree.ReconfigInProgress && c.calmFor(0) <= c.reconfigLimit(s), got == tree.BadArguments && c.mayBeUnusable(voters):
 		return got
 	}
 	return tree.NewConfigNoQuorum
@@ -200,24 +201,55 @@ func (c *Checker) listedVoters(zxid int64) []protocols.NodeID {
 
 // mayBeChangingConfig reports whether the server s, if it leads, may now regard a change other than r
 // as in progress. That is so until s has applied or refused every other client's request, and while
-// its /zookeeper/config does not list its voters. A request that has been lost counts for ever.
+// its /zookeeper/config does not list its voters. A request that has been lost counts for reconfigLimit.
 func (c *Checker) mayBeChangingConfig(s *server, r *request) bool {
-	isOpen := func(other *request) bool { return other != r && (other.zxid == 0 || other.zxid > s.zxid) }
+	isOpen := func(other *request) bool {
+		mayBeRunning := other.zxid == 0 && c.calmFor(other.lastSeen) <= c.reconfigLimit(s)
+		return other != r && (mayBeRunning || other.zxid > s.zxid)
+	}
 	return s.isChangingMembers || slices.ContainsFunc(c.reconfigs, isOpen) || !slices.Equal(c.listedVoters(s.zxid), s.node.Members)
 }
 
 // onReconfigRejected records whether a leader had reason to see another change in progress when it
 // rejected a forwarded request. By the time of the response, that change may be over.
 func (c *Checker) onReconfigRejected(leader *server, m *zookeeper.ReconfigRejected) {
-	conn := c.attached[attachment{m.Entry.Session, m.Entry.Attachment}]
-	if conn == nil {
-		return
+	if r := c.forwardedReconfig(&m.Entry); r != nil {
+		r.hasMetOtherChange = c.mayBeChangingConfig(leader, r)
 	}
+}
+
+// forwardedReconfig returns the request to change the members that a message between servers is about, or nil.
+func (c *Checker) forwardedReconfig(entry *tree.Entry) *request {
+	if conn := c.attached[attachment{entry.Session, entry.Attachment}]; conn != nil {
+		return conn.pendingReconfig()
+	}
+	return nil
+}
+
+// pendingReconfig returns the connection's oldest request to change the members that has no response, or nil.
+func (conn *connection) pendingReconfig() *request {
 	for _, r := range conn.pending {
 		if r.Operation.Op == tree.Reconfigure {
-			r.hasMetOtherChange = c.mayBeChangingConfig(leader, r)
-			return
+			return r
 		}
+	}
+	return nil
+}
+
+// reconfigLimit returns the time within which a leader makes or gives up a change of members in a calm period. It waits
+// for the consensus protocol, and then for the write to /zookeeper/config, which it presumes lost after the longest session.
+func (c *Checker) reconfigLimit(s *server) time.Duration {
+	return c.changeLimit + milliseconds(s.node.Options.MaxSessionTimeout)
+}
+
+// checkChangeIsTimely checks at a leader's tick that the consensus protocol answers a change of members in a calm period.
+// Until it does, the leader refuses all others.
+func (c *Checker) checkChangeIsTimely(leader *server) {
+	if pending := leader.node.Reconfig.Request; pending == 0 || pending != leader.awaitedChange {
+		leader.awaitedChange = pending
+		leader.awaitedSince = c.calmTime
+	} else if wait := c.calmFor(leader.awaitedSince); wait > c.changeLimit {
+		c.violate(i18n.New("zkmodel.change-stalled", "Server", c.name(leader.id), "Duration", wait))
 	}
 }
 

@@ -3,6 +3,7 @@ package zkmodel
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
@@ -37,6 +38,7 @@ func TestReconfigIsRefusedOnlyForAReason(t *testing.T) {
 		change  zookeeper.ReconfigRequest
 		others  []*request
 		members []protocols.NodeID
+		calm    time.Duration
 		code    tree.Code
 		isRight bool
 	}{
@@ -48,10 +50,13 @@ func TestReconfigIsRefusedOnlyForAReason(t *testing.T) {
 		{name: "another change is applied", change: newPort, others: []*request{{zxid: 1}}, code: tree.ReconfigInProgress},
 		{name: "another change is not applied", change: newPort, others: []*request{{zxid: 2}}, code: tree.ReconfigInProgress, isRight: true},
 		{name: "another change is requested", change: outdated, others: []*request{{}}, code: tree.ReconfigInProgress, isRight: true},
+		{name: "another change was lost long ago", change: outdated, others: []*request{{}}, calm: time.Hour, code: tree.ReconfigInProgress},
+		{name: "the protocol has had no reason to be busy", change: removal, calm: time.Hour, code: tree.ReconfigInProgress},
 		{name: "the znode is out of date", change: newPort, members: []protocols.NodeID{1, 2}, code: tree.ReconfigInProgress, isRight: true},
 		{name: "success without the log", change: newPort, code: tree.OK},
 	} {
 		c, s := newThreeVoters()
+		c.calmTime = test.calm
 		if test.members != nil {
 			s.node.Members = test.members
 		}
@@ -59,6 +64,35 @@ func TestReconfigIsRefusedOnlyForAReason(t *testing.T) {
 		c.reconfigs = append(test.others, r)
 		if want := c.reconfigRefusal(s, &connection{attachment: attachment{session: 1}}, r, test.code); (want == test.code) != test.isRight {
 			t.Errorf("%s: the server answers %s, and the model %s", test.name, describeCode(test.code), describeCode(want))
+		}
+	}
+}
+
+func TestLeaderMustNotAwaitAChangeForEver(t *testing.T) {
+	for name, test := range map[string]struct {
+		isDisturbed bool
+		next        uint64
+		isViolated  bool
+	}{
+		"the same change": {next: 1, isViolated: true},
+		"after a fault":   {next: 1, isDisturbed: true},
+		"another change":  {next: 2},
+		"no change":       {next: 0},
+	} {
+		c, s := newThreeVoters()
+		c.setup.Names = []string{"s1", "s2", "s3"}
+		c.step = &sim.Step{}
+		s.id = 1
+		s.node.Reconfig.Request = 1
+		c.checkChangeIsTimely(s)
+		c.calmTime += time.Hour
+		if test.isDisturbed {
+			c.disturb()
+		}
+		s.node.Reconfig.Request = test.next
+		c.checkChangeIsTimely(s)
+		if c.stopped != test.isViolated {
+			t.Errorf("%s: the verdict is %v", name, c.result)
 		}
 	}
 }

@@ -168,8 +168,7 @@ func (c *Checker) checkCloseReason(s *server, conn *connection, reason zookeeper
 		isTrue = s.leader == 0 || s.node.Leader == 0 || s.clock-conn.openedAt > milliseconds(s.timeoutFor(conn))/3
 		// The timeout of a change of the members runs from that request, which a clock that is set back
 		// may date before the connection.
-		isReconfig := func(r *request) bool { return r.Operation.Op == tree.Reconfigure }
-		isTrue = isTrue || s.hasGoneBack && slices.ContainsFunc(conn.pending, isReconfig)
+		isTrue = isTrue || s.hasGoneBack && conn.pendingReconfig() != nil
 	}
 	if !isTrue {
 		c.violate(i18n.New("zkmodel.wrongly-closed", "Server", c.name(s.id), "Client", c.name(conn.client), "Reason", reason, "Zxid", s.zxid))

@@ -22,6 +22,9 @@ const (
 	commitTicks = 5
 	// slackTicks is the time, in ticks, that a calm ensemble gets in addition to each deadline.
 	slackTicks = 3 * commitTicks
+	// changeTimeouts is the longest time, in failure timeouts, for which a calm ensemble may leave a change of
+	// members unanswered. Paxos waits for up to eight before it refuses a change that needs an absent member.
+	changeTimeouts = 12
 )
 
 // serverClock holds what the checker knows about a server's past, as readings of that server's clock.
@@ -47,6 +50,9 @@ type serverClock struct {
 	oldestQueued queuedOperation
 	// stall measures for how long that operation has waited.
 	stall stall
+	// awaitedChange is the ID of the change of members that a leader has awaited since the calm time awaitedSince, or 0.
+	awaitedChange uint64
+	awaitedSince  time.Duration
 }
 
 // queuedOperation identifies a client's request or, by its secret, a request for a session.
@@ -142,6 +148,11 @@ func (c *Checker) onMessageFromServer(s *server, from protocols.NodeID, message 
 	if _, isForward := message.(zookeeper.ForwardEntries); isForward {
 		c.servers[from-1].hasUndeliveredForward = false
 	}
+	if forward, ok := message.(zookeeper.ForwardReconfig); ok {
+		if r := c.forwardedReconfig(&forward.Entry); r != nil {
+			r.lastSeen = c.calmTime
+		}
+	}
 	if touch, ok := message.(zookeeper.TouchSessions); ok {
 		for _, id := range touch.Sessions {
 			c.hear(id)
@@ -190,6 +201,11 @@ func (c *Checker) checkTick(s *server, before int64) {
 		s.findTimedOutConnections()
 		c.checkStalls(s)
 	}
+	for _, conn := range s.connections {
+		if r := conn.pendingReconfig(); r != nil {
+			r.lastSeen = c.calmTime
+		}
+	}
 	if !s.isLeader() {
 		return
 	}
@@ -210,6 +226,7 @@ func (c *Checker) checkTick(s *server, before int64) {
 	}
 	c.checkExpiryIsTimely(s)
 	c.checkDeletionsAreTimely(s)
+	c.checkChangeIsTimely(s)
 	c.checkConfigIsTimely(s)
 }
 

@@ -24,6 +24,7 @@ zkmodel.extra-event: "{{.Server}} told {{.Client}} \"{{.Event}}\" for zxid {{.Zx
 zkmodel.missing-event: "{{.Server}} has not told {{.Client}} \"{{.Event}}\" in time, although a watch fired at zxid {{.Zxid}}."
 zkmodel.wrong-reconfig: "{{.Client}}'s request \"{{.Request}}\" set the servers to {{.Got}} at zxid {{.Zxid}}, but the model expects {{.Want}}."
 zkmodel.wrong-voters: "/zookeeper/config has listed the voters {{.Got}} instead of {{.Want}} for up to {{.Duration}}, although the ensemble was healthy."
+zkmodel.change-stalled: "{{.Server}} has neither made nor refused a change of members for {{.Duration}}, although the ensemble was healthy."
 zkmodel.expired-early: "Session {{.Session}} expired, although no leader had waited for its timeout of {{.Timeout}}."
 zkmodel.not-expired: "Session {{.Session}} with a timeout of {{.Timeout}} is still open, although its client has been silent for {{.Duration}} and the ensemble was healthy."
 zkmodel.not-touched: "{{.Server}} has heard from {{.Client}}, but did not tell the leader at its next tick, so the session may expire early."

@@ -23,6 +23,7 @@ zkmodel.extra-event: "{{.Server}} 就 zxid {{.Zxid}} 通知 {{.Client}}“{{.Eve
 zkmodel.missing-event: "watch 已在 zxid {{.Zxid}} 触发，但 {{.Server}} 没有及时通知 {{.Client}}“{{.Event}}”。"
 zkmodel.wrong-reconfig: "{{.Client}} 的请求“{{.Request}}”在 zxid {{.Zxid}} 把服务器设为 {{.Got}}，但模型预期 {{.Want}}。"
 zkmodel.wrong-voters: "集群正常，但 /zookeeper/config 在长达 {{.Duration}} 内列出的投票者是 {{.Got}} 而不是 {{.Want}}。"
+zkmodel.change-stalled: "集群正常，但 {{.Server}} 在 {{.Duration}} 内既未完成也未拒绝一次成员变更。"
 zkmodel.expired-early: "会话 {{.Session}} 已过期，但没有任何领导者等满它的超时 {{.Timeout}}。"
 zkmodel.not-expired: "集群正常，且客户端已沉默 {{.Duration}}，但超时为 {{.Timeout}} 的会话 {{.Session}} 仍未结束。"
 zkmodel.not-touched: "{{.Server}} 收到了 {{.Client}} 的消息，却没有在下一个节拍告知领导者，会话可能因此提前过期。"
