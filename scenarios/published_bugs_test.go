@@ -19,7 +19,7 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 	if !effort.Long() {
 		t.Skip("set QUORUMLAB_LARGE=1")
 	}
-	const seedsWithBug, seedsWithout = 3000, 100 // The first take about two CPU minutes, if none fails.
+	const seedsWithBug, seedsWithout = 3000, 300 // The first take about two CPU minutes, if none fails.
 	for _, test := range []struct {
 		wrong, right protocols.Protocol
 		property     string

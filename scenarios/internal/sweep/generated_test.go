@@ -299,3 +299,21 @@ func TestDataLossWaivesNoOverride(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyALessonsStoryMayFailWithARareSeed(t *testing.T) {
+	violated := func(name string) verdict.Verdict { return verdict.Verdict{Property: name, Status: verdict.Violated} }
+	for name, test := range map[string]struct {
+		failure   Failure
+		isIgnored bool
+	}{
+		"the narration":            {Failure{Verdict: violated(property.Timeline), missesNarration: true}, true},
+		"a count that it explains": {Failure{Verdict: violated(property.Happens), missesNarration: true}, true},
+		"a missing violation":      {Failure{Verdict: verdict.Verdict{Property: property.Linearizable, Status: verdict.Holds}}, true},
+		"a count by itself":        {Failure{Verdict: violated(property.Happens)}, false},
+		"a violation beside it":    {Failure{Verdict: violated(property.Linearizable), missesNarration: true}, false},
+	} {
+		if got := test.failure.onlySpoilsLesson(); got != test.isIgnored {
+			t.Errorf("%s: it is ignored: %t", name, got)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/spec"
 )
 
@@ -34,12 +35,18 @@ func (s *sweeper) newLibraryTarget(protocol string) *target {
 		}
 		own := newReport()
 		err := s.addVariants(ctx, library[seed%uint64(len(library))], BothModes, seed, own)
-		for _, f := range own.Failed { // With a rare seed, a lesson's narration does not fit the run. That is no bug in the protocol.
-			if f.Property != property.Timeline {
+		for _, f := range own.Failed {
+			if !f.onlySpoilsLesson() {
 				report.Failed = append(report.Failed, f)
 				report.Causes[f.Cause]++
 			}
 		}
 		return err
 	}}
+}
+
+// onlySpoilsLesson reports whether a run has merely not told a lesson's story, as happens with a rare seed: it has
+// departed from the narration, or lacks the violation that it is to show. That is no bug in the protocol.
+func (f *Failure) onlySpoilsLesson() bool {
+	return f.Property == property.Timeline || f.Property == property.Happens && f.missesNarration || f.Status == verdict.Holds
 }

@@ -54,6 +54,8 @@ type Failure struct {
 	Document *spec.Scenario `json:"-"`
 	// transcript is as in runner.Result.
 	transcript *external.Transcript
+	// missesNarration is true if the run has taken another course than its timeline describes.
+	missesNarration bool
 }
 
 // newFailure packages an unexpected verdict of a run with the scenario, seed and options that
@@ -62,6 +64,7 @@ func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdic
 	failure := Failure{
 		Scenario: scenario.Name, Verdict: v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: runner.SingleRun(scenario, result.Run),
 		Cause: causeOf(result, v), Stack: stackOf(result, v), transcript: result.Transcript,
+		missesNarration: slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Timeline && !v.AsExpected }),
 	}
 	if result.Failure != nil {
 		failure.IsNondeterministic = !result.Failure.Deterministic
