@@ -37,7 +37,7 @@ func (r *Recording) healthyCore(since time.Duration) core {
 		group := r.largestGroup(r.withAllData(healthy, since))
 		return core{quorum: group, nodes: group, lacksShards: len(group) < setup.Servers()}
 	}
-	if setup.Protocol.Lab.NeedsLearners && len(r.largestGroup(healthy)) < setup.Servers() {
+	if setup.Protocol.Lab.NeedsAllToStart && !r.haveAllStarted && len(r.largestGroup(healthy)) < setup.Servers() {
 		return core{}
 	}
 	quorum := r.findQuorum(selectNodes(healthy, r.mayVote), since)

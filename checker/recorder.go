@@ -84,6 +84,8 @@ type Recorder struct {
 	leaders      LeaderTracker
 	// hasParticipants is true once a node has started that takes part in atomic commit.
 	hasParticipants bool
+	// started holds the servers that have reported protocols.Started.
+	started []protocols.NodeID
 	// explored is true if the model checker, rather than the simulator's random scheduling, chose
 	// some steps of the run.
 	explored bool
@@ -189,6 +191,9 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	if note.Kind == protocols.Delivered {
 		r.lastDelivery = step.Time
 	}
+	if note.Kind == protocols.Started && !slices.Contains(r.started, step.Node) {
+		r.started = append(r.started, step.Node)
+	}
 	r.Faults.observeNote(step, note)
 	r.commits.observeNote(note)
 	r.milestones.observeNote(note)
@@ -224,6 +229,7 @@ func (r *Recorder) MarkExplored(stepsBefore uint64) {
 func (r *Recorder) state() *Recording {
 	w := r.world
 	recording := &Recording{Plan: r.config.Plan, Duration: w.Now, World: w, Faults: r.Faults.activeFaults(w), Health: r.Faults.health(len(w.Nodes), w.Now)}
+	recording.haveAllStarted = len(r.started) >= w.Setup().Servers()
 	// What the nodes report of their members counts only if somebody may have asked for a change.
 	if r.config.Membership != nil && (r.Faults.mayHaveChangedMembers() || r.config.HasApplications || r.explored) {
 		recording.Membership = r.config.Membership()
@@ -248,7 +254,7 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 		Plan: r.config.Plan, Steps: steps, Duration: w.Now, Failure: failure, World: w, Explored: r.explored,
 		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps,
 		CommitOrder: r.commits.operations(),
-		Faults:      r.Faults.faultSpans(w), Health: state.Health, Membership: state.Membership,
+		Faults:      r.Faults.faultSpans(w), Health: state.Health, Membership: state.Membership, haveAllStarted: state.haveAllStarted,
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
 		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery, blockedNodes: r.inDoubt.blockedNodes(w),

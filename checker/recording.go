@@ -87,6 +87,8 @@ type Recording struct {
 
 	// blockedNodes lists the participants of a commit protocol that are running and in doubt at the end.
 	blockedNodes []protocols.NodeID
+	// haveAllStarted is true if each server has reported protocols.Started.
+	haveAllStarted bool
 }
 
 // Plan holds the facts about a run that are known before it starts.

@@ -187,6 +187,13 @@ type Sized interface {
 	Size() int
 }
 
+// Refusable is a client's first message on a connection. A real server closes that while its node has not started, and a
+// simulated one answers with the refusal instead.
+type Refusable interface {
+	// Refusal returns the message that tells the client to connect again.
+	Refusal() Message
+}
+
 // ClientRequest is implemented by values that originate from a client's request, such as a log
 // entry that holds a write. It lets the checkers match what a node has logged or applied to an
 // operation in the clients' history.

@@ -110,9 +110,9 @@ type Lab struct {
 	CanProgress func(parameters map[string]string, members, healthy []NodeID) bool
 	// LeadsWithoutQuorum is true if a node can become the leader, or stay it, without a majority.
 	LeadsWithoutQuorum bool
-	// NeedsLearners is true if progress is guaranteed only while the nodes without a vote are up and
-	// connected as well.
-	NeedsLearners bool
+	// NeedsAllToStart is true if progress needs all servers, also those without a vote, until each has
+	// reported the note Started once.
+	NeedsAllToStart bool
 	// MayDropNonVoters reports whether a node without a vote may be no member at all, and so need make no
 	// progress. If it is nil, such a node is a learner.
 	MayDropNonVoters func(parameters map[string]string) bool

@@ -76,6 +76,9 @@ func (n *Node) isClient(id protocols.NodeID) bool {
 func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received := event.(protocols.Received)
 	if n.isClient(received.From) {
+		if request, ok := received.Message.(protocols.Refusable); ok && n.Phase != Running {
+			out.Send(received.From, request.Refusal())
+		}
 		n.stepInner(now, event, out)
 		return
 	}

@@ -65,10 +65,7 @@ func wrap(name string, inner protocols.Protocol) protocols.Protocol {
 	p.Lab.CheckModels = nil
 	p.Lab.Blackboard = nil
 	// A node that stays down from the beginning prevents the bootstrap, so a majority is not enough.
-	p.Lab.NeedsLearners = true
-	p.Lab.CanProgress = func(_ map[string]string, members, healthy []protocols.NodeID) bool {
-		return len(healthy) == len(members)
-	}
+	p.Lab.NeedsAllToStart = true
 	p.Lab.Guarantees = func(config protocols.Config) (g protocols.Guarantees) {
 		if inner.Lab.Guarantees != nil {
 			g = inner.Lab.Guarantees(config)

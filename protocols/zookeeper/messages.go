@@ -1,6 +1,9 @@
 package zookeeper
 
-import "quorumlab/protocols/zookeeper/tree"
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
 
 // This file defines the messages between a client and a server, which travel on a stream.
 
@@ -136,6 +139,11 @@ type CloseConnection struct {
 	Secret string
 	// Reason says why a server closes the connection. It is empty in a client's message.
 	Reason Reason
+}
+
+// Refusal implements protocols.Refusable.
+func (m ConnectRequest) Refusal() protocols.Message {
+	return CloseConnection{Secret: m.Secret, Reason: ReasonNoLeader}
 }
 
 // Backlogged tells a server that a client is alive although its requests are being throttled. The
