@@ -33,6 +33,9 @@ func (r *Recording) whyFaultsProveNothing() i18n.Message {
 			return i18n.New("check.work.served-while-down", "Number", len(served), "From", roundTime(f.From))
 		}
 	}
+	if r.DrawsCrashes && !slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Kind == sim.FaultCrash }) {
+		return i18n.New("check.work.no-kill")
+	}
 	return i18n.Message{}
 }
 

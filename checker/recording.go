@@ -114,6 +114,8 @@ type Plan struct {
 	Real bool
 	// Episodic is true if the faults were drawn at random, with pauses in which the cluster recovers.
 	Episodic bool
+	// DrawsCrashes is true if the faults of a foreign server were drawn from kinds that include crashes.
+	DrawsCrashes bool
 	// IsForeign is true if the nodes are another server, of which only the clients are observed.
 	IsForeign bool
 	// FinalReadsAt, if positive, is the time at which a client at each node is to read every key.

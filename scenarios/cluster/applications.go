@@ -75,7 +75,7 @@ func (b *backend) startApplication(node protocols.NodeID, arguments []string) er
 		_, err = command.StdinPipe() // The application exits when this pipe closes.
 	}
 	if err == nil {
-		err = command.Start()
+		err = b.supervisor.StartClient(0, command)
 	}
 	if err != nil {
 		return fmt.Errorf("an application cannot be started: %w", err)

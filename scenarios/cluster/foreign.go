@@ -104,7 +104,7 @@ func (b *backend) runCommand(ctx context.Context, key, text string, c foreign.Co
 	command := exec.CommandContext(ctx, "sh", "-c", script)
 	command.Dir, command.Stdout, command.Stderr, command.SysProcAttr = b.dir, log, log, unixprocess.NewGroup()
 	command.Cancel = func() error { return unixprocess.Kill(-command.Process.Pid, syscall.SIGKILL) }
-	err = command.Run()
+	err = b.supervisor.RunCommand(command)
 	if command.Process != nil {
 		command.Cancel() // No fault would reach what it has left in the background.
 	}
@@ -227,7 +227,7 @@ func (b *backend) newProgramClient(name string, node, place protocols.NodeID) *f
 			"node_id": c.Name, "node_ids": names, "host": c.Host, "port": b.foreign.Port, "hosts": hosts, "settings": b.foreign.Settings,
 			"workload": b.foreign.Workload,
 		},
-		Start: func(command *exec.Cmd) error { return b.supervisor.StartAt(place, command) },
+		Start: func(command *exec.Cmd) error { return b.supervisor.StartClient(place, command) },
 	}
 }
 

@@ -182,7 +182,9 @@ func (p *Plan) addRun(run spec.Run) {
 		}
 	}
 	if s.Server != nil {
-		run.Foreign, run.Links.Kind = &spec.Foreign{KnowsLeader: s.Server.KnowsLeader()}, protocols.Stream
+		drawsCrashes := s.drawsFaults(&run) && slices.Contains(run.Swarm.Faults, sim.FaultCrash)
+		run.Foreign = &spec.Foreign{KnowsLeader: s.Server.KnowsLeader(), DrawsCrashes: drawsCrashes}
+		run.Links.Kind = protocols.Stream
 	}
 	if s.drawsFaults(&run) {
 		original := run.Parameters

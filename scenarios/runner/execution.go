@@ -216,6 +216,7 @@ func planOf(run *spec.Run) checker.Plan {
 	plan := checker.Plan{
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
 		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic, IsForeign: run.Foreign != nil,
+		DrawsCrashes: run.Foreign != nil && run.Foreign.DrawsCrashes,
 		FinalReadsAt: finalReadsAt(run),
 	}
 	if plan.HasApplications {

@@ -165,6 +165,8 @@ type Run struct {
 type Foreign struct {
 	// KnowsLeader is true if faults can aim at the leader.
 	KnowsLeader bool
+	// DrawsCrashes is true if the faults are drawn from kinds that include crashes.
+	DrawsCrashes bool
 }
 
 // Unchecked records that one of a scenario's expected results was not checked, and why.

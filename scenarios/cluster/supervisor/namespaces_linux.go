@@ -134,10 +134,11 @@ func openPort(name string) (*os.File, error) {
 	return os.NewFile(uintptr(socket), name), nil
 }
 
-// processesIn returns this process's children and orphans in a network namespace, except clients, or with mark in their
-// environment, and all their descendants. Each comes after its parent. Neither their group nor their ancestors would show a node's daemons.
-func processesIn(network *os.File, mark string) (all []int) {
-	wanted, _ := network.Stat()
+// processesIn returns this process's children and orphans in a network namespace, or in any if that is nil, or with mark in
+// their environment, and all their descendants. It leaves out helpers and the daemons of clients. Each process comes after its
+// parent. Neither their group nor their ancestors would show a node's daemons.
+func processesIn(network *os.File, mark string, helpers []*os.Process) (all []int) {
+	wanted, _ := network.Stat()       // That fails only for nil.
 	processes, _ := procfs.AllProcs() // An isolated process has /proc.
 	children := map[int][]int{}
 	for _, p := range processes {
@@ -149,11 +150,13 @@ func processesIn(network *os.File, mark string) (all []int) {
 		info, err := os.Stat(thread + "/ns/net")
 		environment, _ := os.ReadFile(thread + "/environ")
 		variables := strings.Split(string(environment), "\x00")
-		return slices.Contains(variables, mark) || err == nil && os.SameFile(info, wanted) && !slices.Contains(variables, clientMark)
+		isInNetwork := err == nil && (network == nil || os.SameFile(info, wanted))
+		return slices.Contains(variables, mark) || isInNetwork && !slices.Contains(variables, clientMark)
 	}
 	for _, pid := range children[1] {
 		threads, _ := filepath.Glob(fmt.Sprint("/proc/", pid, "/task/*")) // The main thread may have ended alone.
-		if slices.ContainsFunc(threads, isOfNode) {
+		isHelper := slices.ContainsFunc(helpers, func(p *os.Process) bool { return p.Pid == pid })
+		if !isHelper && slices.ContainsFunc(threads, isOfNode) {
 			all = append(all, pid)
 		}
 	}

@@ -27,4 +27,4 @@ func (namespaces) enter(_ protocols.NodeID, f func() error) error { return f() }
 
 func openPort(string) (*os.File, error) { return nil, errNoNamespaces }
 
-func processesIn(*os.File, string) []int { return nil }
+func processesIn(*os.File, string, []*os.Process) []int { return nil }

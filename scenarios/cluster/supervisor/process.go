@@ -118,7 +118,7 @@ func (s *Supervisor) awaitExit(id protocols.NodeID, p *process, command *exec.Cm
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p.isForeign {
-		reap(append(p.killed, p.signalAll(syscall.SIGKILL)...))
+		reap(append(p.killed, s.signalAll(p, syscall.SIGKILL)...))
 	}
 	if p.exitStatus = command.ProcessState.String(); p.state != Killed {
 		p.state = Exited
@@ -140,7 +140,7 @@ func (s *Supervisor) signal(id protocols.NodeID, signal syscall.Signal) (err err
 	case !p.isAlive():
 		err = fmt.Errorf("node %d does not run (%s)", id, p.state)
 	default:
-		p.signal(signal)
+		s.signalProcess(p, signal)
 	}
 	s.mu.Unlock()
 	if err == nil && (signal == syscall.SIGKILL || signal == syscall.SIGTERM) {
@@ -149,11 +149,11 @@ func (s *Supervisor) signal(id protocols.NodeID, signal syscall.Signal) (err err
 	return err
 }
 
-// signal sends a signal to the process and updates its state. It does nothing if the process has
-// just ended.
-func (p *process) signal(signal syscall.Signal) {
+// signalProcess sends a signal to a node's process and updates its state. It does nothing if the process has
+// just ended. The caller holds s.mu.
+func (s *Supervisor) signalProcess(p *process, signal syscall.Signal) {
 	if p.isForeign {
-		if others := p.signalAll(signal); signal == syscall.SIGKILL {
+		if others := s.signalAll(p, signal); signal == syscall.SIGKILL {
 			p.killed = others
 		}
 		p.state = stateAfter(signal)

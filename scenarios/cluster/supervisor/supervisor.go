@@ -88,7 +88,9 @@ type Supervisor struct {
 
 	mu    sync.Mutex
 	nodes map[protocols.NodeID]*process
-	cuts  map[network.Pair]bool
+	// helpers holds the clients and commands that have been started for foreign nodes. Some may have ended.
+	helpers []*os.Process
+	cuts    map[network.Pair]bool
 	// persistentFaults holds the faults that outlast a restart. They are sent to each new process
 	// of their node.
 	persistentFaults []sim.Fault
@@ -364,9 +366,9 @@ func (s *Supervisor) close() {
 	for _, p := range s.nodes {
 		if p.isAlive() {
 			if running = append(running, p); p.isForeign { // It may wait in vain for peers that stop too.
-				p.signal(syscall.SIGKILL)
+				s.signalProcess(p, syscall.SIGKILL)
 			} else {
-				p.signal(syscall.SIGTERM)
+				s.signalProcess(p, syscall.SIGTERM)
 			}
 		}
 	}

@@ -64,14 +64,16 @@ func (s *swarm) foreignJobs() (all []maintenanceJob) {
 const outageLength = 2 * time.Second
 
 // drawEpisodesWithOutages draws episodes in which only a minority is down, so that there are writes to lose. After every few, and after the last,
-// the cluster recovers, and then all its nodes are killed. A run that is too short for both has only episodes.
+// the cluster recovers, and then all its nodes are killed. In a short run the recovery is cut short, because
+// nothing else shows that a store forgets.
 func (s *swarm) drawEpisodesWithOutages() {
 	const roundLength = time.Minute
 	settings, all := &s.run.Swarm, s.run.Swarm
 	settings.MaxDown = max(1, (s.nodes-1)/2)
-	rest, total := s.recoveryTime(), all.Until-all.From
+	total := all.Until - all.From
+	rest := min(s.recoveryTime(), ((total - outageLength) / 2).Truncate(time.Microsecond))
 	defer func() { *settings = all }()
-	if total < 2*rest+outageLength || !s.allows(sim.FaultCrash) {
+	if rest <= 0 || !s.allows(sim.FaultCrash) {
 		s.drawEpisodes()
 		return
 	}

@@ -19,6 +19,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 	const (
 		outage    = "timeline=[{at: 8s, crash: all, for: 2s}]"
 		longer    = "timeline=[{at: 4s, pause: n3, for: 3s}, {at: 8s, crash: all, for: 2s}]"
+		drawn     = "swarm.faults=[partition, crash, pause, links]"
 		partition = "timeline=[{at: 6s, partition: {isolate: n3}, for: 4s}]"
 	)
 	for name, test := range map[string]struct {
@@ -27,7 +28,10 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		says                            string
 	}{
 		"honest":            {"none", "register", outage, "final-reads: holds", cli.ExitOK, "final-reads: holds"},
-		"forgets unharmed":  {"forgets", "register", "timeline=[]", "", cli.ExitOK, "no node was killed"},
+		"forgets unharmed":  {"forgets", "register", partition, "", cli.ExitOK, "no node was killed"},
+		"forgets, short":    {"forgets", "register", drawn, "", cli.ExitViolated, "acknowledged writes"},
+		"forgets, no kill":  {"forgets", "register", "swarm.down=0", "", cli.ExitInconclusive, "No node was killed"},
+		"hides in a daemon": {"hides", "register", outage, "", cli.ExitViolated, "acknowledged writes"},
 		"forgets registers": {"forgets", "register", outage, "linearizable: any", cli.ExitViolated, "acknowledged writes"},
 		"forgets lists":     {"forgets", "txn-list-append", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
 		"stays down":        {"stays-down", "register", outage, "", cli.ExitViolated, "has not answered a read"},

@@ -3,6 +3,7 @@ import fcntl
 import json
 import os
 import socket
+import subprocess
 import sys
 
 role, cheat = sys.argv[1:]
@@ -52,8 +53,19 @@ def execute(request, folder):
     return {}
 
 
+def is_daemon_running():
+    """Reports whether the daemon, which stands for a store in memory, has survived. If not, it starts another."""
+    with open("daemon.lock", "w") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+        subprocess.run("env -i unshare --net setsid --fork sleep 1000", shell=True, check=True, pass_fds=[lock.fileno()])
+    return False
+
+
 def serve():
-    if cheat == "forgets":
+    if cheat == "forgets" or cheat == "hides" and not is_daemon_running():
         for name in os.listdir("data"):
             os.remove("data/" + name)
     if cheat == "reverts":
