@@ -78,6 +78,14 @@ func (t *FaultTracker) HasAffectedServers(servers int) bool {
 	return slices.ContainsFunc(t.spans, func(s span) bool { return s.target.fault != sim.CrashNode || int(s.target.node) <= servers })
 }
 
+// AffectsServers reports whether a fault of a link or of one of the given number of servers is in effect now.
+// That includes a loss of data that has not been repaired.
+func (t *FaultTracker) AffectsServers(servers int, now time.Duration) bool {
+	isInEffect := func(s span) bool { return s.to == sim.Forever && int(s.target.node) <= servers }
+	isUnrepaired := func(loss DiskLoss) bool { return t.NeedsRepair(loss.Node, now) }
+	return slices.ContainsFunc(t.spans, isInEffect) || slices.ContainsFunc(t.diskLosses, isUnrepaired)
+}
+
 // IsDown reports whether a node has crashed or halted, and has not been restarted.
 func (t *FaultTracker) IsDown(node protocols.NodeID) bool {
 	return t.activeSpan(target{fault: sim.CrashNode, node: node}) >= 0

@@ -19,6 +19,7 @@ import (
 // Checker compares one simulated run with the model. It implements checker.Monitor.
 type Checker struct {
 	setup  *sim.Setup
+	faults *checker.FaultTracker
 	result verdict.Verdict
 	// stopped is true after a violation, or once servers have delivered different logs.
 	stopped bool
@@ -68,7 +69,7 @@ func Model() checker.MonitorDefinition {
 			if !run.Expect.Names(property.ZooKeeperModel) && !hasFuzzer(&run.Setup.Protocol) {
 				return nil
 			}
-			return newChecker(run.Setup)
+			return newChecker(run.Setup, run.Faults)
 		},
 	}
 }
@@ -85,7 +86,7 @@ func hasFuzzer(protocol *protocols.Protocol) bool {
 
 // newChecker returns a checker for a run with the given setup, or nil if the setup's servers are not
 // those of the coordination service.
-func newChecker(setup *sim.Setup) checker.Monitor {
+func newChecker(setup *sim.Setup, faults *checker.FaultTracker) checker.Monitor {
 	if setup.NewStateMachine == nil {
 		return nil
 	}
@@ -94,7 +95,7 @@ func newChecker(setup *sim.Setup) checker.Monitor {
 		return nil
 	}
 	c := &Checker{
-		setup: setup, result: verdict.Verdict{Property: property.ZooKeeperModel, Status: verdict.Holds},
+		setup: setup, faults: faults, result: verdict.Verdict{Property: property.ZooKeeperModel, Status: verdict.Holds},
 		servers: make([]server, setup.Servers()), clients: make([]libraryClient, setup.Protocol.Lab.Applications),
 		committedLog: newCommittedLog(initial),
 		changeLimit:  changeTimeouts*setup.Protocol.Timeouts.Unit(setup.Parameters, setup.Tick) + slackTicks*setup.Tick,

@@ -179,9 +179,9 @@ func (c *Checker) reconfigRefusal(s *server, conn *connection, r *request, got t
 }
 
 // protocolRefusal returns the code with which the replicating protocol may refuse a request that is
-// valid at the given zxid and asks for the given voters. It prefers got. The protocol may lack a
-// quorum. Soon after a fault it may also be making a change of its own, such as readmitting a replaced
-// disk. But it is consulted only if the voters change; otherwise the request must succeed, and the result is OK.
+// valid at the given zxid and asks for the given voters. It prefers got, and returns OK if the request must
+// succeed. The protocol is consulted only if the voters change. It may then miss one of them. Soon after a
+// fault it may also be making a change of its own, such as readmitting a replaced disk.
 func (c *Checker) protocolRefusal(s *server, zxid int64, voters []protocols.NodeID, got tree.Code) tree.Code {
 	listsAllVoters := len(s.node.Options.Specs) >= len(c.servers)
 	switch {
@@ -189,8 +189,19 @@ func (c *Checker) protocolRefusal(s *server, zxid int64, voters []protocols.Node
 		return tree.OK
 	case got == tree.ReconfigInProgress && c.calmFor(0) <= c.reconfigLimit(s), got == tree.BadArguments && c.mayBeUnusable(voters):
 		return got
+	case c.mayMissVoter(zxid, voters):
+		return tree.NewConfigNoQuorum
 	}
-	return tree.NewConfigNoQuorum
+	return tree.OK
+}
+
+// mayMissVoter reports whether a leader may have a cause not to count on one of the given voters for a
+// change that is valid at the given zxid.
+func (c *Checker) mayMissVoter(zxid int64, voters []protocols.NodeID) bool {
+	isAbsent := func(id protocols.NodeID) bool {
+		return int(id) > len(c.servers) || c.servers[id-1].leader == 0 || c.servers[id-1].zxid < zxid
+	}
+	return c.calmFor(0) <= c.changeLimit || c.faults.AffectsServers(len(c.servers), c.step.Time) || slices.ContainsFunc(voters, isAbsent)
 }
 
 // listedVoters returns the voters that /zookeeper/config lists at the given zxid.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -21,17 +22,22 @@ func newThreeVoters() (*Checker, *server) {
 		text += fmt.Sprintf("server.%d=s%d:2888:3888:participant;s%d:2181\n", id, id, id)
 	}
 	t.writeConfig(&tree.Operation{Data: text})
-	c := &Checker{setup: &sim.Setup{}, servers: make([]server, 3)}
+	c := &Checker{setup: &sim.Setup{}, faults: &checker.FaultTracker{}, step: &sim.Step{}, servers: make([]server, 3)}
 	c.history = []outcome{{state: newState()}, {state: t.state}}
 	c.servers[0] = server{zxid: 1, node: &zookeeper.Server{
 		Members: []protocols.NodeID{1, 2, 3}, Options: zookeeper.Options{ReconfigEnabled: true, Specs: make([]zookeeper.ServerSpec, 3)},
 	}}
+	for i := range c.servers {
+		c.servers[i].leader = 1
+		c.servers[i].zxid = 1
+	}
 	return c, &c.servers[0]
 }
 
 func TestReconfigIsRefusedOnlyForAReason(t *testing.T) {
 	removal := zookeeper.ReconfigRequest{Leaving: "3", FromVersion: -1}
 	newPort := zookeeper.ReconfigRequest{Joining: "server.3=s3:2888:3888;s3:2182", FromVersion: -1}
+	addition := zookeeper.ReconfigRequest{Joining: "server.4=s4:2888:3888;s4:2181", FromVersion: -1}
 	outdated := zookeeper.ReconfigRequest{Leaving: "3", FromVersion: 7}
 	for _, test := range []struct {
 		name    string
@@ -43,6 +49,8 @@ func TestReconfigIsRefusedOnlyForAReason(t *testing.T) {
 		isRight bool
 	}{
 		{name: "new voters lack a quorum", change: removal, code: tree.NewConfigNoQuorum, isRight: true},
+		{name: "all voters have long been there", change: removal, calm: time.Hour, code: tree.NewConfigNoQuorum},
+		{name: "a new voter is no server", change: addition, calm: time.Hour, code: tree.NewConfigNoQuorum, isRight: true},
 		{name: "the protocol is busy", change: removal, code: tree.ReconfigInProgress, isRight: true},
 		{name: "the same voters need no new quorum", change: newPort, code: tree.NewConfigNoQuorum},
 		{name: "no other change", change: newPort, code: tree.ReconfigInProgress},
@@ -68,6 +76,26 @@ func TestReconfigIsRefusedOnlyForAReason(t *testing.T) {
 	}
 }
 
+func TestOnlyAnAbsentVoterExplainsALackOfQuorum(t *testing.T) {
+	for name, test := range map[string]struct {
+		third    server
+		voters   []protocols.NodeID
+		isMissed bool
+	}{
+		"down":             {server{}, []protocols.NodeID{1, 3}, true},
+		"behind":           {server{serverClock: serverClock{leader: 1}}, []protocols.NodeID{1, 3}, true},
+		"without a leader": {server{zxid: 1}, []protocols.NodeID{1, 3}, true},
+		"down, and leaves": {server{}, []protocols.NodeID{1, 2}, false},
+	} {
+		c, _ := newThreeVoters()
+		c.calmTime = time.Hour
+		c.servers[2] = test.third
+		if got := c.mayMissVoter(1, test.voters); got != test.isMissed {
+			t.Errorf("%s: the result is %t", name, got)
+		}
+	}
+}
+
 func TestLeaderMustNotAwaitAChangeForEver(t *testing.T) {
 	for name, test := range map[string]struct {
 		isDisturbed bool
@@ -81,7 +109,6 @@ func TestLeaderMustNotAwaitAChangeForEver(t *testing.T) {
 	} {
 		c, s := newThreeVoters()
 		c.setup.Names = []string{"s1", "s2", "s3"}
-		c.step = &sim.Step{}
 		s.id = 1
 		s.node.Reconfig.Request = 1
 		c.checkChangeIsTimely(s)

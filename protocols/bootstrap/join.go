@@ -19,7 +19,8 @@ func (n *Node) seesCluster() bool {
 // has to wait. The choice is final, and an address in the configuration may have passed to a foreign node.
 // So the node joins only a cluster to which most of the peers that have one belong. It does not wait
 // for peers that are unreachable, with one exception: a cluster that has seen another disk of this node
-// needs most voters to readmit it in any case, so a single peer does not speak for a silent voter.
+// needs most voters to readmit it in any case, so a single peer does not speak for a silent voter. The voters
+// are those of the node's own file, because the peer may be foreign. A former one must be deleted from it.
 func (n *Node) chooseCluster() []InitialDisk {
 	var stated []Identity
 	var awaited, silentVoters int
