@@ -20,7 +20,7 @@ func LeaderNote(protocol *protocols.Protocol) protocols.NoteKind {
 	switch {
 	case protocol.HasLeader():
 		return protocols.Leading
-	case slices.Contains(protocol.Lab.OtherNotes, PresumedLeader):
+	case slices.Contains(protocol.Notes(), PresumedLeader):
 		return PresumedLeader
 	}
 	return ""

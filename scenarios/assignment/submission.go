@@ -106,7 +106,8 @@ func buildGo(ctx context.Context, files fs.FS, dir string, o gobuild.Options) er
 		return err
 	}
 	err = fs.WalkDir(below, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() && (path.Ext(name) == ".go" || name == "go.sum") {
+		isIgnored := strings.ContainsAny(path.Base(name)[:1], "._") // Go ignores these too, such as the lock files of editors.
+		if err == nil && !entry.IsDir() && !isIgnored && (path.Ext(name) == ".go" || name == "go.sum") {
 			copied[name], err = gobuild.ReadFile(below, name)
 		}
 		if size += len(copied[name]); size > sourceBytesMax {

@@ -18,6 +18,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network/wasi"
 	"quorumlab/network/wasi/gobuild"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/raftlab"
@@ -230,19 +231,43 @@ func (t *tester) testStage(ctx context.Context, stage *Stage) (StageResult, erro
 		return result, fmt.Errorf("the stage %s was given up after its time-limit of %v, with %d seeds done", stage.Name, options.Budget, report.Done)
 	case len(missing) > 0:
 		result.Reason = i18n.New("assignment.never", "Events", i18n.Clauses(missing...))
+		if i := slices.IndexFunc(report.Undecided, func(f scenarios.Failure) bool { return slices.Contains(missing, f.Property) }); i >= 0 {
+			result.Reason = i18n.Sentences(result.Reason, report.Undecided[i].Detail)
+		}
 		return result, t.saveFirstRun(ctx, scenario, options, &result)
 	default:
 		result.Status, result.Points = verdict.Holds, stage.Points
-		result.Reason = t.describeUnchecked(scenario)
+		result.Unexercised = subjectsOf(report.NeverTested)
+		result.Reason = i18n.Sentences(describeUnseen(scenario, report), t.describeUnchecked(scenario))
 		if own, graded := t.seedCounts(stage); own < graded {
 			result.Reason = i18n.Sentences(i18n.New("assignment.fewer-seeds", "Seeds", own, "Graded", graded), result.Reason)
 		}
-		for _, key := range report.NeverTested {
-			_, name, _ := strings.Cut(key, ": ")
-			result.Unexercised = append(result.Unexercised, name)
-		}
 	}
 	return result, nil
+}
+
+// subjectsOf returns the properties or events in the given keys of a sweep's report.
+func subjectsOf(keys []string) (subjects []string) {
+	for _, key := range keys {
+		_, subject, _ := strings.Cut(key, ": ")
+		subjects = append(subjects, subject)
+	}
+	return subjects
+}
+
+// describeUnseen says which checks and faults a program has escaped by what it does not report or send. It may be empty.
+func describeUnseen(scenario *spec.Scenario, report *scenarios.SweepReport) i18n.Message {
+	if !scenario.Runs[0].Program.PresumesLeader() {
+		return i18n.Message{}
+	}
+	var unseen []i18n.Message
+	if slices.Contains(subjectsOf(report.NeverTested), "log-matching") {
+		unseen = append(unseen, i18n.New("assignment.no-reports"))
+	}
+	if slices.Contains(subjectsOf(report.NeverReached), string(external.PresumedLeader)) {
+		unseen = append(unseen, i18n.New("assignment.no-leader"))
+	}
+	return i18n.Sentences(unseen...)
 }
 
 // describeUnchecked says what the runs of a scenario cannot show about the submission. It may be empty.

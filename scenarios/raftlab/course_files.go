@@ -22,24 +22,24 @@ func (f *source) declares(name string) bool {
 	})
 }
 
-// removeCourseCode empties the files of the course's tester and Persister. It leaves the functions and constants that the
-// solution's own files use, such as `clone`.
+// removeCourseCode empties the files of the course's tester and Persister. It leaves what the solution's own files use,
+// such as `clone`, or something that a student has added there.
 func removeCourseCode(sources []*source) {
-	isCourses := func(f *source) bool { return f.declares(courseTypes[f.name]) && !f.declaresMake() }
+	var courses []*source
 	used := map[string]bool{}
 	for _, f := range sources {
-		if !isCourses(f) {
+		if f.declares(courseTypes[f.name]) && !f.declaresMake() {
+			courses = append(courses, f)
+		} else {
 			maps.Copy(used, namesIn(f.syntax))
 		}
 	}
-	for _, f := range sources {
-		if !isCourses(f) {
-			continue
-		}
+	addUsedByHelpers(courses, used)
+	for _, f := range courses {
 		usedHere := map[string]bool{}
 		for _, d := range f.syntax.Decls {
 			if general, ok := d.(*ast.GenDecl); isHelper(d, used) {
-				maps.Copy(usedHere, namesIn(d))
+				maps.Copy(usedHere, qualifiersIn(d))
 			} else if !ok || general.Tok != token.IMPORT {
 				f.blank(d)
 			}
@@ -52,19 +52,64 @@ func removeCourseCode(sources []*source) {
 	}
 }
 
-// isHelper reports whether a declaration in one of the course's files is a function or constant with one of the used
-// names, or a method that a student has added to Raft.
+// qualifiersIn returns the names before a dot in a declaration, which include the packages that it uses.
+func qualifiersIn(d ast.Decl) map[string]bool {
+	names := map[string]bool{}
+	for part := range ast.Preorder(d) {
+		if selector, isSelector := part.(*ast.SelectorExpr); isSelector {
+			if qualifier, isName := selector.X.(*ast.Ident); isName {
+				names[qualifier.Name] = true
+			}
+		}
+	}
+	return names
+}
+
+// addUsedByHelpers adds to used the names that the helpers in the course's files need, directly or not.
+func addUsedByHelpers(courses []*source, used map[string]bool) {
+	for before := -1; before < len(used); {
+		before = len(used)
+		for _, f := range courses {
+			for _, d := range f.syntax.Decls {
+				if isHelper(d, used) {
+					maps.Copy(used, namesIn(d))
+				}
+			}
+		}
+	}
+}
+
+// isHelper reports whether a declaration in one of the course's files is a constant, declares one of the used names,
+// or is a method of a used type. What the lab replaces is none.
 func isHelper(d ast.Decl, used map[string]bool) bool {
+	if general, ok := d.(*ast.GenDecl); ok && general.Tok == token.CONST {
+		return true
+	}
+	replaced := append(slices.Collect(maps.Values(courseTypes)), "MakePersister", "init", "_")
+	return slices.ContainsFunc(subjectsOf(d), func(name string) bool { return used[name] && !slices.Contains(replaced, name) })
+}
+
+// subjectsOf returns the names that a declaration introduces, or for a method the name of its type.
+func subjectsOf(d ast.Decl) (names []string) {
 	switch d := d.(type) {
 	case *ast.FuncDecl:
-		if d.Recv != nil {
-			return namesIn(d.Recv)["Raft"]
+		if d.Recv == nil || len(d.Recv.List) == 0 {
+			return []string{d.Name.Name}
 		}
-		return used[d.Name.Name] && d.Name.Name != "init" && d.Name.Name != "MakePersister"
+		return slices.Collect(maps.Keys(namesIn(d.Recv.List[0].Type)))
 	case *ast.GenDecl:
-		return d.Tok == token.CONST
+		for _, s := range d.Specs {
+			switch s := s.(type) {
+			case *ast.TypeSpec:
+				names = append(names, s.Name.Name)
+			case *ast.ValueSpec:
+				for _, name := range s.Names {
+					names = append(names, name.Name)
+				}
+			}
+		}
 	}
-	return false
+	return names
 }
 
 // importAround returns what must be removed with an import: its declaration if that has no parentheses.

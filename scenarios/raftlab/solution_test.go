@@ -33,6 +33,15 @@ func TestLayouts(t *testing.T) {
 			has:   map[string]string{"solution/src/raft1/raft.go": `tester "` + harnessPackage + `"; "solution/src/util"`, "solution/src/util/" + importFile: harnessPackage},
 			lacks: map[string]string{"solution/src/raft1/server.go": "rfsrv", "solution/go.mod": "replace", "solution/src/raft1/" + persisterFile: "Persister"},
 		},
+		"with additions to the tester": {
+			files: map[string]string{
+				"src/raft/raft.go":   `package raft; import "../labrpc"; var config, e = Entry{}.Text(), 1` + makeFunction,
+				"src/raft/config.go": "package raft\ntype config struct{}\nfunc (c *config) end() {}\ntype Entry struct{}\nfunc (Entry) Text() string { return label() }",
+				"src/raft/server.go": "package raft\nimport \"log\"\ntype rfsrv struct{}\nvar prefix string\nfunc label() (log string) { return prefix }",
+			},
+			has:   map[string]string{"solution/src/raft/config.go": "type Entry", "solution/src/raft/server.go": "var prefix"},
+			lacks: map[string]string{"solution/src/raft/config.go": "config", "solution/src/raft/server.go": "import"},
+		},
 		"with relative imports": {
 			files: map[string]string{
 				"src/raft/raft.go":      `package raft; import "../labrpc"` + makeFunction,

@@ -99,7 +99,7 @@ func (v *Vocabulary) describeProgram(p *Program, cluster *Cluster) protocols.Pro
 		lab.OtherNotes = append(lab.OtherNotes, external.RuleBroken, external.Compacted)
 	case p.PresumesLeader(): // It need not report its state, and these then hold without having been exercised.
 		lab.Invariants = slices.Concat(lab.Invariants, []protocols.Invariant{nodestate.ElectionSafety(), nodestate.VoteRules(voters)}, nodestate.RaftInvariants(voters))
-		lab.OtherNotes = append(lab.OtherNotes, external.PresumedLeader)
+		lab.Milestones = append(lab.Milestones, protocols.Milestones(external.PresumedLeader)...)
 	case p.Consensus:
 		lab.Invariants = append(lab.Invariants, protocols.StandardInvariants("one-leader-an-epoch", "prefix")...)
 	}

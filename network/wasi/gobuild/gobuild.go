@@ -56,7 +56,7 @@ func Build(ctx context.Context, o Options) error {
 	}
 	work, err := os.MkdirTemp("", "quorumlab-build")
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrToolchain, err)
 	}
 	defer os.RemoveAll(work)
 	t := &toolchain{options: o, program: "go"}
@@ -112,12 +112,12 @@ func (t *toolchain) findRoot(ctx context.Context) error {
 	}
 	folder, err := os.UserCacheDir()
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrToolchain, err)
 	}
 	t.root = filepath.Join(folder, "quorumlab", fmt.Sprintf("goroot-%.8x", sha256.Sum256([]byte(root))))
 	t.program, t.environment = filepath.Join(t.root, "bin", "go"), []string{"GOROOT=" + t.root, "GOTOOLCHAIN=local"}
-	if err := errors.Join(os.MkdirAll(filepath.Dir(t.root), 0o777), os.Symlink(root, t.root)); !errors.Is(err, os.ErrExist) {
-		return err
+	if err := errors.Join(os.MkdirAll(filepath.Dir(t.root), 0o777), os.Symlink(root, t.root)); err != nil && !errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%w: %w", ErrToolchain, err)
 	}
 	return nil
 }
@@ -125,8 +125,12 @@ func (t *toolchain) findRoot(ctx context.Context) error {
 // untrustedKibibytesMax limits the memory of each of the toolchain's processes.
 const untrustedKibibytesMax = 2 << 20
 
-// machineFailure matches what `go` says if it lacks room, memory, or a module that it may not download.
-var machineFailure = regexp.MustCompile(syscall.ENOSPC.Error() + `|out of memory|cannot allocate memory|signal: killed|disabled by GOPROXY=off`)
+// machineFailure matches what `go` says if it lacks a resource, a usable cache, or a module that it may not download.
+var machineFailure = regexp.MustCompile(strings.Join([]string{
+	syscall.ENOSPC.Error(), syscall.EDQUOT.Error(), syscall.EROFS.Error(), syscall.EACCES.Error(), syscall.EIO.Error(),
+	syscall.EAGAIN.Error(), syscall.EMFILE.Error(), "out of memory", "cannot allocate memory", "signal: killed",
+	"build cache", "disabled by GOPROXY=off",
+}, "|"))
 
 // run runs `go` for WASI, and returns its standard output.
 func (t *toolchain) run(ctx context.Context, arguments ...string) (string, error) {
@@ -156,8 +160,10 @@ func (t *toolchain) run(ctx context.Context, arguments ...string) (string, error
 		return "", fmt.Errorf("%w: %s", ErrToolchain, bytes.TrimSpace(stderr.Bytes()))
 	case err != nil && stderr.Len() > 0:
 		return "", CompileError(bytes.TrimSpace(stderr.Bytes()))
+	case err != nil:
+		return "", fmt.Errorf("%w: %w", ErrToolchain, err)
 	}
-	return stdout.String(), err
+	return stdout.String(), nil
 }
 
 // writeOverlay writes files into a folder, and returns the path of an overlay that puts each in place of its key.

@@ -71,13 +71,13 @@ func (m *Module) File() []byte {
 // and builds the package at the module's root.
 func BuildFiles(ctx context.Context, files map[string][]byte, o Options) (err error) {
 	if o.Dir, err = os.MkdirTemp("", "quorumlab-module"); err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrToolchain, err)
 	}
 	defer os.RemoveAll(o.Dir)
 	for name, text := range files {
 		name = filepath.Join(o.Dir, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o777), os.WriteFile(name, text, 0o666)); err != nil {
-			return err
+			return fmt.Errorf("%w: %w", ErrToolchain, err)
 		}
 	}
 	o.isTemporary = true

@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/assignment"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
@@ -186,6 +187,9 @@ func gradeProgram(ctx context.Context, e *labcli.Env, a *assignment.Assignment, 
 		m.Error, err = err.Error(), nil
 	}
 	for _, stage := range stages {
+		if stage.IsPartlyShrunk {
+			stage.Reason = i18n.Sentences(stage.Reason, i18n.New("assignment.cut-short"))
+		}
 		m.Stages = append(m.Stages, stageMarks{stage.Stage, stage.Points, e.Text(stage.Reason), stage.Trace})
 		*m.Points += stage.Points
 	}
