@@ -77,7 +77,7 @@ type Lab struct {
 	// Scenarios holds files called NAME.yaml, which are added to the library of scenarios.
 	Scenarios fs.FS
 	// CheckBounds holds the model checker's default limits for this protocol, such as the number of
-	// crashes, by the names that `check --set` takes.
+	// crashes, by the names that `check --set` takes. If it is nil, `check` raises its own as far as it can.
 	CheckBounds map[string]string
 	// CheckModels are small models that differ in kind, such as one with crashes and one with
 	// membership changes. If there are any, `check PROTOCOL` explores each of them instead of one

@@ -9,7 +9,9 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/steprule"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/testdata/simplepaxos"
 	"quorumlab/scenarios/testdata/vr"
 )
@@ -71,6 +73,18 @@ func TestOnlyReplicasGetInitialValues(t *testing.T) {
 		if hasInitialValues != (name == "replica") {
 			t.Errorf("%s gets initial values: %t", name, hasInitialValues)
 		}
+	}
+}
+
+func TestOwnStepRulesDoNotWeakenTheSearch(t *testing.T) {
+	own := simplepaxos.Protocol("own", false)
+	own.Lab.Invariants = steprule.Invariants()
+	builtin, err := catalog.All().Lookup("bootstrap-zab")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if runner.ReliesOnStepRules(own) || !runner.ReliesOnStepRules(builtin) {
+		t.Error("only a built-in protocol may rely on its step rules")
 	}
 }
 

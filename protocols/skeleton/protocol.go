@@ -62,7 +62,8 @@ func Protocol() protocols.Protocol {
 			}),
 			// Liveness is expected whenever a majority is healthy. This protocol also needs the first node.
 			CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool { return healthy[0] == members[0] },
-			// What `check skeleton` explores; `list models --json` has all the settings.
+			// What `check skeleton` explores; `list models --json` has all the settings. These bounds suit a fixed leader.
+			// If you add elections or several proposers, delete them: `check` then raises bounds of its own.
 			CheckBounds: protocols.ParseSettings("links=stream operations=2 crashes=1 idle=1"),
 			Mutants:     mutant.Of[mutantList](),
 			Scenarios:   scenarios,

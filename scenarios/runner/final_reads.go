@@ -5,12 +5,14 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/steprule"
 	"quorumlab/scenarios/internal/nemesis"
@@ -23,11 +25,16 @@ import (
 // Final reads are part of a run's script, like the random operations. A saved failure therefore has them, and shrinking removes
 // those that it does not need.
 
-// HasStepRules reports whether a protocol's first wrong step is caught. Otherwise a run must go on until it does harm, and a
-// client must see that.
-func HasStepRules(protocol protocols.Protocol) bool {
+// ReliesOnStepRules reports whether a protocol's first wrong step is caught. Otherwise a run must go on until it does harm, and a
+// client must see that. A user's rules may cover only some steps, and so never make the search weaker.
+func ReliesOnStepRules(protocol protocols.Protocol) bool {
+	if _, isBuiltin := protocols.Find(builtinProtocols(), protocol.Name); !isBuiltin {
+		return false
+	}
 	return slices.ContainsFunc(steprule.Invariants(), func(rule protocols.Invariant) bool { return protocol.HasInvariant(rule.Name) })
 }
+
+var builtinProtocols = sync.OnceValue(catalog.All)
 
 // NeedsFinalReads reports whether a simulated run with random operations should end with reads of all keys. It need not
 // if the lab sees at each step what the nodes keep, if they do not promise to keep it, or if the run is meant to show a violation.
@@ -43,7 +50,7 @@ func (r *Runner) NeedsFinalReads(run *spec.Run) bool {
 	case run.Program != nil:
 		return !run.Program.Raft && !external.IsBuiltin(run.Program.Path)
 	}
-	return !HasStepRules(protocol) && new(Expectations(run)).IsStrict()
+	return !ReliesOnStepRules(protocol) && new(Expectations(run)).IsStrict()
 }
 
 // FinalReadsTime returns the time after a run's planned end at which its last operation must be visible at every node. A fault

@@ -18,7 +18,7 @@ func hasUncheckedLog(protocol protocols.Protocol) bool {
 	comparesEntries := func(i protocols.Invariant) bool {
 		return i.Name == "prefix" || i.Name == TotalOrder || slices.Contains(i.Notes, protocols.Delivered)
 	}
-	if HasStepRules(protocol) || slices.ContainsFunc(protocol.Lab.Invariants, comparesEntries) {
+	if ReliesOnStepRules(protocol) || slices.ContainsFunc(protocol.Lab.Invariants, comparesEntries) {
 		return false
 	}
 	notes := protocol.Notes()

@@ -159,10 +159,10 @@ func (d *draft) choosePatterns(run *spec.Run) {
 	}
 }
 
-// isNewProtocol reports whether the protocol is neither an adapted library, nor has rules for its steps.
+// isNewProtocol reports whether the protocol is neither an adapted library, nor a built-in one with rules for its steps.
 func (d *draft) isNewProtocol() bool {
 	_, isLibrary := protocols.As[protocols.OpaqueNode](d.node)
-	return !isLibrary && !runner.HasStepRules(d.protocol)
+	return !isLibrary && !runner.ReliesOnStepRules(d.protocol)
 }
 
 // hasSmallChunks reports whether the run sends snapshots in many small chunks.
