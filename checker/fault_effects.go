@@ -39,14 +39,49 @@ func (r *Recording) whyFaultsProveNothing() i18n.Message {
 	return i18n.Message{}
 }
 
-// servedWithin returns the successful operations that lie within a fault with the given times.
+// servedWithin returns the successful operations that lie within a fault with the given planned times. On a busy
+// machine it may have begun much later.
 func (r *Recording) servedWithin(from, to time.Duration) (served []*history.Operation) {
+	from = max(from+injectionDelay, r.InjectedAt[from])
 	for i := range r.History {
-		if op := &r.History[i]; op.Outcome == history.OK && op.Invoke >= int64(from+injectionDelay) && op.Return < int64(to) {
+		if op := &r.History[i]; op.Outcome == history.OK && op.Invoke >= int64(from) && op.Return < int64(to) {
 			served = append(served, op)
 		}
 	}
 	return served
+}
+
+// NeverDoneWithout returns the servers in whose absence no update has succeeded: while they were down, paused or cut off from
+// the largest group. Faults may end before a slow server fails over, so that is no violation. The result is nil if the
+// run has no update, or too few servers to do without one.
+func (r *Recording) NeverDoneWithout() (names []string) {
+	setup := r.World.Setup()
+	if setup.Servers() < 3 || !slices.ContainsFunc(r.History, func(op history.Operation) bool { return workloads.IsUpdate(&op) }) {
+		return nil
+	}
+	for _, name := range setup.Names[:setup.Servers()] {
+		if !slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.takesOut(name) && r.isUpdatedDuring(&f) }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// isUpdatedDuring reports whether an update has succeeded during a fault. In a partition its client must be confined to the
+// largest group, because a primary that is cut off may go on serving its own clients.
+func (r *Recording) isUpdatedDuring(f *FaultSpan) bool {
+	return slices.ContainsFunc(r.servedWithin(f.From, f.To), func(op *history.Operation) bool {
+		isCutOff := f.Kind == sim.FaultPartition && (r.Clients[op.Session-1].Place == 0 || !slices.Contains(f.Groups[0], op.Node))
+		return workloads.IsUpdate(op) && !isCutOff
+	})
+}
+
+// takesOut reports whether a fault stops the named node, or cuts it off from the largest group.
+func (f *FaultSpan) takesOut(node string) bool {
+	if f.Kind == sim.FaultPartition {
+		return len(f.Groups) > 1 && !slices.Contains(f.Groups[0], node)
+	}
+	return (f.Kind == sim.FaultCrash || f.Kind == sim.FaultPause) && f.Node == node
 }
 
 // allStoppedUntil returns until when all servers stay down or paused, or the given time if one runs then.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/measure"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
@@ -351,7 +352,9 @@ func (m *livenessMonitor) mustServe(id protocols.NodeID) bool {
 // blame records a failed attempt. If it has a cause, the core must still serve some request of its kind.
 func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
 	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().nodes, a.node)
-	if m.state.Health.LinksDegraded || !m.isOwed(a) {
+	// A client's program may wait for its node, but also for a busy machine. The ledger unserved still counts that.
+	isUnsent := m.run.Real && a.refusal == measure.ClientStarting
+	if m.state.Health.LinksDegraded || isUnsent || !m.isOwed(a) {
 		return
 	}
 	if !m.hasCause(a, now) {

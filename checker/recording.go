@@ -74,6 +74,8 @@ type Recording struct {
 	// FuzzerWrites holds the times at which writes of the fuzzers of a real cluster have succeeded. Fuzzers never stop
 	// trying, and have no history. It is nil if there are none.
 	FuzzerWrites []time.Duration
+	// InjectedAt holds, for the planned time of each fault of a real cluster, the time by which it had been injected.
+	InjectedAt map[time.Duration]time.Duration
 	// ServerMessages counts the messages that external programs and their services sent each other.
 	ServerMessages int
 	// HandshakeMessages counts the messages `init` and `topology` before the run, and their replies.

@@ -33,6 +33,9 @@ const (
 	Declined = "declined"
 )
 
+// ClientStarting is the error of an operation that was never sent, because its client's program was still starting.
+const ClientStarting = "client-starting"
+
 // Add adds the counts of other to s.
 func (s *Share) Add(other Share) {
 	s.Answered += other.Answered

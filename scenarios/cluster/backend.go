@@ -60,6 +60,7 @@ func (p *Plan) backendFactory(ctx context.Context, o Options) func(runner.Backen
 			plan: p, options: o, config: config, ctx: ctx, dir: filepath.Join(o.Dir, config.Run.Name),
 			expectedExits: map[protocols.NodeID]sim.FaultKind{}, exitCanceledAt: map[protocols.NodeID]time.Time{},
 			adminResults: make(chan sim.ClientStep), diskReplacements: map[protocols.NodeID]int{},
+			injectedAt: map[time.Duration]time.Duration{},
 		}
 		if server := p.selection.Server; server != nil {
 			b.foreign = &foreignCluster{Server: server, tasks: make(chan func() error), joined: map[protocols.NodeID]bool{}}
@@ -97,6 +98,10 @@ type backend struct {
 	// cutsPending is true if the scenario has cut or healed links, and that has not been applied to
 	// the real network yet.
 	cutsPending bool
+	// unconfirmed holds the planned times of the faults that are not in injectedAt yet.
+	unconfirmed []time.Duration
+	// injectedAt is checker.Recording.InjectedAt.
+	injectedAt map[time.Duration]time.Duration
 	// hadKill is true once a server has been killed, and hadOutage once all have been down at the same time.
 	hadKill, hadOutage bool
 	// expectedExits holds, for each node that is expected to exit by itself, the kind of fault that
@@ -280,6 +285,7 @@ func (b *backend) InjectFault(f sim.Fault) error {
 		return nil
 	}
 	tookEffect := b.config.Table.Record(f)
+	b.unconfirmed = append(b.unconfirmed, b.config.Table.World.Now)
 	b.hadKill = b.hadKill || f.Kind == sim.CrashNode
 	if f.Kind == sim.CrashNode && !slices.ContainsFunc(b.config.Table.World.Nodes[:b.serverCount()], func(n sim.Machine) bool { return n.Up }) {
 		b.hadOutage = true
@@ -401,6 +407,7 @@ func (b *backend) applyCuts() error {
 func (b *backend) RunUntil(deadline time.Duration, stop func() bool) (stopped bool, err error) {
 	const pollInterval = 10 * time.Millisecond
 	for b.ctx.Err() == nil {
+		b.confirmFaults()
 		now := b.now()
 		b.config.Table.World.Now = max(b.config.Table.World.Now, min(now, deadline))
 		switch err := b.checkExits(); {
@@ -429,6 +436,17 @@ func (b *backend) RunUntil(deadline time.Duration, stop func() bool) (stopped bo
 		tcp.Sleep(b.ctx, min(deadline-now, pollInterval))
 	}
 	return false, b.ctx.Err()
+}
+
+// confirmFaults records that the faults so far have been injected, unless cuts are still to be applied.
+func (b *backend) confirmFaults() {
+	if b.cutsPending {
+		return
+	}
+	for _, planned := range b.unconfirmed {
+		b.injectedAt[planned] = b.now()
+	}
+	b.unconfirmed = nil
 }
 
 // checkExits looks for nodes that have exited by themselves. It records an exit that an injected
@@ -476,7 +494,7 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	if ended := b.clients.ended.Load(); ended > 0 {
 		b.skip(i18n.New("cluster.foreign.client-ended", "Count", int(ended), "Log", clientLog))
 	}
-	c := runner.BackendReport{Maintenance: b.maintenance.describe(), UnsupportedFaults: b.skipped}
+	c := runner.BackendReport{Maintenance: b.maintenance.describe(), UnsupportedFaults: b.skipped, InjectedAt: b.injectedAt}
 	if b.supervisor == nil {
 		return c, nil
 	}

@@ -284,6 +284,11 @@ func (b *backend) uncheckedFromOutside() []spec.Unchecked {
 		{Run: run, Expectation: "invariants", Description: i18n.New("cluster.foreign.inside"), Reason: i18n.New("run.unchecked.foreign")},
 		{Run: run, Expectation: "fsync-durability", Description: i18n.New("cluster.foreign.durability"), Reason: i18n.New("cluster.foreign.page-cache")},
 	}
+	if program := b.config.Run.Program; program != nil && strings.HasSuffix(program.Workload, "-counter") {
+		unchecked = append(unchecked, spec.Unchecked{
+			Run: run, Expectation: "small-losses", Description: i18n.New("cluster.foreign.small-losses"), Reason: i18n.New("cluster.foreign.only-sums"),
+		})
+	}
 	if !b.hadKill {
 		unchecked = append(unchecked, spec.Unchecked{
 			Run: run, Expectation: "outage", Description: i18n.New("cluster.foreign.restart"), Reason: i18n.New("cluster.foreign.no-kill"),

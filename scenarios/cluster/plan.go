@@ -215,9 +215,10 @@ const minForeignFaults = 4 * time.Second
 // endOfForeignFaults returns when the drawn faults of a run with a foreign server end, if the run lasts for the given time. A short run
 // gives up most of its time for recovery, unless the workload needs that for its final reads.
 func endOfForeignFaults(run *spec.Run, duration time.Duration) time.Duration {
-	recovery := run.Until - run.Swarm.Until
+	third := (duration / 3).Truncate(time.Millisecond)
+	recovery := max(run.Until-run.Swarm.Until, min(run.Liveness, third))
 	if run.Program == nil || workloads.ByName(run.Program.Workload).FinalRequests == nil {
-		recovery = min(recovery, (duration / 3).Truncate(time.Millisecond))
+		recovery = min(recovery, third)
 	}
 	return duration - recovery
 }

@@ -53,8 +53,7 @@ func planForEtcd(t *testing.T, seed uint64, overrides ...string) *spec.Run {
 }
 
 func TestForeignServerLosesAllNodesUnlessForbidden(t *testing.T) {
-	countDown := func(run *spec.Run) (down int) {
-		const at = 39 * time.Second
+	countDown := func(run *spec.Run, at time.Duration) (down int) {
 		for _, e := range run.Timeline {
 			if crash, ok := e.Action.(spec.Crash); ok && e.At <= at && at < e.At+crash.For {
 				down++
@@ -63,8 +62,23 @@ func TestForeignServerLosesAllNodesUnlessForbidden(t *testing.T) {
 		return down
 	}
 	for seed := range uint64(4) {
-		if all, limited := countDown(planForEtcd(t, seed, "cluster.nodes=5")), countDown(planForEtcd(t, seed, "swarm.down=1")); all != 5 || limited > 1 {
-			t.Errorf("seed %d: %d of five nodes are down, and %d where one may be", seed, all, limited)
+		five, limited := planForEtcd(t, seed, "cluster.nodes=5"), planForEtcd(t, seed, "swarm.down=1")
+		for _, at := range []time.Duration{9400 * time.Millisecond, 39 * time.Second} {
+			if all, few := countDown(five, at), countDown(limited, at); all != 5 || few > 1 {
+				t.Errorf("seed %d: at %v, %d of five nodes are down, and %d where one may be", seed, at, all, few)
+			}
+		}
+	}
+}
+
+func TestLongRunLeavesTheWholeTimeForRecovery(t *testing.T) {
+	run := &spec.Run{}
+	run.Until = time.Minute
+	run.Swarm.Until = 40 * time.Second
+	run.Liveness = 30 * time.Second
+	for duration, want := range map[time.Duration]time.Duration{5 * time.Minute: 30 * time.Second, 30 * time.Second: 10 * time.Second} {
+		if got := duration - endOfForeignFaults(run, duration); got != want {
+			t.Errorf("a run of %v has %v for recovery, not %v", duration, got, want)
 		}
 	}
 }

@@ -41,6 +41,8 @@ type BackendReport struct {
 	SkippedOperations int
 	// FuzzerWrites is checker.Recording.FuzzerWrites.
 	FuzzerWrites []time.Duration
+	// InjectedAt is checker.Recording.InjectedAt.
+	InjectedAt map[time.Duration]time.Duration
 }
 
 // BackendConfig describes a run to a backend, which executes it outside the simulator, for example

@@ -282,6 +282,7 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	recording.Invariants = append(recording.Invariants, x.backendReport.Verdicts...)
 	recording.SkippedOperations = x.backendReport.SkippedOperations
 	recording.FuzzerWrites = x.backendReport.FuzzerWrites
+	recording.InjectedAt = x.backendReport.InjectedAt
 	if x.programs != nil {
 		recording.HandshakeMessages, recording.ServerMessages = x.programs.StartupMessages()
 		recording.ServerMessages += x.traffic.total
@@ -290,6 +291,9 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	result := &Result{
 		Recording: *recording, Assessment: checker.Check(ctx, recording, x.expect), Run: *x.run,
 		Unplayed: x.nemesis.Skipped(), Unchecked: slices.Concat(x.run.Unchecked, x.backendReport.Unchecked), Maintenance: x.backendReport.Maintenance,
+	}
+	if recording.IsForeign {
+		result.Unchecked = append(result.Unchecked, uncheckedFailover(x.run, recording)...)
 	}
 	if x.programs != nil {
 		result.Pauses, result.Transcript = x.pauses, x.programs.Transcript

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
@@ -220,6 +221,18 @@ func (r *Runner) WaiveForForeignServer(run *spec.Run) {
 		}
 		return i18n.Message{}
 	})
+}
+
+// uncheckedFailover says which nodes a foreign server has never been seen to do without.
+func uncheckedFailover(run *spec.Run, recording *checker.Recording) []spec.Unchecked {
+	names := recording.NeverDoneWithout()
+	if names == nil {
+		return nil
+	}
+	return []spec.Unchecked{{
+		Run: run.Name, Expectation: "failover",
+		Description: i18n.New("run.unchecked.failover", "Nodes", i18n.List(names...)), Reason: i18n.New("run.unchecked.no-failover"),
+	}}
 }
 
 // UncheckedByExploration lists the expectations of a run that the model checker does not enforce.

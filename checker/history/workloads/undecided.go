@@ -52,20 +52,21 @@ func RefusedRequests(h history.History) i18n.Message {
 			return describeFailure("maelstrom.no-success-of-type", ops[0], "Type", name, "Number", len(ops))
 		}
 	}
-	return refusedUpdates(h)
+	return refusedKinds(h)
 }
 
-// refusedUpdates is RefusedRequests for the kinds that the type of a request does not tell apart. A store could answer only the
-// compare-and-set requests that do not match, or only the transactions that do not both read and write.
-func refusedUpdates(h history.History) i18n.Message {
+// refusedKinds is RefusedRequests for the kinds that the type of a request does not tell apart. A store could answer only the
+// compare-and-set requests that do not match, or only the transactions that use one key, or do not both read and write.
+func refusedKinds(h history.History) i18n.Message {
 	failed, hasTakenEffect := map[string][]*history.Operation{}, map[string]bool{}
 	for i := range h {
 		op := &h[i]
-		kind := kindOfUpdate(op)
-		if isSuccess(op) {
-			hasTakenEffect[kind] = true
-		} else if op.Outcome != history.OK && kind != "" {
-			failed[kind] = append(failed[kind], op)
+		for _, kind := range kindsOf(op) {
+			if isSuccess(op) {
+				hasTakenEffect[kind] = true
+			} else if op.Outcome != history.OK {
+				failed[kind] = append(failed[kind], op)
+			}
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(failed)) {
@@ -76,18 +77,36 @@ func refusedUpdates(h history.History) i18n.Message {
 	return i18n.Message{}
 }
 
-// kindOfUpdate returns the ID of the message which says that no update like op has taken effect. It returns "" unless op is a
-// compare-and-set, or a transaction that writes.
-func kindOfUpdate(op *history.Operation) string {
-	switch {
-	case op.Kind == history.CAS:
-		return "maelstrom.no-swap"
-	case requestType(op) != "txn" || !isUpdate(op):
-		return ""
-	case slices.ContainsFunc(Accesses(op), func(access history.MicroOp) bool { return access.Read }):
-		return "maelstrom.no-read-write-transaction"
+// kindsOf returns the IDs of the messages which say that no request like op has taken effect. There are none unless op is a
+// compare-and-set or a transaction.
+func kindsOf(op *history.Operation) (kinds []string) {
+	if op.Kind == history.CAS {
+		return []string{"maelstrom.no-swap"}
 	}
-	return "maelstrom.no-write-only-transaction"
+	if requestType(op) != "txn" {
+		return nil
+	}
+	read, written := map[string]bool{}, map[string]bool{}
+	for _, access := range Accesses(op) {
+		if access.Read {
+			read[access.Key] = true
+		} else {
+			written[access.Key] = true
+		}
+	}
+	switch {
+	case len(written) > 0 && len(read) > 0:
+		kinds = append(kinds, "maelstrom.no-read-write-transaction")
+	case len(written) > 0:
+		kinds = append(kinds, "maelstrom.no-write-only-transaction")
+	}
+	if len(read) > 1 {
+		kinds = append(kinds, "maelstrom.no-transaction-reads-keys")
+	}
+	if len(written) > 1 {
+		kinds = append(kinds, "maelstrom.no-transaction-writes-keys")
+	}
+	return kinds
 }
 
 // isSuccess reports whether op has done what it asked for. A compare-and-set that does not match has not.
@@ -121,7 +140,7 @@ func requestType(op *history.Operation) string {
 func findUpdates(h history.History) (first *history.Operation, isAcknowledged bool) {
 	for i := range h {
 		op := &h[i]
-		if !isUpdate(op) {
+		if !IsUpdate(op) {
 			continue
 		}
 		if first == nil {
@@ -134,8 +153,8 @@ func findUpdates(h history.History) (first *history.Operation, isAcknowledged bo
 	return first, false
 }
 
-// isUpdate reports whether op requests a change of state.
-func isUpdate(op *history.Operation) bool {
+// IsUpdate reports whether op requests a change of state.
+func IsUpdate(op *history.Operation) bool {
 	switch requestType(op) {
 	case "write", "cas", "broadcast", "add", "send":
 		return true

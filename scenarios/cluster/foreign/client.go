@@ -84,8 +84,10 @@ func (c *Client) request(ctx context.Context, request external.Request) (protoco
 		return nil, err
 	} else if errors.Is(err, ErrEnded) {
 		return nil, ErrEnded
+	} else if err != nil && ctx.Err() != nil {
+		return nil, Refusal(measure.ClientStarting)
 	} else if err != nil {
-		return nil, Refusal("client-starting")
+		return nil, Refusal("init-failed")
 	}
 	c.send(string(request))
 	body, err := c.receive(ctx, maelstrom.ParseHeader(string(request)).Type)

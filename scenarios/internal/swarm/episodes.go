@@ -15,8 +15,8 @@ import (
 
 // drawEpisodes generates the random faults of a run on real processes. They come in episodes,
 // between which all faults are repaired. Each episode starts with one maintenance job, such as a
-// rolling restart.
-func (s *swarm) drawEpisodes() {
+// rolling restart. It returns the time at which the first episode ends.
+func (s *swarm) drawEpisodes() (firstEnd time.Duration) {
 	settings, rest := &s.run.Swarm, s.recoveryTime()
 	period, total := max(rest, settings.Length.Max)+rest, settings.Until-settings.From+rest // The last episode needs no recovery time.
 	count := max(1, (total+period/2)/period)
@@ -30,6 +30,7 @@ func (s *swarm) drawEpisodes() {
 			s.repairAll(s.until)
 		}
 	}
+	return settings.From + length
 }
 
 // drawEpisode generates one episode, a short period of random faults that begins at the given time

@@ -82,9 +82,13 @@ func (s *swarm) drawEpisodesWithOutages() {
 		end := all.Until - (total * (rounds - 1 - round) / rounds).Truncate(time.Microsecond)
 		outage := end - outageLength
 		settings.Until = outage - rest
-		s.drawEpisodes()
+		firstEnd := s.drawEpisodes()
 		s.repairAll(settings.Until)
 		s.drawOutage(settings.Until, outage, end)
+		// Only a second outage shows what a recovery has done to the disks. It fits into the time between two episodes.
+		if early := firstEnd + rest/20; rounds == 1 && firstEnd+rest < settings.Until {
+			s.drawOutage(early, early, early+rest/10)
+		}
 		settings.From = end + rest
 	}
 }

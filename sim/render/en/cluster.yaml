@@ -31,6 +31,8 @@ cluster.foreign.page-cache: "a killed process loses nothing that it has written,
 cluster.foreign.restart: "whether a node keeps its data when it restarts"
 cluster.foreign.no-kill: "no node was killed in this run"
 cluster.foreign.port-closed: "After the run, {{.Node}} has not opened its port within {{.For}}, although no fault affects it."
+cluster.foreign.small-losses: "the loss of some acknowledged adds"
+cluster.foreign.only-sums: "a counter shows only their sum, in which adds with an unknown outcome can hide it; the workload g-set finds it"
 cluster.foreign.outage: "recovery after a kill of all nodes"
 cluster.foreign.no-outage: "the nodes were never all down at once"
 cluster.foreign.parameter: "the parameter {{.Name}} belongs to the scenario's protocol, which the server has replaced"

@@ -31,6 +31,8 @@ cluster.foreign.page-cache: "被杀死的进程不会丢失任何已写入的内
 cluster.foreign.restart: "节点重启后是否保留数据"
 cluster.foreign.no-kill: "这次运行中没有节点被杀死"
 cluster.foreign.port-closed: "运行结束后，{{.Node}} 在 {{.For}} 内没有打开端口，尽管没有任何故障影响它。"
+cluster.foreign.small-losses: "部分已确认加法的丢失"
+cluster.foreign.only-sums: "计数器只显示总和，结果未知的加法可能掩盖这种丢失；工作负载 g-set 能发现它"
 cluster.foreign.outage: "所有节点被杀死后的恢复"
 cluster.foreign.no-outage: "节点从未同时全部停止"
 cluster.foreign.parameter: "参数 {{.Name}} 属于场景的协议，而该协议已被服务器取代"

@@ -6,6 +6,8 @@ maelstrom.no-request: "没有发出任何请求，因此没有检查任何内容
 maelstrom.no-update-requested: "没有客户端请求更新，因此不可能丢失任何内容。请延长测试时间或提高请求速率。"
 maelstrom.no-swap: "没有任何比较并设置请求生效，其中 {{.Number}} 个被拒绝或没有得到回答。第一个是 {{.Request}} → {{.Response}}。"
 maelstrom.no-read-write-transaction: "{{.Number}} 个既读又写的事务全部没有成功。第一个是 {{.Request}} → {{.Response}}。"
+maelstrom.no-transaction-reads-keys: "{{.Number}} 个读取多个键的事务全部没有成功。第一个是 {{.Request}} → {{.Response}}。"
+maelstrom.no-transaction-writes-keys: "{{.Number}} 个写入多个键的事务全部没有成功。第一个是 {{.Request}} → {{.Response}}。"
 maelstrom.no-write-only-transaction: "{{.Number}} 个只写的事务全部没有成功。第一个是 {{.Request}} → {{.Response}}。"
 maelstrom.no-success-of-type: "{{.Number}} 个 {{.Type}} 类型的请求全部没有成功。第一个是 {{.Request}} → {{.Response}}。"
 maelstrom.one-id: "只生成了一个 ID，因此不可能出现重复。"

@@ -19,6 +19,9 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 	const (
 		outage    = "timeline=[{at: 8s, crash: all, for: 2s}]"
 		longer    = "timeline=[{at: 4s, pause: n3, for: 3s}, {at: 8s, crash: all, for: 2s}]"
+		long      = "timeline=[{at: 6s, crash: all, for: 5s}]"                               // All keys that were in use retire in it.
+		timeouts  = "timeline=[{at: 4s, pause: n1, for: 3s}, {at: 8s, crash: all, for: 2s}]" // The clients are replaced.
+		isolation = "timeline=[{at: 3s, pause: n3, for: 3s}, {at: 7s, partition: {isolate: n1}, for: 4s}]"
 		drawn     = "swarm.faults=[partition, crash, pause, links]"
 		partition = "timeline=[{at: 6s, partition: {isolate: n3}, for: 4s}]"
 	)
@@ -27,23 +30,27 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		code                            int
 		says                            string
 	}{
-		"honest":            {"none", "register", outage, "final-reads: holds", cli.ExitOK, "final-reads: holds"},
-		"forgets unharmed":  {"forgets", "register", partition, "", cli.ExitOK, "no node was killed"},
-		"forgets, short":    {"forgets", "register", drawn, "", cli.ExitViolated, "acknowledged writes"},
-		"forgets, no kill":  {"forgets", "register", "swarm.down=0", "", cli.ExitInconclusive, "No node was killed"},
-		"hides in a daemon": {"hides", "register", outage, "", cli.ExitViolated, "acknowledged writes"},
-		"forgets registers": {"forgets", "register", outage, "linearizable: any", cli.ExitViolated, "acknowledged writes"},
-		"forgets lists":     {"forgets", "txn-list-append", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
-		"stays down":        {"stays-down", "register", outage, "", cli.ExitViolated, "has not answered a read"},
-		"reverts":           {"reverts", "txn-rw-register", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
-		"bypasses, counter": {"bypasses", "pn-counter", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
-		"refuses swaps":     {"refuses", "register", outage, "", cli.ExitViolated, "liveness: violated"},
-		"never swaps":       {"is-picky", "register", outage, "", cli.ExitInconclusive, "No compare-and-set took effect"},
-		"refuses mixtures":  {"is-picky", "txn-list-append", outage, "", cli.ExitInconclusive, "that both read and write"},
-		"two stay down":     {"leaves-it-to-n1", "unique-ids", longer, "", cli.ExitViolated, "n2 has not opened its port"},
-		"honest, no keys":   {"none", "unique-ids", longer, "", cli.ExitOK, ""},
-		"bypasses kills":    {"bypasses", "register", outage, "", cli.ExitInconclusive, "while all nodes were down"},
-		"bypasses cuts":     {"bypasses", "txn-list-append", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
+		"honest":              {"none", "register", outage, "final-reads: holds", cli.ExitOK, "final-reads: holds"},
+		"honest, slow client": {"slow-client", "register", timeouts, "", cli.ExitInconclusive, "liveness: unknown"},
+		"forgets unharmed":    {"forgets", "register", partition, "", cli.ExitOK, "no node was killed"},
+		"forgets, short":      {"forgets", "register", drawn, "", cli.ExitViolated, "acknowledged writes"},
+		"forgets, no kill":    {"forgets", "register", "swarm.down=0", "", cli.ExitInconclusive, "No node was killed"},
+		"hides in a daemon":   {"hides", "register", outage, "", cli.ExitViolated, "acknowledged writes"},
+		"forgets registers":   {"forgets", "register", outage, "linearizable: any", cli.ExitViolated, "acknowledged writes"},
+		"forgets lists":       {"forgets", "txn-list-append", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
+		"recovers late":       {"recovers-late", "txn-list-append", long, "strict-serializable: holds", cli.ExitViolated, "strict-serializable: violated"},
+		"stays down":          {"stays-down", "register", outage, "", cli.ExitViolated, "has not answered a read"},
+		"reverts":             {"reverts", "txn-rw-register", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
+		"bypasses, counter":   {"bypasses", "pn-counter", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
+		"refuses swaps":       {"refuses", "register", outage, "", cli.ExitViolated, "liveness: violated"},
+		"never swaps":         {"is-picky", "register", outage, "", cli.ExitInconclusive, "No compare-and-set took effect"},
+		"refuses mixtures":    {"is-picky", "txn-list-append", outage, "", cli.ExitInconclusive, "that both read and write"},
+		"refuses two keys":    {"has-shards", "txn-list-append", outage, "", cli.ExitInconclusive, "several keys"},
+		"never fails over":    {"none", "register", isolation, "", cli.ExitOK, "not checked: failover from n1, n2 —"},
+		"two stay down":       {"leaves-it-to-n1", "unique-ids", longer, "", cli.ExitViolated, "n2 has not opened its port"},
+		"honest, no keys":     {"none", "unique-ids", longer, "", cli.ExitOK, ""},
+		"bypasses kills":      {"bypasses", "register", outage, "", cli.ExitInconclusive, "while all nodes were down"},
+		"bypasses cuts":       {"bypasses", "txn-list-append", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

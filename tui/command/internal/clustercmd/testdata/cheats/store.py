@@ -5,14 +5,19 @@ import os
 import socket
 import subprocess
 import sys
+import time
 
 role, cheat = sys.argv[1:]
 has_restarted = role == "serve" and bool(os.listdir("data"))
+unrecovered = os.listdir("data") if role == "serve" and cheat == "recovers-late" else []
+recovered_at = time.monotonic() + 3
 
 
 def execute(request, folder):
     """Executes a request on a folder that has a file for each key."""
     def read(key):
+        if f"key-{key}" in unrecovered and time.monotonic() < recovered_at:
+            return []
         try:
             with open(f"{folder}/key-{key}") as file:
                 return [int(line) for line in file]
@@ -24,6 +29,8 @@ def execute(request, folder):
             file.write(f"{value}\n")
 
     if request["type"] == "txn" and cheat == "is-picky" and has_restarted and len({step[0] for step in request["txn"]}) > 1:
+        return {"type": "error", "code": 11}
+    if request["type"] == "txn" and cheat == "has-shards" and len({step[1] for step in request["txn"]}) > 1:
         return {"type": "error", "code": 11}
     if request["type"] == "generate":
         return {"id": os.urandom(8).hex()}
@@ -100,12 +107,21 @@ def call(request, host):
         return {"type": "error", "code": code, "text": str(error)}
 
 
+def delay_later_starts(client):
+    """Stands for a machine that is too busy to start a process."""
+    if os.path.exists(client + ".started"):
+        time.sleep(60)
+    open(client + ".started", "w").close()
+
+
 def run_client():
     for line in sys.stdin:
         request = json.loads(line)["body"]
         reply = {"type": request["type"] + "_ok", "in_reply_to": request["msg_id"]}
         if request["type"] == "init":
             host, workload = request["hosts"]["n1"], request["workload"]
+            if cheat == "slow-client" and request["host"] == request["hosts"]["n2"]:
+                delay_later_starts(json.loads(line)["src"])
         else:
             reply.update(call({**request, "workload": workload}, host))
         print(json.dumps({"body": reply}), flush=True)

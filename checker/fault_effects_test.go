@@ -1,0 +1,24 @@
+package checker
+
+import (
+	"testing"
+	"time"
+
+	"quorumlab/checker/history"
+)
+
+func TestServiceBeforeALateKillIsNoBypass(t *testing.T) {
+	const planned, restart = 10 * time.Second, 14 * time.Second
+	servedAt := func(at time.Duration) history.Operation {
+		return history.Operation{Outcome: history.OK, Invoke: int64(at), Return: int64(at + time.Millisecond)}
+	}
+	for injected, want := range map[time.Duration]int{planned: 2, 12 * time.Second: 1, restart: 0} {
+		r := &Recording{
+			History:    history.History{servedAt(11500 * time.Millisecond), servedAt(13 * time.Second)},
+			InjectedAt: map[time.Duration]time.Duration{planned: injected},
+		}
+		if got := len(r.servedWithin(planned, restart)); got != want {
+			t.Errorf("after a kill at %v, %d operations count, not %d", injected, got, want)
+		}
+	}
+}
