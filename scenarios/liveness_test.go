@@ -266,7 +266,7 @@ func TestNothingHoldsWithoutEvidence(t *testing.T) {
 		"a leak at slow nodes":      {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
 		"a leak at one slow node":   {"leak", property.BoundedCost, "check.bounded-cost.still-growing", "clients=[{name: c4, at: n4, timeout: 400ms}]; timeline=[{at: 1s, slow: n4, by: 1us}]"},
 		"growth before a restart":   {"", property.BoundedCost, "check.bounded-cost.still-growing", "parameters.snapshot=10000; timeline=[{at: 85s, crash: all, for: 1s}]"},
-		"no request while calm":     {"", property.Liveness, "check.liveness.no-request", "workload.random.until=5s; timeline=[{at: 8s, crash: all, for: 1s}]"},
+		"no request while calm":     {"", property.Liveness, "check.liveness.no-request", "workload.random.until=5s; expect.all.final-reads=any; timeline=[{at: 8s, crash: all, for: 1s}]"},
 		"lossy links at the end":    {"", property.Liveness, "check.liveness.links-degraded", "timeline=[{at: 30s, links: {loss: 1%}}]"},
 		"a delay that is rare":      {"no-reads", property.Liveness, "check.liveness.excused", "links.delay={exponential: 10ms}"},
 		"all links a little slower": {"no-reads", property.Liveness, "check.liveness.excused", "timeline=[{at: 1s, for: 87s, links: {delay: 20ms}}]"},
