@@ -112,8 +112,9 @@ type Server struct {
 	IsConfirmed bool
 	// TickZxid is the tree's zxid at the last tick. It is recorded only if HasCaughtUp and Options.ReadOnly are true.
 	TickZxid int64
-	// Expiring holds the sessions whose expiry the leader has decided on, until they end or are reopened.
-	Expiring map[int64]bool
+	// Expiring holds the sessions whose expiry the leader has decided on, until they end or are reopened. While it
+	// cannot commit, that may be all sessions of the tree.
+	Expiring map[int64]bool `cost:"data"`
 	// Quotas holds the latest ReportQuota of each other server.
 	Quotas map[protocols.NodeID]int64
 	// TicksSinceQuotaReport counts up to quotaReportTicks.
