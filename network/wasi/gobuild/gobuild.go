@@ -132,6 +132,14 @@ var machineFailure = regexp.MustCompile(strings.Join([]string{
 	"build cache", "disabled by GOPROXY=off",
 }, "|"))
 
+// stringLiteral matches a string that the compiler quotes from the source.
+var stringLiteral = regexp.MustCompile(`"(\\.|[^"\\\n])*"|` + "`[^`]*`")
+
+// blamesMachine reports whether the output of a failed `go` names a cause that is no fault of the source.
+func blamesMachine(output string) bool {
+	return machineFailure.MatchString(stringLiteral.ReplaceAllString(output, ""))
+}
+
 // run runs `go` for WASI, and returns its standard output.
 func (t *toolchain) run(ctx context.Context, arguments ...string) (string, error) {
 	if _, err := exec.LookPath(t.program); err != nil {
@@ -156,7 +164,7 @@ func (t *toolchain) run(ctx context.Context, arguments ...string) (string, error
 	switch {
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
-	case err != nil && (arguments[0] == "env" || machineFailure.Match(stderr.Bytes())):
+	case err != nil && (arguments[0] == "env" || blamesMachine(stderr.String())):
 		return "", fmt.Errorf("%w: %s", ErrToolchain, bytes.TrimSpace(stderr.Bytes()))
 	case err != nil && stderr.Len() > 0:
 		return "", CompileError(bytes.TrimSpace(stderr.Bytes()))

@@ -25,3 +25,16 @@ func TestStandardLibraryGetsPausePointsAndKeepsItsLines(t *testing.T) {
 		t.Error("a file without the functions is accepted")
 	}
 }
+
+func TestSourceCannotBlameTheMachine(t *testing.T) {
+	for output, want := range map[string]bool{
+		`./main.go:5:9: cannot use "a \"permission denied\"" (untyped string constant) as int value`: false,
+		"./main.go:5:9: cannot use `build cache` (untyped string constant) as int value":             false,
+		`./main.go:3:8: could not import "fmt" (open cache/a1: permission denied)`:                   true,
+		`main.go:5:2: module lookup disabled by GOPROXY=off`:                                         true,
+	} {
+		if got := blamesMachine(output); got != want {
+			t.Errorf("%s: got %v", output, got)
+		}
+	}
+}
