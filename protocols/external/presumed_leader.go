@@ -26,13 +26,9 @@ func LeaderNote(protocol *protocols.Protocol) protocols.NoteKind {
 	return ""
 }
 
-const (
-	// broadcastTime is the time within which the messages of one broadcast are sent. It allows for an fsync between them.
-	broadcastTime = 20 * time.Millisecond
-	// roundTime is the longest time between two broadcasts of a leader. It is shorter than a usual election timeout, so that a
-	// candidate which tries again does not count.
-	roundTime = 250 * time.Millisecond
-)
+// roundTime is the longest time between two broadcasts of a leader. One broadcast may take as long, because each peer may have a
+// timer of its own. It is shorter than a usual election timeout, so that a candidate which tries again does not count.
+const roundTime = 250 * time.Millisecond
 
 // roundTracker follows the broadcasts of one node. Its times are uptimes of the program, and each set has one bit for each peer.
 type roundTracker struct {
@@ -52,7 +48,7 @@ func (t *roundTracker) onReceive(peer protocols.NodeID) { t.Heard |= 1 << (peer 
 
 // onSend records a message to a peer in a cluster of the given size. It reports whether the node has thereby become the presumed leader.
 func (t *roundTracker) onSend(now time.Duration, peer protocols.NodeID, nodes int) bool {
-	if t.Addressed == 0 || now > t.SendingSince+broadcastTime {
+	if t.Addressed == 0 || now > t.SendingSince+roundTime {
 		t.Addressed = 0
 		t.SendingSince = now
 	}

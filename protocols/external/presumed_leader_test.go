@@ -20,6 +20,7 @@ func TestPresumedLeader(t *testing.T) {
 		"heard by a minority":         {"0>2345 5<2 80>2345 85<2 160>2345", nil},
 		"a candidate tries again":     {"0>2345 5<2345 400>2345", nil},
 		"a follower answers everyone": {"0<2 0>2 50<3 50>3 100<4 100>4 150<5 150>5 200<2 200>2", nil},
+		"staggered heartbeats":        {"0>2 5<2 25>3 30<3 50>4 55<4 75>5 80<5 100>2 105<2 125>3 130<3 150>4 155<4 175>5", []int{175}},
 		"elected again":               {"0>2345 5<23 6>2345 900>2345 905<45 906>2345", []int{6, 906}},
 	} {
 		var tracker roundTracker
