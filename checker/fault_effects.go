@@ -16,8 +16,11 @@ import (
 // injectionDelay is the time that a fault may take to reach real processes.
 const injectionDelay = time.Second
 
-// whyFaultsProveNothing says that the faults of a foreign server have evidently not reached it, or returns the zero Message.
+// whyFaultsProveNothing says that the faults of a real cluster have evidently not reached it, or returns the zero Message.
 func (r *Recording) whyFaultsProveNothing() i18n.Message {
+	if late := r.DescribeLateFaults(); len(late) > 0 && 2*len(late) >= len(r.Faults) {
+		return i18n.New("check.work.late-faults", "Late", len(late), "Total", len(r.Faults))
+	}
 	if !r.IsForeign {
 		return i18n.Message{}
 	}
@@ -37,6 +40,21 @@ func (r *Recording) whyFaultsProveNothing() i18n.Message {
 		return i18n.New("check.work.no-kill")
 	}
 	return i18n.Message{}
+}
+
+// isInjectedTooLate reports whether a busy machine has injected a fault only when it was due to end. A late kill still does its harm.
+func (r *Recording) isInjectedTooLate(f *FaultSpan) bool {
+	return f.Kind != sim.FaultCrash && f.To > f.From && r.InjectedAt[f.From] >= f.To
+}
+
+// DescribeLateFaults returns a message for each fault of a real cluster that was over by the time of its injection.
+func (r *Recording) DescribeLateFaults() (late []i18n.Message) {
+	for i := range r.Faults {
+		if f := &r.Faults[i]; r.isInjectedTooLate(f) {
+			late = append(late, i18n.New("cluster.skipped.late", "Fault", string(f.Kind), "From", roundTime(f.From)))
+		}
+	}
+	return late
 }
 
 // servedWithin returns the successful operations that lie within a fault with the given planned times. On a busy

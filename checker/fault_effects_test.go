@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/sim"
 )
 
 func TestServiceBeforeALateKillIsNoBypass(t *testing.T) {
@@ -19,6 +20,17 @@ func TestServiceBeforeALateKillIsNoBypass(t *testing.T) {
 		}
 		if got := len(r.servedWithin(planned, restart)); got != want {
 			t.Errorf("after a kill at %v, %d operations count, not %d", injected, got, want)
+		}
+	}
+}
+
+func TestPartitionThatWasOverBeforeItBeganProvesNothing(t *testing.T) {
+	const planned, healed = 10 * time.Second, 11 * time.Second
+	for injected, isLate := range map[time.Duration]bool{planned: false, healed - 1: false, healed: true} {
+		r := &Recording{InjectedAt: map[time.Duration]time.Duration{planned: injected}}
+		r.Faults = []FaultSpan{{Kind: sim.FaultPartition, From: planned, To: healed}}
+		if why := r.whyFaultsProveNothing(); why.IsZero() == isLate || (r.DescribeLateFaults() != nil) != isLate {
+			t.Errorf("a cut at %v is reported as %v, and %v", injected, why, r.DescribeLateFaults())
 		}
 	}
 }

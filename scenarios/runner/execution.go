@@ -302,6 +302,7 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 		return nil, err // Some verdicts may be unknown only because their search was canceled.
 	}
 	result.Unplayed = append(result.Unplayed, x.backendReport.UnsupportedFaults...)
+	result.Unplayed = append(result.Unplayed, recording.DescribeLateFaults()...)
 	propertyVerdicts := result.Verdicts
 	result.Playback = x.departure.limit(x.nemesis.CheckedPlayback(propertyVerdicts), x.run)
 	if x.changes != nil && x.failure == nil {

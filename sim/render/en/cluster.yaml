@@ -1,5 +1,6 @@
 # Package scenarios/cluster: what real processes cannot play, and the checks that only they have.
 cluster.skipped.impossible: "{{.Fault}} was not injected ({{.Error}})"
+cluster.skipped.late: "{{.Fault}} at {{.From}} was due to end before the lab could inject it"
 cluster.skipped.rollback: "a disk was not rolled back while another node was unreachable, because only that node might have noticed the rollback"
 cluster.skipped.torn-writes: "writes were not torn, because killing a process does not tear them"
 cluster.skipped.power-failure: "power failures only killed the processes; their machine kept running"

@@ -1,5 +1,6 @@
 # Package scenarios/cluster: what real processes cannot play, and the checks that only they have.
 cluster.skipped.impossible: "未注入 {{.Fault}}（{{.Error}}）"
+cluster.skipped.late: "{{.From}} 的 {{.Fault}} 在注入之前就已到了结束时间"
 cluster.skipped.rollback: "有节点不可达时没有回滚磁盘，因为可能只有该节点才能发现这次回滚"
 cluster.skipped.torn-writes: "没有发生写入撕裂，因为杀死进程不会撕裂写入"
 cluster.skipped.power-failure: "断电只杀死了进程，机器仍在运行"

@@ -41,6 +41,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		"recovers late":       {"recovers-late", "txn-list-append", long, "strict-serializable: holds", cli.ExitViolated, "strict-serializable: violated"},
 		"stays down":          {"stays-down", "register", outage, "", cli.ExitViolated, "has not answered a read"},
 		"reverts":             {"reverts", "txn-rw-register", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
+		"honest counter":      {"none", "g-counter", partition, "", cli.ExitOK, "the loss of some acknowledged adds"},
 		"bypasses, counter":   {"bypasses", "pn-counter", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
 		"refuses swaps":       {"refuses", "register", outage, "", cli.ExitViolated, "liveness: violated"},
 		"never swaps":         {"is-picky", "register", outage, "", cli.ExitInconclusive, "No compare-and-set took effect"},
