@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
@@ -39,11 +40,13 @@ var growingBounds = []growingBound{
 // for as long as the search stays within its limit on states. It returns the first result with a violation, or else that of the
 // largest complete search. tooLarge lists the steps that were taken back, such as "timers=3". Those got a partial search,
 // and one without timers. A goal that is still unreachable does not end the search, because an election may need a timer.
+// If the protocol must tolerate crashes, and not even the first bounds leave room for one, the result is unknown.
 func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, options CheckOptions) (result *CheckResult, tooLarge []string, err error) {
 	options.Search.MaxStates = cmp.Or(options.Search.MaxStates, DefaultGrowingStates)
 	if result, err = l.CheckModel(ctx, definition, options); err != nil {
 		return result, nil, err
 	}
+	smallest := result.Settings
 	for turns := l.boundsToRaise(definition.Name); len(turns) > 0 && result.Search.IsComplete() && result.Counterexample() == nil; turns = turns[1:] {
 		bound := turns[0]
 		value := result.Settings.Int(bound.name) + 1
@@ -68,6 +71,18 @@ func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, 
 			result = raised
 			turns = append(turns, bound)
 		}
+	}
+	if !slices.Contains(tooLarge, "crashes=1") || result.Counterexample() != nil {
+		return result, tooLarge, nil
+	}
+	options.Settings = maps.Clone(smallest)
+	options.Settings["crashes"] = "1"
+	withCrash, err := l.CheckModel(ctx, definition, options)
+	if err != nil || withCrash.Counterexample() != nil {
+		return withCrash, tooLarge, err
+	}
+	if withCrash.Status() != verdict.Holds {
+		result.OmittedFaults = append(result.OmittedFaults, i18n.New("command.check.crashes-too-large"))
 	}
 	return result, tooLarge, nil
 }

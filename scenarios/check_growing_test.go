@@ -47,6 +47,18 @@ func TestCheckRaisesTheBoundsOfToleratedFaults(t *testing.T) {
 	}
 }
 
+func TestGrowingCheckThatCannotAffordACrashIsUnknown(t *testing.T) {
+	lab := untunedLab(t, "crash")
+	model, err := lab.ColdModel("skeleton", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, tooLarge, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 100}})
+	if err != nil || !result.Search.IsComplete() || !slices.Contains(tooLarge, "crashes=1") || result.Status() != verdict.Unknown {
+		t.Errorf("%s with %s; too large: %v; error: %v", result.Status(), result.FormatSettings(), tooLarge, err)
+	}
+}
+
 // sleeper is a node that serves only once its timer has fired, like one that must first be elected.
 type sleeper struct {
 	IsAwake  bool

@@ -41,7 +41,7 @@ type CheckResult struct {
 	Unexplored []nodes.Gap
 	// MissedSituations lists those of CheckOptions.Situations that never occurred in a complete search.
 	MissedSituations []string
-	// OmittedFaults describes the faults of Run that the search did not inject.
+	// OmittedFaults describes the faults of Run that the search did not inject, or those that CheckGrowing could not afford.
 	OmittedFaults []i18n.Message
 	// Unchecked lists the expectations of Run that the model checker cannot check, with reasons.
 	Unchecked []spec.Unchecked
@@ -97,17 +97,17 @@ type PropertyResult struct {
 // If a scenario was checked, Violated means that a result contradicts the scenario's expectations.
 // Unknown means that an expectation is undecided, or that the search left out one of the scenario's
 // faults. If a model was checked without a scenario, Violated means that a property fails, and
-// Unknown that the search is incomplete or has missed a situation.
+// Unknown that the search is incomplete, or has missed a situation or a fault.
 func (r *CheckResult) Status() verdict.Status {
 	failed, undecided := r.Search.HasFailure(), !r.Search.IsComplete() || len(r.MissedSituations) > 0
 	if r.Run != nil {
 		report := runner.Report{Verdicts: r.Verdicts}
-		failed, undecided = !report.Passed(), report.Inconclusive() || len(r.OmittedFaults) > 0
+		failed, undecided = !report.Passed(), report.Inconclusive()
 	}
 	switch {
 	case failed:
 		return verdict.Violated
-	case undecided:
+	case undecided, len(r.OmittedFaults) > 0:
 		return verdict.Unknown
 	}
 	return verdict.Holds

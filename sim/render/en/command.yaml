@@ -216,6 +216,7 @@ command.check.outline-only: "Counterexample in outline (--verbose shows every st
 command.check.loop: "The steps from {{.Step}} on repeat forever."
 command.check.missed-situations: "The result is undecided: this model exists for situations that never occurred ({{.Names}}). --coverage shows what did."
 command.check.omitted-faults: "Not explored: {{.Faults}}. `quorumlab run` injects these faults."
+command.check.crashes-too-large: "crashes, because a search with one exceeds --max-states"
 command.check.unexplored: "Not explored: {{.Gaps}}."
 command.check.gap: "add --set {{.Setting}} to explore {{.Text}}"
 command.check.selected-run: "checking the run {{.Run}}; use --run to check {{.Others}} instead"
