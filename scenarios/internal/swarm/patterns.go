@@ -98,6 +98,7 @@ var patterns = []pattern{
 		draw: (*swarm).drawReelection,
 	},
 	{name: "late-votes", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, votersMin: 3, exploitWeight: 1, draw: (*swarm).drawLateVotes},
+	{name: "split-election", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultCrash}, votersMin: 3, exploitWeight: 1, draw: (*swarm).drawSplitElection},
 	{
 		name: "late-after-restart", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold, sim.FaultCrash}, needsDatagrams: true, votersMin: 3,
 		exploitWeight: 1, draw: (*swarm).drawLateAfterRestart,

@@ -259,7 +259,8 @@ func (s *swarm) drawReelection(at time.Duration) time.Duration {
 }
 
 // drawLateVotes cuts off the leader, and holds all messages to another node, which therefore stands for election again and
-// again. Only its first requests arrive, and it gets their replies in a later term.
+// again. Only its first requests arrive, and it gets their replies in a later term. The others have often committed
+// entries by then, which it overwrites if it counts those votes.
 func (s *swarm) drawLateVotes(at time.Duration) time.Duration {
 	timeout, node := s.failureTimeout(), s.drawServer()
 	inbound, outbound := spec.Cut{Shape: spec.ShapePairs}, spec.Cut{Shape: spec.ShapePairs}
@@ -270,10 +271,35 @@ func (s *swarm) drawLateVotes(at time.Duration) time.Duration {
 		}
 	}
 	heard, unheard := s.between(3*timeout/2, 2*timeout), s.between(timeout, 2*timeout)
-	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: Isolate(currentLeader), For: heard + unheard}})
+	leaderless := heard + unheard
+	if !s.oneIn(3) {
+		leaderless = heard
+		unheard += 3 * timeout
+	}
+	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: Isolate(currentLeader), For: leaderless}})
 	s.addInPeriod(spec.Entry{At: at, Action: spec.Hold{Links: inbound, For: heard + unheard}})
 	s.addInPeriod(spec.Entry{At: at + heard, Action: spec.Partition{Cut: outbound, For: unheard}})
-	return at + heard + unheard + timeout
+	return at + heard + unheard + 2*timeout
+}
+
+// drawSplitElection causes an election in which two sides reach only one common voter. When one side has won, the voter
+// restarts, and the winner is cut off until the other side has asked. If the voter has forgotten its vote, both sides then lead.
+func (s *swarm) drawSplitElection(at time.Duration) time.Duration {
+	timeout, voter := s.failureTimeout(), s.drawServer()
+	length, downtime := s.between(5*timeout, 7*timeout), s.between(timeout/100, timeout/10)
+	if !s.reserveDowntime(voter.Node, at, 3*timeout) { // The voter also stands in for the leader, which is not known yet.
+		return at
+	}
+	s.addInPeriod(spec.Entry{At: at, Within: time.Microsecond, Action: spec.Crash{Node: currentLeader, Keep: spec.KeepAll, For: downtime}})
+	at += timeout / 10 // The last entries of the old leader have arrived by then, so that either side can win.
+	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: spec.Cut{Shape: spec.ShapeBridge, Node: voter}, For: length}})
+	for _, action := range []spec.Action{
+		spec.Partition{Cut: Isolate(thatNode), For: s.between(timeout, 3*timeout/2)},
+		spec.Crash{Node: voter, Keep: spec.KeepNone, For: downtime},
+	} {
+		s.addInPeriod(spec.Entry{At: at, On: &spec.Event{Note: s.leaderNote()}, Within: 5 * timeout / 2, Action: action})
+	}
+	return at + length + timeout
 }
 
 // drawLateAfterRestart lets a node fall behind, catch up and crash. Right after its restart it gets all messages of that time again.

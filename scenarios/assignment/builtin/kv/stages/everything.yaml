@@ -28,6 +28,10 @@ runs:
     cluster: {nodes: 5}
     clients: [{count: 5, timeout: 400ms}]
     swarm: {patterns: [short-terms, unreliable-links, reelection]}
+  # A mistake in an election becomes a lost write here, so it shows without any report of the nodes.
+  elections:
+    workload: {random: [{from: 500ms, until: 8s, rate: 2/s, keys: 8, mix: {read: 1, write: 1}}, {from: 8s, rate: 1/s, keys: 3, mix: {read: 1, write: 1}}]}
+    swarm: {patterns: [late-votes, split-election]}
   crashes:
     swarm: {faults: [crash, partition], patterns: [disturbed-election], every: [10ms, 100ms], last: [10ms, 600ms]}
 

@@ -14,6 +14,8 @@ timeline:
   - {at: 3500ms, partition: {isolate: n1}, for: 2s}
   - {at: 5500ms, partition: {isolate: n2}, for: 2s}
   - {at: 7500ms, partition: {isolate: n3}, for: 2s}
+  # This one lasts, so that no store can wait for the end of each partition.
+  - {at: 9900ms, partition: {isolate: any}}
 swarm: {faults: [partition, links, hold, pause], from: 1s, until: 10s, every: [200ms, 1500ms], last: [200ms, 2500ms], fixed-timing: true}
 until: 17s
 liveness: {within: 5s}
