@@ -18,8 +18,11 @@ const injectionDelay = time.Second
 
 // whyFaultsProveNothing says that the faults of a real cluster have evidently not reached it, or returns the zero Message.
 func (r *Recording) whyFaultsProveNothing() i18n.Message {
-	if late := r.DescribeLateFaults(); len(late) > 0 && 2*len(late) >= len(r.Faults) {
-		return i18n.New("check.work.late-faults", "Late", len(late), "Total", len(r.Faults))
+	if late := len(r.DescribeLateFaults()); late > 0 {
+		total := len(slices.DeleteFunc(slices.Clone(r.Faults), func(f FaultSpan) bool { return !f.needsTime() }))
+		if 2*late >= total {
+			return i18n.New("check.work.late-faults", "Late", late, "Total", total)
+		}
 	}
 	if !r.IsForeign {
 		return i18n.Message{}
@@ -42,15 +45,13 @@ func (r *Recording) whyFaultsProveNothing() i18n.Message {
 	return i18n.Message{}
 }
 
-// isInjectedTooLate reports whether a busy machine has injected a fault only when it was due to end. A late kill still does its harm.
-func (r *Recording) isInjectedTooLate(f *FaultSpan) bool {
-	return f.Kind != sim.FaultCrash && f.To > f.From && r.InjectedAt[f.From] >= f.To
-}
+// needsTime reports whether a fault does its harm only while it lasts. A kill does it at once.
+func (f *FaultSpan) needsTime() bool { return f.Kind != sim.FaultCrash && f.To > f.From }
 
 // DescribeLateFaults returns a message for each fault of a real cluster that was over by the time of its injection.
 func (r *Recording) DescribeLateFaults() (late []i18n.Message) {
 	for i := range r.Faults {
-		if f := &r.Faults[i]; r.isInjectedTooLate(f) {
+		if f := &r.Faults[i]; f.needsTime() && r.InjectedAt[f.From] >= f.To {
 			late = append(late, i18n.New("cluster.skipped.late", "Fault", string(f.Kind), "From", roundTime(f.From)))
 		}
 	}
@@ -90,7 +91,8 @@ func (r *Recording) NeverDoneWithout() (names []string) {
 func (r *Recording) isUpdatedDuring(f *FaultSpan) bool {
 	return slices.ContainsFunc(r.servedWithin(f.From, f.To), func(op *history.Operation) bool {
 		isCutOff := f.Kind == sim.FaultPartition && (r.Clients[op.Session-1].Place == 0 || !slices.Contains(f.Groups[0], op.Node))
-		return workloads.IsUpdate(op) && !isCutOff
+		hasWritten := workloads.IsUpdate(op) && (op.Kind != history.CAS || op.Swapped)
+		return hasWritten && !isCutOff
 	})
 }
 

@@ -28,7 +28,7 @@ func TestPartitionThatWasOverBeforeItBeganProvesNothing(t *testing.T) {
 	const planned, healed = 10 * time.Second, 11 * time.Second
 	for injected, isLate := range map[time.Duration]bool{planned: false, healed - 1: false, healed: true} {
 		r := &Recording{InjectedAt: map[time.Duration]time.Duration{planned: injected}}
-		r.Faults = []FaultSpan{{Kind: sim.FaultPartition, From: planned, To: healed}}
+		r.Faults = []FaultSpan{{Kind: sim.FaultPartition, From: planned, To: healed}, {Kind: sim.FaultCrash, To: healed}, {Kind: sim.FaultCrash, To: healed}}
 		if why := r.whyFaultsProveNothing(); why.IsZero() == isLate || (r.DescribeLateFaults() != nil) != isLate {
 			t.Errorf("a cut at %v is reported as %v, and %v", injected, why, r.DescribeLateFaults())
 		}

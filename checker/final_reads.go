@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -210,7 +211,7 @@ func (c *runChecker) checkFinalView(view finalView, writes []acknowledgedWrite, 
 		v.Status = verdict.Unknown
 		v.Detail = i18n.New("check.final-reads.unanswered", "Node", view.node, "Error", view.failed.Error,
 			"For", roundTime(time.Duration(view.failed.Return-view.failed.Invoke)))
-		if !mayRefuse {
+		if !mayRefuse && !(c.run.Real && view.failed.Error == measure.ClientStarting) {
 			v.Status, v.Operation = verdict.Violated, view.failed.ID
 		}
 	case unread >= 0:

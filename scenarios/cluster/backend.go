@@ -419,6 +419,7 @@ func (b *backend) RunUntil(deadline time.Duration, stop func() bool) (stopped bo
 			if err := b.applyCuts(); err != nil {
 				return false, err
 			}
+			b.confirmFaults()
 		}
 		select {
 		case answer := <-b.adminResults:

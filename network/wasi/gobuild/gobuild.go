@@ -132,8 +132,8 @@ var machineFailure = regexp.MustCompile(strings.Join([]string{
 	"build cache", "disabled by GOPROXY=off",
 }, "|"))
 
-// stringLiteral matches a string that the compiler quotes from the source.
-var stringLiteral = regexp.MustCompile(`"(\\.|[^"\\\n])*"|` + "`[^`]*`")
+// stringLiteral matches a string that the compiler quotes from the source. It cuts a long one short.
+var stringLiteral = regexp.MustCompile(`"(\\.|[^"\\\n])*"?|` + "`[^`]*`")
 
 // blamesMachine reports whether the output of a failed `go` names a cause that is no fault of the source.
 func blamesMachine(output string) bool {

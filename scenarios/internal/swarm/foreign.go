@@ -85,8 +85,8 @@ func (s *swarm) drawEpisodesWithOutages() {
 		firstEnd := s.drawEpisodes()
 		s.repairAll(settings.Until)
 		s.drawOutage(settings.Until, outage, end)
-		// Only a second outage shows what a recovery has done to the disks. It fits into the time between two episodes.
-		if early := firstEnd + rest/20; rounds == 1 && firstEnd+rest < settings.Until {
+		// Only a second outage shows what a recovery has done to the disks. It fits into the rest after the first episode.
+		if early := firstEnd + rest/20; rounds == 1 && (firstEnd+rest < settings.Until || rest > 2*outageLength) {
 			s.drawOutage(early, early, early+rest/10)
 		}
 		settings.From = end + rest
