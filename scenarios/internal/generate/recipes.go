@@ -56,7 +56,7 @@ func (d *draft) newRecipeRun() *recipeRun {
 	if r.isCoordination {
 		share = coordinationRecipeRuns
 	}
-	if network.Below(&random, share) != 0 || len(d.overrides) > 0 || d.protocol.Sharded {
+	if network.Below(&random, share) != 0 || len(d.overrides) > 0 || d.protocol.Sharded || d.protocol.Lab.Service != nil {
 		return nil
 	}
 	defaults, _ := protocols.ParameterValues(d.protocol, nil) // Only a given value can be invalid.
