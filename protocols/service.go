@@ -49,7 +49,7 @@ func (s *Service) ParseRequest(text string) (Command, error) {
 	}
 	var names []string
 	for _, request := range s.Requests {
-		names = append(names, reflect.TypeOf(request).Name())
+		names = append(names, TypeName(reflect.TypeOf(request)))
 	}
 	at := slices.Index(names, name)
 	if at < 0 {
@@ -72,7 +72,7 @@ func (s *Service) FormatRequest(request Command) (string, error) {
 	if err != nil || fields[0] != '{' || reflect.TypeOf(request).Kind() != reflect.Struct {
 		return "", fmt.Errorf("the request %#v is not a struct that encoding/json can write", request)
 	}
-	text := fmt.Sprintf(`{"type":%q`, reflect.TypeOf(request).Name())
+	text := fmt.Sprintf(`{"type":%q`, TypeName(reflect.TypeOf(request)))
 	if len(fields) > len("{}") {
 		text += ","
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // Types gives names to the Go types that occur in interfaces: nodes, messages, records, commands,
@@ -35,6 +36,12 @@ func (t Types) With(others ...Types) Types {
 		}
 	}
 	return all
+}
+
+// TypeName returns the name of a type without its package, and without the arguments of a generic type.
+func TypeName(t reflect.Type) string {
+	name, _, _ := strings.Cut(t.Name(), "[")
+	return name
 }
 
 // Values returns the zero value of each registered type, ordered by the types' names.

@@ -59,6 +59,8 @@ type Config struct {
 	// actions that it requests (its effects) are carried out. They may keep the event and the
 	// individual effects, but not the slice that holds the effects.
 	Observers []func(Step)
+	// OnRecovered, if not nil, is called once the disk has been read and found usable.
+	OnRecovered func()
 	// OnWaiting, if not nil, is called by the event loop whenever a new cluster begins to wait for
 	// another set of its initial members and observers.
 	OnWaiting func(missing []protocols.NodeID)

@@ -168,6 +168,9 @@ func newDriver(config Config) (*Driver, protocols.Disk, error) {
 		d.log.Warn("the disk is damaged: the node needs the other nodes to repair it", "damage", damage, "records", len(content.Damaged),
 			"hint", "if no node is serving, quorumlab cluster backup --help and quorumlab cluster salvage --help explain how to save the readable data")
 	}
+	if config.OnRecovered != nil {
+		config.OnRecovered()
+	}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	d.peers.Store(&map[protocols.NodeID]*peer{})
 	d.setAddresses(config.Peers)

@@ -45,6 +45,8 @@ type Space struct {
 	// Bank makes the clients transfer money between keys, and extends the run so that every
 	// transaction gets decided. Such histories are slow to check, so a few verdicts may be unknown.
 	Bank bool
+	// DrawRequest, if not nil, takes the place of the protocol's Service.Draw, so that rapid shrinks the requests too.
+	DrawRequest func(t *rapid.T, number int) protocols.Command
 	// Shape, if not nil, modifies each run before its random faults and operations are generated.
 	// Faults that it schedules are kept.
 	Shape func(t *rapid.T, run *spec.Run)
@@ -67,7 +69,7 @@ func Check(t rapid.TB, space Space) {
 	defer watchdog.InTest(&space.Protocol)()
 	p := &propertyTest{lab: newLab(t, space.Protocol), space: &space, folder: failureFolder("rapid", t.Name())}
 	defer func() {
-		if err := p.saveFailure(t.Name()); err != nil {
+		if err := p.saveFailure(t); err != nil {
 			t.Errorf("cannot save the failure: %v", err)
 		}
 	}()

@@ -10,6 +10,8 @@
 // A failure is minimized, first by pgregory.net/rapid and then by scenarios.Lab.Shrink. It is saved
 // with its trace as a scenario that can be added to scenarios/regressions unchanged.
 //
+// To test only a state machine, on a built-in protocol, use package quorumlab/tui/replicatest.
+//
 // [Sweep], [Explore] and [Mutants] do in a test what the commands `sweep`, `check` and
 // `sweep --mutants` do.
 package labtest

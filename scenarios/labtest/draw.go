@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
+	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -57,6 +58,12 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 		_, isPermanent := e.Action.(spec.Core) // A Core entry would leave nodes down or cut off
 		return isPermanent
 	}), shaped...)
+	if p.space.DrawRequest != nil {
+		service := *run.Service
+		service.Draw = func(number int, _ func(int) int) protocols.Command { return p.space.DrawRequest(t, number) }
+		run.Service = &service
+		*run = workload.Generate(*run, seed)
+	}
 	return p.lab.Parse("drawn.yaml", strings.NewReader(spec.Render(scenario)))
 }
 

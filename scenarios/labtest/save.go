@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 
+	"pgregory.net/rapid"
+
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 )
@@ -28,12 +30,17 @@ func failureFolder(tool, test string) string {
 func (p *propertyTest) scenarioFile() string { return filepath.Join(p.folder, "smallest.yaml") }
 
 // traceFile returns the path at which the trace of the smallest failing run is saved.
-func (p *propertyTest) traceFile() string { return filepath.Join(p.folder, "smallest.trace.jsonl") }
+func (p *propertyTest) traceFile() string { return filepath.Join(p.folder, traceName) }
+
+const traceName = "smallest.trace.jsonl"
+
+// TraceFile returns the path at which Check saves the trace of a failure of the named test.
+func TraceFile(test string) string { return filepath.Join(failureFolder("rapid", test), traceName) }
 
 // saveFailure writes the scenario and the trace of the failing run to p.folder, in the format of
 // the files in scenarios/regressions. It first removes as many faults and operations from the run
-// as it can. test is the name of the Go test. It does nothing if no run failed.
-func (p *propertyTest) saveFailure(test string) error {
+// as it can. It does nothing if no run failed.
+func (p *propertyTest) saveFailure(t rapid.TB) error {
 	if p.failure == nil {
 		return nil
 	}
@@ -43,8 +50,9 @@ func (p *propertyTest) saveFailure(test string) error {
 	f := p.failure
 	if shrunk, err := p.lab.Shrink(context.Background(), *f, nil); err == nil { // An unknown verdict cannot be shrunk.
 		f = &shrunk.Failure
+		t.Logf("Shrunk to %d faults and %d operations: %s", shrunk.Faults, shrunk.Operations, describeFailure(*f))
 	}
-	remarks := []string{render.English(f.Detail), "Found by " + test + ".", "Its trace is " + p.traceFile() + "."}
+	remarks := []string{render.English(f.Detail), "Found by " + t.Name() + ".", "Its trace is " + p.traceFile() + "."}
 	if files, _ := filepath.Glob(filepath.Join(p.folder, "*.fail")); files != nil { // Their names sort by time.
 		remarks = append(remarks, "Rapid's failure file is "+files[len(files)-1]+".")
 	}

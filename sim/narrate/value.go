@@ -111,9 +111,9 @@ func (n *Narrator) formatStruct(v reflect.Value, withType bool) string {
 	case !withType:
 		return text
 	case len(fields) == 0:
-		return v.Type().Name()
+		return protocols.TypeName(v.Type())
 	}
-	return v.Type().Name() + text
+	return protocols.TypeName(v.Type()) + text
 }
 
 // TypeName returns the name of a value's type, without its package.
@@ -123,6 +123,9 @@ func TypeName(v any) string {
 	}
 	if message, ok := v.(protocols.OpaqueMessage); ok {
 		return message.MessageType()
+	}
+	if name := protocols.TypeName(reflect.TypeOf(v)); name != "" {
+		return name
 	}
 	name := reflect.TypeOf(v).String()
 	return name[strings.LastIndexByte(name, '.')+1:]

@@ -29,7 +29,12 @@ func Main(extraProtocols ...protocols.Protocol) {
 			cli.CalledAs = "go run ."
 		}
 	}
-	os.Exit(execute(context.Background(), os.Args[1:], cli.ProcessStreams(), extraProtocols...))
+	os.Exit(Run(context.Background(), os.Args[1:], extraProtocols...))
+}
+
+// Run is like Main for the given arguments. It returns the exit code, and changes no setting of the process.
+func Run(ctx context.Context, args []string, extraProtocols ...protocols.Protocol) int {
+	return execute(ctx, args, cli.ProcessStreams(), extraProtocols...)
 }
 
 // tuneForSimulation adapts the Go runtime to work that makes much garbage and keeps little. A server is

@@ -16,7 +16,7 @@ func checkImport(m *module, row Row, path string) (problem, remedy string) {
 	switch {
 	case within:
 		target, listed := m.rowOf(inside)
-		if target.TestOnly {
+		if target.TestOnly && !row.TestOnly {
 			return inside + " is for tests only", "use it in a file _test.go"
 		}
 		if row.Pure && listed && !target.Pure {

@@ -22,7 +22,7 @@ var rootEntries = []string{
 var PublicPackages = []string{
 	"protocols", "protocols/kv", "protocols/mutant", "protocols/external", "sim/simtest", "network/server",
 	"checker", "checker/history", "checker/explore", "scenarios", "scenarios/labtest", "tui/command",
-	"protocols/external/adapter", "checker/history/linearizability",
+	"protocols/external/adapter", "checker/history/linearizability", "network/replica", "tui/replicatest",
 }
 
 // commonImports lists the small, low-level packages of this module that every other package may
@@ -65,6 +65,7 @@ protocols/internal/queue pure:
 protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
 protocols/kv pure: protocols/codec protocols/internal/pages
+protocols/statemachine pure: protocols/codec
 
 # The protocols. None imports another; only the catalog knows them all.
 protocols/primarybackup pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction
@@ -103,6 +104,9 @@ network/version:
 network/tcp: protocols/codec protocols/bootstrap network network/keystore network/internal/bufferpool
 	network/internal/socketio unsafe golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/privatefile network/wasi/wasidisk
+network/internal/realnode: protocols/codec protocols/bootstrap protocols/kv network/tcp network/wal
+network/replica: protocols/codec protocols/statemachine protocols/paxos protocols/raft protocols/zab
+	network/internal/realnode network/keystore network/privatefile network/tcp network/wal
 network/wasi: protocols/external/... network/unixprocess github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
 network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
@@ -111,7 +115,7 @@ network/server/zkfolder: protocols/zookeeper/... network/privatefile network/wal
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
-	network/internal/bufferpool network/internal/socketio network/privatefile network/unixprocess network/version
+	network/internal/bufferpool network/internal/realnode network/internal/socketio network/privatefile network/unixprocess network/version
 	github.com/KimMachineGun/automemlimit github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.
@@ -165,6 +169,7 @@ reports/guides: reports/site github.com/yuin/goldmark
 reports/...: protocols/... network network/version sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site
 	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2
+tui/replicatest tests: protocols/... network/replica sim checker/property scenarios/labtest tui/command pgregory.net/rapid
 tui/command/...: ... github.com/go-zookeeper/zk github.com/spf13/cobra github.com/spf13/pflag
 .: tui/command
 `
@@ -182,6 +187,7 @@ var independence = []struct{ packages, ignorantOf string }{
 	{"checker checker/invariant checker/expect checker/history/... checker/explore/...", allProtocols},
 	{"scenarios/spec scenarios/internal/nemesis scenarios/internal/swarm", allProtocols},
 	{"network/server", teachingProtocols},
+	{"network/replica", teachingProtocols + " protocols/zookeeper/... protocols/recipes protocols/external/... network/server/... sim/... checker/... scenarios/..."},
 	{"tui/command/quorumlab-server", teachingProtocols + " protocols/paxos protocols/raft protocols/external/... network/wasi sim/... checker scenarios/... reports/... tui"},
 }
 

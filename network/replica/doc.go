@@ -1,0 +1,39 @@
+// Package replica replicates a state machine of your own with Raft, Zab or Paxos, over TCP and on disk. These are the nodes
+// that quorumlab simulates and model-checks, and package quorumlab/tui/replicatest runs your state machine in that simulator.
+// The tutorial is protocols/tutorial/9-replica.md.
+//
+//	r, err := replica.Open(NewSeats, replica.Config{
+//		Protocol: replica.Raft, ID: 1, Dir: "data",
+//		Peers: replica.Peers{1: "a:7000", 2: "b:7000", 3: "c:7000"},
+//	})
+//	result, err := r.Submit(ctx, Reserve{Seat: "1A", Name: "Ada"})
+//	err = r.Read(ctx, func(s *Seats) { holder = s.Holders["1A"] })
+//
+// # What is promised
+//
+// A command that Submit has acknowledged is on the disks of a majority, and all replicas apply it once and in the same order.
+// The cluster serves as long as a majority of its members is up and connected. A new cluster starts when all its peers are up.
+//
+// # Errors
+//
+// Each error of a request wraps one of two. After [ErrNotDone] the request has had no effect and will have none. After
+// [ErrUnknown] it may have been executed, or may yet be. Submit repeats its request until its context ends, and that never executes
+// it twice. But a second call of Submit is a second command. To repeat one after ErrUnknown, also at another replica, use
+// [Replica.SubmitAs].
+//
+// # Operating a cluster
+//
+// To replace a lost disk, open the replica with an empty folder. It copies the state from the leader, and votes again afterwards.
+// To add a replica, add it to the Peers of the others and reopen them in turn. Then open it, and call [Replica.ChangeMembers].
+//
+// If the state machine panics, the replica stops, and [Replica.Err] has the stack. So do all others that apply the same
+// command. Their logs keep it: correct the code, and open them again. Since a replica replays its log at each start, a new
+// version of Apply must give old commands their old effects. New fields go at the end of a struct, and a command may
+// use them once all replicas have the new version.
+//
+// # Large states
+//
+// A replica keeps its state in memory, and one goroutine runs both the protocol and the state machine. That goroutine calls
+// Snapshot, and cuts the result into parts if another replica needs it. The time for this grows with the number of elements, not
+// with their size. If it comes near the protocol's timeout, the replica logs a warning; raise Config.Tick then.
+package replica
