@@ -1,6 +1,6 @@
 // Package scaffold generates a Go module from which a user can develop a protocol. The module holds
 // a renamed copy of the small working protocol in package skeleton, with its scenario and tests, and
-// a copy of quorumlab.
+// a copy of quorumlab's code.
 package scaffold
 
 import (
@@ -108,26 +108,21 @@ func (m Module) checkName() error {
 // that has no public address, so nothing else would let the module build on another machine.
 const LabFolder = "third_party/quorumlab"
 
-// labEntries lists what is copied of quorumlab's root folder: its source, and what the site links to. Anything else there may be the user's.
-var labEntries = strings.Fields("go.mod go.sum main.go LICENSE README.md CHANGELOG.md .ci .github protocols network sim checker scenarios reports tui")
-
 // addDependencies adds the copy of quorumlab to files, and go.mod and go.sum for a module with the given path. Those
 // repeat quorumlab's own requirements, so that the module builds without `go mod tidy`.
 func (m Module) addDependencies(files map[string][]byte, module string) error {
-	source := os.DirFS(m.LabDir)
-	err := fs.WalkDir(source, ".", func(file string, entry fs.DirEntry, err error) error {
-		top, _, _ := strings.Cut(file, "/")
-		switch isCopied := slices.Contains(labEntries, top); {
-		case file == ".":
-		case !isCopied && entry.IsDir():
-			return fs.SkipDir
-		case err == nil && isCopied && entry.Type().IsRegular():
-			files[filepath.Join(LabFolder, file)], err = fs.ReadFile(source, file)
-		}
+	names, err := listBuildFiles(m.LabDir)
+	if err != nil {
 		return err
-	})
+	}
+	for _, name := range names {
+		files[filepath.Join(LabFolder, name)], err = os.ReadFile(filepath.Join(m.LabDir, name))
+		if err != nil {
+			return err
+		}
+	}
 	requires := strings.TrimPrefix(string(files[filepath.Join(LabFolder, "go.mod")]), "module "+m.LabPath+"\n")
 	files["go.mod"] = fmt.Appendf(nil, "module %s\n%s\nrequire %s v0.0.0\n\nreplace %[3]s => ./%[4]s\n", module, requires, m.LabPath, LabFolder)
 	files["go.sum"] = files[filepath.Join(LabFolder, "go.sum")]
-	return err
+	return nil
 }

@@ -29,8 +29,9 @@ func newNew(l *lab) *cobra.Command {
 		Long: "It writes a module with a node, its messages, an invariant, a mutant, a scenario and tests,\n" +
 			"all of which pass. Its main.go is this program with your protocol added, so every command\n" +
 			"works on it. Start by reading NAME/node.go, or follow the tutorial in protocols/tutorial.\n\n" +
-			"The module has a copy of quorumlab in " + scaffold.LabFolder + ". Commit that too, and the module\n" +
-			"builds on any machine with Go. To upgrade, replace it with a checkout, and run go mod tidy.\n\n" + cli.ExitCodesHelp,
+			"The module has a copy of quorumlab's code, without its tests and documents, in\n" +
+			scaffold.LabFolder + ". Commit that too, and the module builds on any machine with Go.\n" +
+			"To upgrade, replace that folder with the one of a new module, and run go mod tidy.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab new protocol mine && cd mine && go test ./... && go run . step mine",
 		Args:    cli.OneArg("a name"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -221,6 +221,9 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 	if err != nil {
 		return err
 	}
+	if _, err := os.Stat(filepath.Join(source, "README.md")); err != nil { // The copy that `new protocol` makes has none.
+		return cli.UsageError("site needs a checkout of quorumlab; name its folder with --lab", "%s has quorumlab's code, but not its documents", source)
+	}
 	files, err := guides.Pages(os.DirFS(source))
 	if err != nil {
 		return cli.WithFileName(source, err)
