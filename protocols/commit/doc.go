@@ -15,6 +15,10 @@
 //     by consensus. It is always safe, and makes progress while F+1 acceptors are reachable. With
 //     F=0 it is two-phase commit.
 //
+// In all three, an operator can list and resolve the transactions in doubt (protocols.Resolver). A participant
+// then asks the other nodes for the outcome, and guesses only with consent. The parameter "resolve" does the same
+// after a timeout, which is how generated runs reach that code.
+//
 // The shared code is in two internal packages. Package resource holds the data, the locks and the
 // undo and redo records. Package txnmanager holds the event loop, the handling of client requests
 // and the execute phase.

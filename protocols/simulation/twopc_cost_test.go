@@ -139,12 +139,12 @@ expect: {all: {linearizable: any, conservation: any, ac1: any, heuristic-damage:
 		"asks all":             {[]string{"parameters.inquiry=cooperative"}, map[string]int64{"Inquire": 2, "Decide": 4, "Ack": 2}, 2},
 		"decides alone, and rightly": {
 			[]string{"parameters.heuristic=commit", "parameters.heuristic_after=2"},
-			map[string]int64{"Inquire": 1, "Decide": 3, "Ack": 2},
+			map[string]int64{"Inquire": 2, "Decide": 4, "Ack": 2}, // After its guess it asks all.
 			3,
 		},
 		"decides alone, and wrongly": {
 			[]string{"parameters.heuristic=abort", "parameters.heuristic_after=2"},
-			map[string]int64{"Inquire": 1, "Decide": 3, "Ack": 2},
+			map[string]int64{"Inquire": 2, "Decide": 4, "Ack": 2}, // After its guess it asks all.
 			3,
 		},
 	} {

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/internal/compaction"
 )
 
@@ -20,6 +21,7 @@ func sweepValues() map[string]string {
 		"snapshot_every": "0 1 2 5 20 1000",
 		"lock_queue":     "1 8 8",
 		"window":         "512 2048 2048",
+		"resolve":        txnmanager.ResolveSweepValues,
 	}
 }
 
@@ -30,6 +32,9 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g.ToleratesOverload = true
 	g.ToleratesPartialPartitions = true
 	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
+	if txnmanager.MayGuess(config) {
+		g.Waived = txnmanager.WaivedByGuesses()
+	}
 	if faults := int(config.ReadParameters(nil).Number("faults", 0)); faults > 0 {
 		g.CanDecide = func(healthy []protocols.NodeID) bool {
 			isNoAcceptor := func(id protocols.NodeID) bool { return slices.Index(config.Nodes, id) > 2*faults }

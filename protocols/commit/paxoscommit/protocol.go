@@ -58,13 +58,13 @@ func Protocol() protocols.Protocol {
 		Timeouts: protocols.Timeouts{Latencies: latencies},
 		Lab: protocols.Lab{
 			SettleTicks: txnmanager.SettleTicks,
-			Invariants: append(steprule.Invariants(
+			Invariants: slices.Concat(steprule.Invariants(
 				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.CommitQuorum, steprule.CommitProgress,
 			), protocols.StandardInvariants(
 				"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
 				"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
-			)...),
-			OtherNotes:    []protocols.NoteKind{protocols.Halted},
+			), []protocols.Invariant{txnmanager.HeuristicDamageInvariant()}),
+			OtherNotes:    []protocols.NoteKind{protocols.Halted, protocols.Heuristic, protocols.HeuristicDamage},
 			SummaryFields: []string{"leads=Leaders", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: append(txnmanager.Milestones(), protocols.Milestones(
 				protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, Recovering)...),

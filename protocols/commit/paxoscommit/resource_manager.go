@@ -141,7 +141,10 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	if p == nil || p.State.IsDecided() {
 		return
 	}
-	n.Store.MarkStalled(id)
+	n.OnStalled(n, id, out)
+	if n.Store.HasGuessed(id) { // The acceptors may never return to expose a wrong guess.
+		n.AskWitnesses(n, id, out)
+	}
 	switch {
 	case n.Leaders.Find(id) != nil:
 		n.ResetTimeout(p, out) // This node is the leader.
@@ -180,7 +183,7 @@ func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects)
 	case p.State == txnmanager.Working && m.Decision == resource.Abort && m.NeedsDone:
 		n.participant().AbortDurably(id, from, done, out)
 		return
-	case !p.State.IsDecided() && m.Decision == resource.Abort && !m.NeedsDone:
+	case !p.State.IsDecided() && m.Decision == resource.Abort && !m.NeedsDone && !n.IsGuessing(id) && !n.Store.HasGuessed(id):
 		// The abort need not be forced: after a crash the node would run a ballot and learn it
 		// again.
 		if p.State == StatePrepared {
@@ -229,7 +232,7 @@ func (n *Node) applyDecision(p *Process, decision resource.Decision, out *protoc
 	id, pending := p.Transaction, p.Outbox
 	n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
 	n.Store.Resolve(id, decision)
-	txnmanager.NoteDecision(id, decision, out)
+	n.NoteOutcome(id, decision, out)
 	n.FlushOutbox(&pending, out)
 	if l := n.Leaders.Find(id); l != nil && !n.Coordinates(id) {
 		n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)

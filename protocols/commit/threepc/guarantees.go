@@ -3,6 +3,7 @@ package threepc
 import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/internal/compaction"
 )
 
@@ -18,6 +19,7 @@ func sweepValues() map[string]string {
 		"snapshot_every": "0 1 2 5 20 1000",
 		"lock_queue":     "1 8 8",
 		"window":         "512 2048 2048",
+		"resolve":        txnmanager.ResolveSweepValues,
 	}
 }
 
@@ -29,8 +31,11 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g.ToleratesOverload = true
 	g.ToleratesPartialPartitions = true
 	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
+	if txnmanager.MayGuess(config) {
+		g.Waived = txnmanager.WaivedByGuesses()
+	}
 	if config.Parameters["termination"] == terminationSimple {
-		g.Conditional = []string{"linearizable", "strict-serializable", "ac1", "conservation"}
+		g.Conditional = []string{"linearizable", "strict-serializable", "ac1", "conservation", "heuristic-damage"}
 		g.ToleratedFaults = []string{"crash"}
 	}
 	return g

@@ -246,6 +246,6 @@ func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
 	}
 	n.Store.Resolve(id, decision)
-	txnmanager.NoteDecision(id, decision, out)
+	n.NoteOutcome(id, decision, out)
 	n.announce(id, decision, out)
 }

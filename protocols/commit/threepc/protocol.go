@@ -50,10 +50,10 @@ func Protocol() protocols.Protocol {
 			SettleTicks: txnmanager.SettleTicks,
 			// With termination=simple, ac1 and conservation hold only while every silent node has
 			// failed. The scenario 3pc-partition shows a violation.
-			Invariants: append(steprule.Invariants(
+			Invariants: slices.Concat(steprule.Invariants(
 				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.CommitProgress,
-			), protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order")...),
-			OtherNotes:    []protocols.NoteKind{protocols.Halted},
+			), protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), []protocols.Invariant{txnmanager.HeuristicDamageInvariant()}),
+			OtherNotes:    []protocols.NoteKind{protocols.Halted, protocols.Heuristic, protocols.HeuristicDamage},
 			SummaryFields: []string{"leads=Leaders", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: slices.Concat(
 				txnmanager.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),

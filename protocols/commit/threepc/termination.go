@@ -21,7 +21,7 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	if p == nil || p.State.IsDecided() {
 		return
 	}
-	n.Store.MarkStalled(id)
+	n.OnStalled(n, id, out)
 	if l := n.Leaders.Find(id); l != nil && l.Phase != Idle && !n.isPreVoting(l, p) {
 		n.ResetTimeout(p, out) // This node is the leader.
 		return

@@ -1,6 +1,9 @@
 package twopc
 
 import (
+	"maps"
+	"slices"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
@@ -14,7 +17,7 @@ import (
 // implements display.Describer.
 func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.Node {
 	d := n.DescribeSite(disk, labelRecord)
-	if len(n.InDoubt) > 0 {
+	if slices.ContainsFunc(slices.Sorted(maps.Keys(n.InDoubt)), func(id resource.ID) bool { return !n.Store.HasGuessed(id) }) {
 		d.State = display.Word("voted yes")
 		d.Transaction = display.VotedYes
 	}

@@ -33,7 +33,8 @@
 //	           other participants too (cooperative termination).
 //	heuristic  lets a participant decide unilaterally after heuristic_after in doubt.
 //	           It keeps asking for the real decision. If the two differ, both the
-//	           participant and the coordinator report heuristic damage.
+//	           participant and the coordinator report heuristic damage. Unlike the
+//	           parameter resolve (see package commit), it does not ask the others first.
 //
 // A client that retries a request gets the same answer. The same coordinator finds the answer in
 // its decision record (see Node.HandleDuplicate). Another coordinator gets it from the

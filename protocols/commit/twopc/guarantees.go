@@ -3,6 +3,7 @@ package twopc
 import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/internal/compaction"
 )
 
@@ -22,6 +23,7 @@ func sweepValues() map[string]string {
 		"snapshot_every":  "0 1 2 5 20 1000",
 		"lock_queue":      "1 8 8",
 		"window":          "512 2048 2048",
+		"resolve":         txnmanager.ResolveSweepValues,
 	}
 }
 
@@ -33,8 +35,8 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g.ToleratesOverload = true
 	g.ToleratesPartialPartitions = true
 	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
-	if config.Parameters["heuristic"] != heuristicOff {
-		g.Waived = []string{"linearizable", "strict-serializable", "ac1", "ac2", "ac3", "conservation"}
+	if config.Parameters["heuristic"] != heuristicOff || txnmanager.MayGuess(config) {
+		g.Waived = txnmanager.WaivedByGuesses()
 	}
 	return g
 }

@@ -1,6 +1,7 @@
 package twopc
 
 import (
+	"cmp"
 	"slices"
 
 	"quorumlab/protocols"
@@ -73,9 +74,8 @@ type Ack struct {
 	// Decision is the decision that the participant applied, or Undecided if it has forgotten the
 	// transaction at the coordinator's request.
 	Decision resource.Decision
-	// Global is the coordinator's decision if the participant decided unilaterally (heuristically),
-	// and Undecided otherwise. If Global is set and differs from Decision, the unilateral decision
-	// was wrong (heuristic damage).
+	// Global is the coordinator's decision if the participant has unilaterally decided the opposite
+	// (heuristic damage), and Undecided otherwise.
 	Global resource.Decision
 }
 
@@ -85,7 +85,7 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Undecided {
 		return i18n.Message{}
 	}
-	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
+	return txnmanager.CheckResolved(durable, m.Transaction, cmp.Or(m.Global, m.Decision))
 }
 
 // Inquire asks for the decision on a transaction that the sender is in doubt about.
@@ -132,15 +132,6 @@ type End struct {
 	Transaction resource.ID
 }
 
-// HeuristicResolved is the log record that a participant has learned the coordinator's decision on
-// a transaction that it had decided heuristically.
-type HeuristicResolved struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
-	// Decision is the coordinator's decision.
-	Decision resource.Decision
-}
-
 // Checkpoint is the state of two-phase commit that a snapshot holds in addition to the key-value
 // store.
 type Checkpoint struct {
@@ -151,10 +142,12 @@ type Checkpoint struct {
 	// Replies holds the result of each client's last request that this coordinator committed,
 	// oldest first.
 	Replies []kv.Session
-	// Heuristics holds the decisions that this participant made unilaterally while in doubt and
-	// must still remember, sorted by transaction ID.
-	Heuristics []Heuristic
+	// Heuristics is set only by earlier versions, which lacked resource.Snapshot.Heuristics.
+	Heuristics []resource.Heuristic
 }
+
+// OldHeuristics lets package resource recover the heuristic decisions of an earlier version.
+func (c Checkpoint) OldHeuristics() []resource.Heuristic { return c.Heuristics }
 
 // hasDecisionRecord reports whether a coordinator's disk has the given decision on a transaction,
 // in its log or its snapshot.

@@ -86,6 +86,22 @@ check: {from: 3s, clients: 2, idle: 0}
 `},
 		Rule: mutant.After(voteBeforeLocks),
 	},
+	{
+		Name: "2pc-guess-passed-on", Property: "heuristic-damage",
+		Bug:      "a participant that has decided heuristically tells a peer in doubt its guess as if it were the outcome",
+		Source:   "X/Open XA, 1991: a heuristic decision completes only one branch of a transaction",
+		Scenario: "2pc-heuristic", Seeds: 100,
+		Check: protocols.MutantCheck{SkipReason: "no model has heuristic decisions"},
+		Rule:  mutant.After(passGuessOn),
+	},
+	{
+		Name: "2pc-guess-forgotten", Property: "heuristic-damage",
+		Bug:      "a participant keeps no record of its heuristic decision, and so never reports that it was wrong",
+		Source:   "X/Open XA, 1991: a resource manager must remember a heuristic decision until xa_forget",
+		Scenario: "2pc-heuristic", Seeds: 100,
+		Check: protocols.MutantCheck{SkipReason: "a missing report shows only at the end of a run"},
+		Rule:  mutant.After(forgetGuesses),
+	},
 }
 
 // skipForceOf returns a planted bug that makes a node treat some disk writes as durable without
@@ -131,6 +147,21 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	}
 	recovered.Disk.Log = log
 	return recovered
+}
+
+// passGuessOn is a planted bug that makes a participant answer an inquiry with its heuristic decision.
+func passGuessOn(n *Node, event protocols.Event, effects *protocols.Effects) {
+	if m, ok := mutant.ReceivedMessage[Inquire](event); ok && n.Store.HasGuessed(m.Transaction) {
+		effects.Send(event.(protocols.Received).From, Decide{Transaction: m.Transaction, Decision: n.Store.Heuristics[m.Transaction].Local})
+	}
+}
+
+// forgetGuesses is a planted bug that makes a participant take its heuristic decisions for final.
+func forgetGuesses(n *Node, _ protocols.Event, _ *protocols.Effects) {
+	for _, h := range n.Store.SortedHeuristics() {
+		n.Store.Resolve(h.Transaction, h.Local)
+		delete(n.InDoubt, h.Transaction)
+	}
 }
 
 // voteBeforeLocks is a planted bug that makes a coordinator request the votes before all

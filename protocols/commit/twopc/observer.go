@@ -1,7 +1,6 @@
 package twopc
 
 import (
-	"maps"
 	"slices"
 
 	"quorumlab/protocols/commit/internal/txnmanager"
@@ -32,14 +31,11 @@ func (observer) Observe(s *steprule.Step) {
 }
 
 // checkRecovery checks that a node that has just started is in doubt about what it has prepared,
-// and knows its heuristic decisions and the logged decisions that others have not acknowledged.
+// and knows the logged decisions that others have not acknowledged.
 func checkRecovery(s *steprule.Step, n, previous *Node) {
 	for _, branch := range n.Store.PreparedBranches() {
 		_, isInDoubt := n.InDoubt[branch.Transaction]
 		txnmanager.RequireRecoveredTransaction(s, isInDoubt || n.Coordinates(branch.Transaction), branch.Transaction)
-	}
-	for _, id := range slices.Sorted(maps.Keys(previous.Heuristics)) {
-		txnmanager.RequireRecoveredTransaction(s, n.Heuristics[id] == previous.Heuristics[id], id)
 	}
 	for _, before := range previous.Transactions {
 		isAwaited := slices.ContainsFunc(before.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision && !p.Acked && p.Node != n.Self })

@@ -1,6 +1,7 @@
 package twopc
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -11,7 +12,7 @@ import (
 
 // This file holds the participant. It must force everything that it needs to commit before it votes
 // YES. From then on it must keep its locks and must not decide unilaterally, however long it waits.
-// The only exception is a heuristic decision: see onHeuristicTimeout.
+// The only exception is a heuristic decision: see resource.Heuristic.
 
 // execute runs r, this participant's part of a transaction, against the local store. m is the
 // message that carried r. If r has to wait for locks, m is kept and handled again when the locks
@@ -37,8 +38,7 @@ func (n *Node) Resume(r resource.Request, out *protocols.Effects) {
 }
 
 // advanceWatermark discards this participant's state for old transactions. The given coordinator
-// has forgotten the transactions that watermark covers, so the participant can forget them too. A
-// unilateral (heuristic) decision is kept until the real decision is durable.
+// has forgotten the transactions that watermark covers, so the participant can forget them too.
 func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark resource.Watermark) {
 	n.Store.AdvanceWatermark(coordinator, watermark)
 	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && watermark.Covers(id.Seq()) }
@@ -49,9 +49,6 @@ func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark resource
 	}
 	n.releaseAbandoned(forgotten)
 	maps.DeleteFunc(n.Rejected, func(id resource.ID, _ bool) bool { return forgotten(id) })
-	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool {
-		return forgotten(id) && h.Global != resource.Undecided && !n.isForcing(id, reasonHeuristicResolved)
-	})
 }
 
 // releaseAbandoned frees the locks of the transactions that have ended without this participant's vote. A presumed
@@ -116,7 +113,7 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	decision, finished := n.Store.IsFinished(id)
 	switch {
 	case executed && branch.Prepared:
-		if _, durable := n.InDoubt[id]; durable {
+		if _, durable := n.InDoubt[id]; durable && !n.Store.HasGuessed(id) { // A YES promises locks, which a guess has released.
 			n.voteYes(id, out)
 		}
 		return
@@ -192,22 +189,18 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	id := m.Transaction
 	branch, executed := n.Store.Branches[id]
 	decision, finished := n.Store.IsFinished(id)
-	h, isHeuristic := n.Heuristics[id]
 	switch {
 	case !m.Decision.IsFinal() || n.isForcing(id, reasonOnePhase):
 		return // No correct peer sends this.
-	case n.isForcing(id, reasonHeuristic):
+	case n.IsGuessing(id):
 		return // The coordinator will repeat the decision, or this node will inquire.
-	case isHeuristic:
-		n.learnGlobalDecision(h, m.Decision, out)
-		return
 	case finished:
 		// Repeat the acknowledgement if the decision is durable. A different decision is ignored:
 		// it is the presumed answer to a late inquiry, sent after the coordinator had forgotten the
 		// transaction. If this node has forgotten it instead, it has acknowledged it before, and the
 		// coordinator has lost its end record in a crash.
 		if (decision == m.Decision || decision == resource.Undecided) && n.Settings.mustLog(m.Decision) && !n.isForcing(id, reasonResolved) {
-			n.Send(id.Coordinator(), Ack{Transaction: id, Decision: decision}, out)
+			n.ack(id, decision, out)
 		}
 		return
 	case m.Decision == resource.Commit && (!executed || !branch.Prepared):
@@ -216,7 +209,7 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	n.resolve(id, m.Decision, out)
 	record := resource.Resolved{Transaction: id, Decision: m.Decision}
 	switch {
-	case n.Settings.mustLog(m.Decision):
+	case n.Settings.mustLog(m.Decision) || n.Store.HasGuessed(id):
 		n.Journal.Force(record, id, reasonResolved, out)
 	case executed && branch.Prepared:
 		n.Journal.Append(record)
@@ -225,9 +218,7 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 
 // resolve commits or aborts a transaction in the store, and discards its volatile state.
 func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocols.Effects) {
-	if _, executed := n.Store.Branches[id]; executed {
-		txnmanager.Note(protocols.Decided, id, string(decision), out)
-	}
+	_, executed := n.Store.Branches[id]
 	delete(n.LockWaiters, id)
 	delete(n.InDoubt, id)
 	delete(n.Rejected, id)
@@ -235,6 +226,9 @@ func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocol
 		out.CancelTimer(txnmanager.TimerOf(timer, id))
 	}
 	n.Store.Resolve(id, decision)
+	if executed && !n.Store.Heuristics[id].IsDamaged() { // Damage is reported once the outcome is durable.
+		txnmanager.NoteDecision(id, decision, out)
+	}
 }
 
 // isForcing reports whether a log record about transaction id is still waiting for its fsync.
@@ -250,7 +244,9 @@ func (n *Node) isForcing(id resource.ID, reason string) bool {
 // participants that have asked for it. Nothing is sent if the coordinator has meanwhile said that
 // the transaction may be forgotten, because then no node is in doubt.
 func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
+	n.NoteDamage(id, out)
 	decision, _ := n.Store.IsFinished(id)
+	decision = cmp.Or(decision, n.Store.Heuristics[id].Global) // The coordinator must learn of damage in any case.
 	inquirers := n.Inquirers[id]
 	delete(n.Inquirers, id)
 	if decision == resource.Undecided {
@@ -259,7 +255,14 @@ func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 	for _, inquirer := range inquirers {
 		n.Send(inquirer, Decide{Transaction: id, Decision: decision, Logged: true}, out)
 	}
-	if n.Settings.mustLog(decision) {
+	n.ack(id, decision, out)
+}
+
+// ack acknowledges a durable decision if the coordinator expects that, or must learn of heuristic damage.
+func (n *Node) ack(id resource.ID, decision resource.Decision, out *protocols.Effects) {
+	if h := n.Store.Heuristics[id]; h.IsDamaged() {
+		n.Send(id.Coordinator(), Ack{Transaction: id, Decision: h.Local, Global: h.Global}, out)
+	} else if decision == resource.Undecided || n.Settings.mustLog(decision) {
 		n.Send(id.Coordinator(), Ack{Transaction: id, Decision: decision}, out)
 	}
 }

@@ -52,7 +52,7 @@ func Protocol() protocols.Protocol {
 			"twopc.Collecting":        Collecting{},
 			"twopc.Decision":          Decision{},
 			"twopc.End":               End{},
-			"twopc.HeuristicResolved": HeuristicResolved{},
+			"twopc.HeuristicResolved": resource.HeuristicResolved{},
 			"twopc.Checkpoint":        Checkpoint{},
 		}),
 		New:      newNode,
@@ -63,7 +63,7 @@ func Protocol() protocols.Protocol {
 			Invariants: slices.Concat(
 				steprule.Invariants(steprule.Recovery, steprule.CommitProgress),
 				protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
-				[]protocols.Invariant{heuristicDamageInvariant()},
+				[]protocols.Invariant{txnmanager.HeuristicDamageInvariant()},
 			),
 			SummaryFields: []string{"coordinates=Transactions", "in doubt=InDoubt", "locks=Store.Locks"},
 			Milestones: slices.Concat(
@@ -161,7 +161,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	return r.Result(&Node{
 		Settings: settings, Site: txnmanager.NewSite(r, settings.VoteTimeout),
 		ActiveRequests: map[protocols.ClientID]ActiveRequest{}, Replies: kv.Sessions{Limit: kv.SessionLimit}, InDoubt: map[resource.ID]Doubt{},
-		Rejected: map[resource.ID]bool{}, Heuristics: map[resource.ID]Heuristic{},
+		Rejected:    map[resource.ID]bool{},
 		LockWaiters: map[resource.ID]protocols.Received{}, OnePhase: map[resource.ID]resource.OnePhase{},
 		Inquirers: map[resource.ID][]protocols.NodeID{},
 	})

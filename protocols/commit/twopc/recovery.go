@@ -1,12 +1,10 @@
 package twopc
 
 import (
-	"maps"
 	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
-	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
 )
 
@@ -24,10 +22,15 @@ func (n *Node) Recover(found resource.Recovered, _ protocols.Disk, out *protocol
 		n.setTimer(timerDoubt, branch.Transaction, n.Settings.Retry, out)
 		n.startHeuristicTimer(branch.Transaction, out)
 	}
+	for _, h := range n.Store.SortedHeuristics() {
+		if h.IsDamaged() { // The node may have crashed before it told the coordinator.
+			n.ack(h.Transaction, h.Global, out)
+		}
+	}
 	n.recoverCoordinator(found, out)
 }
 
-// recoverCoordinator rebuilds the coordinator's state and the heuristic decisions from the
+// recoverCoordinator rebuilds the coordinator's state from the
 // checkpoint and the log. It then announces the logged decisions again, and aborts the undecided
 // transactions.
 func (n *Node) recoverCoordinator(found resource.Recovered, out *protocols.Effects) {
@@ -54,7 +57,6 @@ func (n *Node) recoverCoordinator(found resource.Recovered, out *protocols.Effec
 			n.Transactions.Remove(r.Transaction)
 		}
 	}
-	n.recoverHeuristics(found, checkpoint, out)
 	for _, open := range slices.Clone(n.Transactions) {
 		if t := n.Transactions.Find(open.ID); t.Decision == resource.Undecided {
 			n.decide(t, resource.Abort, out)
@@ -82,9 +84,6 @@ func (n *Node) restoreTransaction(id resource.ID, decision resource.Decision, re
 // addition to the keys and values. It implements txnmanager.Protocol.
 func (n *Node) Checkpoint() protocols.Record {
 	checkpoint := Checkpoint{Replies: append([]kv.Session{}, n.Replies.Open...)}
-	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
-		checkpoint.Heuristics = append(checkpoint.Heuristics, n.Heuristics[id])
-	}
 	for _, t := range n.Transactions {
 		if t.Stage == StagePerforming {
 			continue
@@ -117,13 +116,12 @@ func (n *Node) Checkpoint() protocols.Record {
 // onDoubtTimeout asks for the decision on a transaction that the participant is in doubt about or
 // has decided heuristically.
 func (n *Node) onDoubtTimeout(id resource.ID, out *protocols.Effects) {
-	_, inDoubt := n.InDoubt[id]
-	if h, isHeuristic := n.Heuristics[id]; !inDoubt && (!isHeuristic || h.Global != resource.Undecided) {
+	if _, inDoubt := n.InDoubt[id]; !inDoubt {
 		return
 	}
-	n.Store.MarkStalled(id)
+	n.OnStalled(n, id, out)
 	n.Send(id.Coordinator(), Inquire{Transaction: id}, out)
-	if n.Settings.Cooperative {
+	if n.Settings.Cooperative || n.Store.HasGuessed(id) { // The coordinator may never return to expose a wrong guess.
 		for _, peer := range n.Store.Branches[id].Writers {
 			if peer != n.Self && peer != id.Coordinator() {
 				n.Send(peer, Inquire{Transaction: id, Watermark: n.Store.Watermarks[id.Coordinator()]}, out)
@@ -166,13 +164,7 @@ func (s *Settings) presumedDecision() resource.Decision {
 func (n *Node) answerPeerInquiry(from protocols.NodeID, id resource.ID, out *protocols.Effects) {
 	branch, executed := n.Store.Branches[id]
 	decision, finished := n.Store.IsFinished(id)
-	h, isHeuristic := n.Heuristics[id]
 	switch {
-	case isHeuristic && h.Global == resource.Undecided:
-		return // A heuristic decision is not the transaction's decision.
-	case isHeuristic:
-		n.Send(from, Decide{Transaction: id, Decision: h.Global}, out)
-		return
 	case executed && branch.Prepared, finished && decision == resource.Undecided:
 		return // This node is in doubt too, or has forgotten the decision.
 	case finished && decision == resource.Commit:
@@ -189,123 +181,11 @@ func (n *Node) answerPeerInquiry(from protocols.NodeID, id resource.ID, out *pro
 	}
 }
 
-// A heuristic decision (IBM LU 6.2; X/Open XA) releases locks that have been held in doubt for too
-// long, and may be wrong. The participant keeps asking the coordinator for the real decision, and
-// forgets the transaction only after logging the answer. It never passes its heuristic decision to
-// other participants. It reports to the coordinator if the two decisions differ, or if the
-// coordinator expects an acknowledgement.
-
-// Heuristic records a decision that a participant made unilaterally while it was in doubt.
-type Heuristic struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
-	// Local is the decision that the participant made and applied.
-	Local resource.Decision
-	// Global is the coordinator's decision, or Undecided until the participant learns it.
-	Global resource.Decision
-}
-
-// isDamaged reports whether the participant's unilateral decision has turned out wrong (heuristic
-// damage): the coordinator's decision is now known, and differs from it.
-func (h *Heuristic) isDamaged() bool { return h.Global != resource.Undecided && h.Global != h.Local }
-
 // startHeuristicTimer starts the timeout after which a participant in doubt decides unilaterally,
 // if that is enabled. A coordinator never does so for its own part of a transaction, because that
 // part waits for no other node.
 func (n *Node) startHeuristicTimer(id resource.ID, out *protocols.Effects) {
-	if n.Settings.Heuristic != resource.Undecided && !n.Coordinates(id) {
+	if n.Settings.Heuristic != resource.Undecided && !n.Coordinates(id) && !n.Store.HasGuessed(id) {
 		n.setTimer(timerHeuristic, id, n.Settings.HeuristicAfter, out)
-	}
-}
-
-// onHeuristicTimeout force-writes (fsyncs) a heuristic decision on a transaction that has been in
-// doubt for too long. The participant stays in doubt, and keeps its locks, until the record is
-// durable.
-func (n *Node) onHeuristicTimeout(id resource.ID, out *protocols.Effects) {
-	if _, inDoubt := n.InDoubt[id]; !inDoubt {
-		return
-	}
-	record := resource.Resolved{Transaction: id, Decision: n.Settings.Heuristic, Heuristic: true}
-	n.Journal.Force(record, id, reasonHeuristic, out)
-}
-
-// onHeuristicForced commits or aborts an in-doubt transaction at this participant, once its
-// unilateral (heuristic) decision is on disk. The participant keeps asking for the coordinator's
-// decision, to find out whether the two agree.
-func (n *Node) onHeuristicForced(id resource.ID, out *protocols.Effects) {
-	decision := n.Settings.Heuristic
-	txnmanager.Note(protocols.Heuristic, id, string(decision), out)
-	n.Heuristics[id] = Heuristic{Transaction: id, Local: decision}
-	n.resolve(id, decision, out)
-	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
-}
-
-// learnGlobalDecision handles the coordinator's decision on a transaction that this participant had
-// already decided unilaterally; h is the record of that unilateral decision. The participant starts
-// to write and fsync the coordinator's decision. If that is on disk already, the participant
-// acknowledges it again.
-func (n *Node) learnGlobalDecision(h Heuristic, decision resource.Decision, out *protocols.Effects) {
-	id := h.Transaction
-	if h.Global != resource.Undecided {
-		if !n.isForcing(id, reasonHeuristicResolved) {
-			n.ackHeuristic(&h, out)
-		}
-		return
-	}
-	h.Global = decision
-	n.Heuristics[id] = h
-	n.Journal.Force(HeuristicResolved{Transaction: id, Decision: decision}, id, reasonHeuristicResolved, out)
-}
-
-// onHeuristicResolvedForced runs at a participant that had committed or aborted a transaction
-// unilaterally (a heuristic decision), once the coordinator's real decision has arrived and been
-// fsynced. The participant stops asking for the decision. If the two decisions differ, it reports
-// the conflict as heuristic damage.
-func (n *Node) onHeuristicResolvedForced(id resource.ID, out *protocols.Effects) {
-	h := n.Heuristics[id]
-	out.CancelTimer(txnmanager.TimerOf(timerDoubt, id))
-	if h.isDamaged() {
-		txnmanager.Note(protocols.HeuristicDamage, id, string(h.Global), out)
-	}
-	n.ackHeuristic(&h, out)
-}
-
-// ackHeuristic answers the coordinator's decision on a transaction that this participant had
-// already committed or aborted on its own (a heuristic decision). It sends an Ack if the two
-// decisions differ, or if the coordinator expects an acknowledgement.
-func (n *Node) ackHeuristic(h *Heuristic, out *protocols.Effects) {
-	if h.isDamaged() || n.Settings.mustLog(h.Global) {
-		n.Send(h.Transaction.Coordinator(), Ack{Transaction: h.Transaction, Decision: h.Local, Global: h.Global}, out)
-	}
-}
-
-// recoverHeuristics restores the participant's unilateral (heuristic) decisions after a restart. It
-// takes them from the snapshot (checkpoint) and from the log's records (found). It reports them in
-// the trace again, because the node may have crashed between writing a record and reporting it.
-func (n *Node) recoverHeuristics(found resource.Recovered, checkpoint Checkpoint, out *protocols.Effects) {
-	for _, h := range checkpoint.Heuristics {
-		n.Heuristics[h.Transaction] = h
-	}
-	for _, r := range found.Heuristics {
-		if _, known := n.Heuristics[r.Transaction]; !known {
-			n.Heuristics[r.Transaction] = Heuristic{Transaction: r.Transaction, Local: r.Decision}
-		}
-	}
-	for _, record := range found.Records {
-		if r, ok := record.(HeuristicResolved); ok {
-			if h, known := n.Heuristics[r.Transaction]; known {
-				h.Global = r.Decision
-				n.Heuristics[r.Transaction] = h
-			}
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
-		if h := n.Heuristics[id]; h.Global == resource.Undecided {
-			txnmanager.Note(protocols.Heuristic, id, string(h.Local), out)
-			txnmanager.NoteDecision(id, h.Local, out)
-			n.setTimer(timerDoubt, id, n.Settings.Retry, out)
-		} else {
-			n.onHeuristicResolvedForced(id, out)
-		}
 	}
 }

@@ -29,9 +29,6 @@ type Node struct {
 	// Rejected holds the transactions that this participant has voted NO on, or has given up before
 	// voting, since it started.
 	Rejected map[resource.ID]bool
-	// Heuristics holds this participant's heuristic decisions, until it knows the real decision and
-	// the coordinator has forgotten the transaction.
-	Heuristics map[resource.ID]Heuristic
 	// LockWaiters holds the messages whose requests wait for locks. They are handled again when the
 	// locks are released.
 	LockWaiters map[resource.ID]protocols.Received
@@ -192,7 +189,7 @@ func (n *Node) OnTimer(timer protocols.Timer, now time.Duration, out *protocols.
 	case timerDoubt:
 		n.onDoubtTimeout(id, out)
 	case timerHeuristic:
-		n.onHeuristicTimeout(id, out)
+		n.Guess(id, n.Settings.Heuristic, out)
 	case timerUnprepared:
 		n.onUnpreparedTimeout(id)
 	}
@@ -210,12 +207,6 @@ const (
 	reasonPrepared = "prepared"
 	// reasonResolved tags the disk write of a participant's commit or abort record.
 	reasonResolved = "resolved"
-	// reasonHeuristic tags the disk write of a decision that a participant in doubt makes
-	// unilaterally.
-	reasonHeuristic = "heuristic"
-	// reasonHeuristicResolved tags the disk write of the coordinator's decision at a participant
-	// that had decided unilaterally.
-	reasonHeuristicResolved = "heuristic-resolved"
 	// reasonOnePhase tags the disk write that commits or aborts a transaction with a single
 	// participant.
 	reasonOnePhase = "one-phase"
@@ -235,10 +226,6 @@ func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 		n.onPreparedForced(id, out)
 	case reasonResolved:
 		n.onResolvedForced(id, out)
-	case reasonHeuristic:
-		n.onHeuristicForced(id, out)
-	case reasonHeuristicResolved:
-		n.onHeuristicResolvedForced(id, out)
 	case reasonOnePhase:
 		n.onOnePhaseForced(id, out)
 	}

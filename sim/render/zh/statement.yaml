@@ -30,7 +30,7 @@ statement.exactly-once: "客户端的请求无论被投递多少次都只改变�
 statement.lock: "各客户端持有同一把锁的真实时间区间互不重叠。"
 statement.fencing: "一把锁的任意两个持有者的防护令牌都不同；资源从不接受比它已接受过的更小的令牌。"
 statement.job: "所有故障修复足够久之后，任务的每次计划执行都恰好生效一次。"
-statement.heuristic-damage: "自身决定与事务的决定相矛盾的参与者，会在故障修复后报告；没有损害时没有人报告。"
+statement.heuristic-damage: "自身决定与事务的决定相矛盾的参与者，会在故障修复后报告；没有损害时没有人报告，也没有节点把猜测当作结果。"
 statement.election-safety: "一个任期内至多选出一位领导者。"
 statement.log-matching: "若两份日志有索引和任期都相同的条目，则它们到该条目为止完全相同。"
 statement.leader-completeness: "在某个任期提交的条目，存在于之后每个任期的领导者的日志中。"

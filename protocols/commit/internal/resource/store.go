@@ -47,6 +47,8 @@ type Store struct {
 	ShouldWake bool
 	// LastSerial is the highest Session.Serial.
 	LastSerial uint64
+	// Heuristics holds this participant's guesses, until the outcome confirms them or an operator has seen that they were wrong.
+	Heuristics map[ID]Heuristic `cost:"1024"`
 }
 
 // Lock lists the transactions that have locked one key. At most one of its fields is set.
@@ -67,6 +69,7 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 	s := Store{
 		Committed: *kv.NewKV(), Locks: map[string]Lock{}, Branches: map[ID]Branch{},
 		Sessions: map[protocols.ClientID]Session{}, Finished: map[ID]Decision{}, Watermarks: map[protocols.NodeID]Watermark{},
+		Heuristics: map[ID]Heuristic{},
 	}
 	for _, key := range slices.Sorted(maps.Keys(store.Values)) {
 		if ownership.Owner(key) == self {
@@ -234,6 +237,7 @@ func (s *Store) Resolve(id ID, decision Decision) {
 	if branch, executed := s.Branches[id]; executed && decision == Commit {
 		s.commitBranch(&branch)
 	}
+	s.compareGuess(id, decision)
 	s.finish(id, decision)
 }
 

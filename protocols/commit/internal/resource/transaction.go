@@ -201,7 +201,8 @@ type Resolved struct {
 	Transaction ID
 	// Decision is Commit or Abort.
 	Decision Decision
-	// Heuristic is true if the participant decided unilaterally while it was in doubt.
+	// Heuristic is true if the participant decided unilaterally while it was in doubt. Another record with
+	// the real outcome follows.
 	Heuristic bool
 }
 
@@ -261,6 +262,8 @@ type Snapshot struct {
 	Checkpoint protocols.Record
 	// AboveWatermarks holds, for each coordinator that has any, the later transactions that have finished too.
 	AboveWatermarks map[protocols.NodeID][]Range
+	// Heuristics holds the guesses that are unconfirmed or wrong, sorted by ID.
+	Heuristics []Heuristic
 }
 
 // GuardedCheckpoint keeps a version that does not know Snapshot.AboveWatermarks from starting on a snapshot that
@@ -290,6 +293,7 @@ func Types() protocols.Types {
 		"resource.Reservation":       Reservation{},
 		"resource.Snapshot":          Snapshot{},
 		"resource.GuardedCheckpoint": GuardedCheckpoint{},
+		"resource.DamageForgotten":   DamageForgotten{},
 		"notes.TxnInfo":              protocols.TxnInfo{},
 		"notes.BlockedRequest":       protocols.BlockedRequest{},
 	})

@@ -156,6 +156,10 @@ func MessageLabel(message protocols.Message, f display.Formatter) i18n.Message {
 		return i18n.Plain("Probe")
 	case ProbeReply:
 		return i18n.Plain("ProbeReply")
+	case AskOutcome:
+		return i18n.Plain("AskOutcome")
+	case AskOutcomeReply:
+		return i18n.Plain("AskOutcomeReply")
 	}
 	return i18n.Message{}
 }

@@ -48,7 +48,7 @@
 // protocols tolerate (Bernstein, Hadzilacos and Goodman, section 7.4; for acceptors, Chandra,
 // Griesemer and Redstone, "Paxos made live", 2007, section 5.1). A participant in doubt learns the
 // decision from any other node that knows it. In two-phase commit the coordinator may have been the
-// only one; the participant then stays in doubt, or makes a heuristic decision if that is enabled.
+// only one; the participant then stays in doubt, or guesses with an operator's consent (see Resolution).
 //
 // # Invariants
 //

@@ -52,12 +52,16 @@ func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 // the wire and on disk.
 func Types() protocols.Types {
 	return resource.Types().With(protocols.Types{
-		"txnmanager.Perform":    Perform{},
-		"txnmanager.Performed":  Performed{},
-		"txnmanager.Execute":    Execute{},
-		"txnmanager.Executed":   Executed{},
-		"txnmanager.Probe":      Probe{},
-		"txnmanager.ProbeReply": ProbeReply{},
+		"txnmanager.Perform":         Perform{},
+		"txnmanager.Performed":       Performed{},
+		"txnmanager.Execute":         Execute{},
+		"txnmanager.Executed":        Executed{},
+		"txnmanager.Probe":           Probe{},
+		"txnmanager.ProbeReply":      ProbeReply{},
+		"txnmanager.AskOutcome":      AskOutcome{},
+		"txnmanager.AskOutcomeReply": AskOutcomeReply{},
+		"protocols.Resolve":          protocols.Resolve{},
+		"protocols.Resolution":       protocols.Resolution{},
 	})
 }
 

@@ -23,8 +23,13 @@ func (s *Site) CheckRecovery(step *steprule.Step, previous *Site) bool {
 	for _, id := range slices.Sorted(maps.Keys(previous.Store.Branches)) {
 		if before, after := previous.Store.Branches[id], s.Store.Branches[id]; before.Prepared {
 			_, isFinished := s.Store.Finished[id]
-			RequireRecoveredTransaction(step, isFinished || after.Prepared && slices.Equal(after.Images, before.Images), id)
+			keepsWrites := slices.Equal(after.Images, before.Images) || s.Store.HasGuessed(id)
+			RequireRecoveredTransaction(step, isFinished || after.Prepared && keepsWrites, id)
 		}
+	}
+	for _, before := range previous.Store.SortedHeuristics() {
+		after := s.Store.Heuristics[before.Transaction]
+		RequireRecoveredTransaction(step, after.Local == before.Local && after.Global == before.Global, before.Transaction)
 	}
 	if len(previous.Journal.Unforced) > 0 { // A decision that was not forced may be lost, and is learned again.
 		return true

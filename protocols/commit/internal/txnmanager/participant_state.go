@@ -70,7 +70,7 @@ func (s *Site) ResetLeaderTimeout(state *ParticipantState, candidates []protocol
 // needs it because the in-memory store forgets the decisions on old transactions.
 func LoggedDecision(log []protocols.Record, id resource.ID) resource.Decision {
 	for _, record := range log {
-		if r, ok := record.(resource.Resolved); ok && r.Transaction == id {
+		if r, ok := record.(resource.Resolved); ok && r.Transaction == id && !r.Heuristic {
 			return r.Decision
 		}
 	}

@@ -46,6 +46,10 @@ type Site struct {
 	HasAdmissionTimer bool
 	// Priorities holds the priority of this coordinator's next transaction on each key, if that is above 0.
 	Priorities map[string]int `cost:"1024"`
+	// AutoResolve is the value of the parameter "resolve".
+	AutoResolve string
+	// Resolutions holds the transactions in doubt that the node is resolving.
+	Resolutions Table[Resolution]
 }
 
 // Limits holds the settings that protect a node from overload.
@@ -88,16 +92,23 @@ type Protocol interface {
 	OnTimer(timer protocols.Timer, now time.Duration, out *protocols.Effects)
 	// Checkpoint returns the protocol's durable state, for inclusion in a snapshot.
 	Checkpoint() protocols.Record
+	// Deciders returns the nodes that have a say in the outcome of a transaction that is prepared here.
+	Deciders(id resource.ID) []protocols.NodeID
+	// Witnesses returns the nodes that may know that outcome. It must leave out read-only participants, which log nothing.
+	Witnesses(id resource.ID) []protocols.NodeID
+	// TellOutcome sends a participant in doubt the outcome, if this witness knows it or may still abort.
+	TellOutcome(to protocols.NodeID, id resource.ID, out *protocols.Effects)
 }
 
 // Parameters describes the parameters that all commit protocols share: the assignment of keys to
-// nodes, the interval between snapshots, and the Limits.
+// nodes, the interval between snapshots, the Limits, and automatic resolution.
 func Parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		resource.RangesParameter(),
 		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "1", "5"}, Help: "number of log records after which a snapshot replaces the log, or 0 for never"},
 		{Name: "lock_queue", Default: "8", Help: "number of requests that may wait for one key however long it takes; further ones are refused after half a timeout"},
 		{Name: "window", Default: "2048", Help: "bytes of unanswered requests to one node at which a coordinator begins to adapt its rate to the link; a request counts for 256 or more"},
+		resolveParameter(),
 	}
 }
 
@@ -119,6 +130,7 @@ func NewSite(r *protocols.ParameterReader, timeout time.Duration) Site {
 	s.Limits = Limits{Timeout: timeout, LockQueue: int(r.Number("lock_queue", 1)), Tick: r.Tick, Window: int(r.Number("window", 1))}
 	s.Links = map[protocols.NodeID]Link{}
 	s.Priorities = map[string]int{}
+	s.AutoResolve = r.Parameters["resolve"]
 	if r.Err == nil {
 		s.Store, r.Err = resource.NewStore(r.Self, s.Ownership, r.Machine)
 	}
@@ -151,11 +163,18 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 	case protocols.Persisted:
 		s.onPersisted(p, e.Mark, out)
 	case protocols.Requested:
-		s.onRequested(p, now, e, out)
-	case protocols.TimerFired:
-		if e.Timer.Name == timerAdmission {
-			s.onAdmissionTimer(p, now, out)
+		if c, ok := e.Command.(protocols.Resolve); ok {
+			s.onResolve(p, e.Client, e.Request, c, out)
 		} else {
+			s.onRequested(p, now, e, out)
+		}
+	case protocols.TimerFired:
+		switch e.Timer.Name {
+		case timerAdmission:
+			s.onAdmissionTimer(p, now, out)
+		case timerResolve:
+			s.onResolveTimer(p, resource.ID(e.Timer.Key), out)
+		default:
 			p.OnTimer(e.Timer, now, out)
 		}
 	case protocols.Recovered:
@@ -167,6 +186,7 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 		undecided = s.countUndecided(p)
 		s.finishEvent(p, now, out)
 	}
+	s.endResolutions(out)
 	if !s.Halted { // A snapshot would hide the damage from the next recovery.
 		if through, due := s.Journal.SnapshotDue(s.SnapshotEvery); due {
 			s.Journal.Compact(s.Store.Snapshot(through, s.IDs.Reserved, p.Checkpoint()), out)
@@ -182,6 +202,12 @@ func (s *Site) onReceived(p Protocol, now time.Duration, e protocols.Received, o
 		return
 	case ProbeReply:
 		s.onProbeReply(e.From, m, now)
+		return
+	case AskOutcome:
+		s.onAskOutcome(p, e.From, m, out)
+		return
+	case AskOutcomeReply:
+		s.onAskOutcomeReply(e.From, m)
 		return
 	case Performed:
 		s.recordResults(e.From, m.Answer.Results)
@@ -222,6 +248,7 @@ func (s *Site) onRecovered(p Protocol, disk protocols.Disk, out *protocols.Effec
 	s.IDs.Init(found.Reserved)
 	s.Incarnation = s.IDs.Next
 	p.Recover(found, disk, out)
+	s.noteRecoveredGuesses(out)
 }
 
 // MayExecute reports whether the node may answer Execute. It may not before its first reservation of IDs is on
@@ -257,12 +284,18 @@ func (s *Site) ReserveIDs(out *protocols.Effects) {
 func (s *Site) onPersisted(p Protocol, mark uint64, out *protocols.Effects) {
 	s.DurableMark = mark
 	for _, force := range s.Journal.Persisted(mark) {
-		if force.Reason != reasonReserved {
+		switch force.Reason {
+		case reasonReserved:
+			s.IDs.ConfirmReservation()
+			s.ShouldAdmit = true
+		case reasonGuessCommit:
+			s.onGuessForced(force.Transaction, resource.Commit, out)
+		case reasonGuessAbort:
+			s.onGuessForced(force.Transaction, resource.Abort, out)
+		case reasonForgotten:
+		default:
 			p.OnForced(force.Transaction, force.Reason, out)
-			continue
 		}
-		s.IDs.ConfirmReservation()
-		s.ShouldAdmit = true
 	}
 }
 

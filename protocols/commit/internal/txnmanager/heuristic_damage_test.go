@@ -1,4 +1,4 @@
-package twopc
+package txnmanager
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package twopc
+package txnmanager
 
 import (
 	"cmp"
@@ -11,13 +11,13 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// heuristicDamageInvariant returns the invariant about heuristic damage, a participant's unilateral
+// HeuristicDamageInvariant returns the invariant about heuristic damage, a participant's unilateral
 // decision that contradicts the coordinator's. It says that the participant eventually reports such
-// damage, and that no node reports damage that did not happen.
-func heuristicDamageInvariant() protocols.Invariant {
+// damage, that no node reports damage that did not happen, and that no node takes a guess for the outcome.
+func HeuristicDamageInvariant() protocols.Invariant {
 	return protocols.Invariant{
 		Name:       "heuristic-damage",
-		Statement:  "Once all faults are repaired, a participant reports any heuristic decision that contradicts the coordinator's. No node reports damage that did not happen.",
+		Statement:  "Once all faults are repaired, a participant reports any heuristic decision that contradicts the outcome. No node reports damage that did not happen, or takes a guess for the outcome.",
 		Source:     "X/Open: Distributed Transaction Processing: The XA Specification, 1991 (heuristic completion); Mohan, Lindsay, Obermarck: Transaction Management in the R* Distributed Database Management System, TODS 1986",
 		Notes:      []protocols.NoteKind{protocols.TxnStarted, protocols.Decided, protocols.Heuristic, protocols.HeuristicDamage},
 		NewWatcher: func() protocols.Watcher { return &DamageWatcher{map[uint64]TransactionReports{}} },
@@ -37,7 +37,7 @@ type DamageWatcher struct {
 type TransactionReports struct {
 	// StartTime is the time at which any node first reported on the transaction.
 	StartTime time.Duration
-	// Decisions lists the nodes that have applied or announced a decision, each with that decision.
+	// Decisions lists the nodes that have applied or announced the real outcome, each with that decision.
 	Decisions ReportSet
 	// Heuristics lists the nodes that have decided unilaterally while in doubt, each with its
 	// decision.
@@ -45,6 +45,8 @@ type TransactionReports struct {
 	// Damage lists the nodes that have learned that a unilateral decision was wrong, each with the
 	// real decision.
 	Damage ReportSet
+	// Guesser is the node whose next report of a decision only repeats its heuristic decision, or "".
+	Guesser string
 }
 
 // ReportSet is a set of nodes' reports about the decision on one transaction, sorted by node and
@@ -76,10 +78,8 @@ func (set *ReportSet) add(report Report) {
 // (heuristic) decision. It takes the outcome from a node that decided by the normal protocol, or
 // infers it from a report that a unilateral decision was wrong. It returns "" if there is neither.
 func (t *TransactionReports) globalDecision() string {
-	for _, s := range t.Decisions {
-		if !slices.Contains(t.Heuristics, s) { // A heuristic decision also emits Decided, in the same step.
-			return s.Decision
-		}
+	if len(t.Decisions) > 0 {
+		return t.Decisions[0].Decision
 	}
 	if len(t.Damage) > 0 {
 		return t.Damage[0].Decision
@@ -100,16 +100,33 @@ func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violatio
 	s := Report{note.Name, note.Text, note.Step}
 	switch note.Kind {
 	case protocols.Decided:
-		f.Decisions.add(s)
+		if f.Guesser == s.Node {
+			f.Guesser = ""
+		} else {
+			f.Decisions.add(s)
+		}
 	case protocols.Heuristic:
 		f.Heuristics.add(s)
+		f.Guesser = s.Node
 	case protocols.HeuristicDamage:
 		violation = f.checkDamageReport(note.Slot, s)
 		f.Damage.add(s)
 		return true, violation
 	}
 	global := f.globalDecision()
-	return slices.ContainsFunc(f.Heuristics, func(s Report) bool { return s.Decision == global }), i18n.Message{}
+	return slices.ContainsFunc(f.Heuristics, func(s Report) bool { return s.Decision == global }), f.checkAgreement(note.Slot)
+}
+
+// checkAgreement returns a violation if nodes differ on the real outcome of a transaction on which one has guessed.
+// The invariant ac1 cannot tell, because it counts the guess as a decision.
+func (t *TransactionReports) checkAgreement(id uint64) i18n.Message {
+	for _, other := range t.Decisions {
+		if first := t.Decisions[0]; len(t.Heuristics) > 0 && other.Decision != first.Decision {
+			return i18n.New("commit.damage.split", "Transaction", resource.ID(id), "Node", first.Node, "Decision", decisionName(first.Decision),
+				"Peer", other.Node, "PeerDecision", decisionName(other.Decision))
+		}
+	}
+	return i18n.Message{}
 }
 
 // checkDamageReport verifies a node's claim of heuristic damage: that a participant decided
@@ -136,7 +153,8 @@ func decisionName(decision string) i18n.Message {
 }
 
 // Pending looks for unreported heuristic damage: a participant that committed or aborted on its
-// own, contrary to the coordinator's decision, and has not reported the conflict yet. It returns a
+// own, contrary to the coordinator's decision, and has not reported the conflict yet, or a guess whose
+// outcome no node has learned. It returns a
 // description of the case and the time at which the transaction began, or the zero Message if there
 // is none. It implements protocols.LivenessWatcher.
 func (d *DamageWatcher) Pending() (missing i18n.Message, since time.Duration) {
@@ -144,7 +162,10 @@ func (d *DamageWatcher) Pending() (missing i18n.Message, since time.Duration) {
 		f := d.Transactions[number]
 		global := f.globalDecision()
 		for _, s := range f.Heuristics {
-			if global != "" && global != s.Decision && !slices.ContainsFunc(f.Damage, func(o Report) bool { return o.Node == s.Node }) {
+			if global == "" {
+				return i18n.New("commit.damage.unconfirmed", "Node", s.Node, "Transaction", resource.ID(number), "Step", i18n.Step(s.Step)), f.StartTime
+			}
+			if global != s.Decision && !slices.ContainsFunc(f.Damage, func(o Report) bool { return o.Node == s.Node }) {
 				return i18n.New("commit.damage.unreported", "Node", s.Node, "Transaction", resource.ID(number), "Step", i18n.Step(s.Step),
 					"Heuristic", decisionName(s.Decision), "Decision", decisionName(global)), f.StartTime
 			}

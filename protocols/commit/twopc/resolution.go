@@ -1,0 +1,23 @@
+package twopc
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
+)
+
+// ListInDoubt implements protocols.Resolver.
+func (n *Node) ListInDoubt() []protocols.InDoubt { return n.DescribeInDoubt(n) }
+
+// Deciders returns the coordinator. It implements txnmanager.Protocol.
+func (*Node) Deciders(id resource.ID) []protocols.NodeID { return []protocols.NodeID{id.Coordinator()} }
+
+// Witnesses returns the coordinator and the participants that write. It implements txnmanager.Protocol.
+func (n *Node) Witnesses(id resource.ID) []protocols.NodeID {
+	return txnmanager.Union(n.Store.Branches[id].Writers, id.Coordinator())
+}
+
+// TellOutcome answers as in cooperative termination. It implements txnmanager.Protocol.
+func (n *Node) TellOutcome(to protocols.NodeID, id resource.ID, out *protocols.Effects) {
+	n.onInquire(to, Inquire{Transaction: id}, out)
+}
