@@ -44,7 +44,8 @@ type Protocol struct {
 	// Timeouts names the parameters that set how long nodes wait for each other.
 	Timeouts Timeouts
 	// ServerDefaults overrides, by parameter name, the defaults of timeouts and limits on a real
-	// cluster, where an fsync can take half a second and a client may be hostile. All other
+	// cluster, where an fsync can take half a second and a client may be hostile. It also replaces a default
+	// that is unsafe on a real network. All other
 	// parameters have the same defaults in the simulator and on a server.
 	ServerDefaults map[string]string
 	// LabOnly explains why the protocol can only be simulated and model-checked, and cannot run on

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
+	"strings"
 )
 
 // FormatVersion is the version of all files that this package writes, including the records in
@@ -195,9 +197,24 @@ func checkIdentity(version uint64, identity, wantIdentity string) error {
 	}
 	if identity != wantIdentity {
 		return fmt.Errorf("the folder belongs to %q, and not to %q\n  hint: move each folder to the node that it belongs to, or correct the cluster, id, protocol or data in the configuration."+
-			"\n        The settings named here are fixed when a cluster first starts; to change one, restore a backup into a new cluster", identity, wantIdentity)
+			"\n        The settings named here are fixed when a cluster first starts; to change one, restore a backup into a new cluster%s",
+			identity, wantIdentity, adviseSettings(identity, wantIdentity))
 	}
 	return nil
+}
+
+// adviseSettings names the settings with which a folder was created and which differ now. The operator may never
+// have written them down, because a default may have changed since.
+func adviseSettings(identity, wantIdentity string) (advice string) {
+	wanted := strings.Fields(wantIdentity)
+	for term := range strings.FieldsSeq(identity) {
+		name, value, isSetting := strings.Cut(term, "=")
+		isChanged := func(other string) bool { return other != term && strings.HasPrefix(other, name+"=") }
+		if isSetting && slices.ContainsFunc(wanted, isChanged) {
+			advice += fmt.Sprintf("\n        To keep this folder, set %s: %q in the configuration, or give `cluster up` --set %s", name, value, term)
+		}
+	}
+	return advice
 }
 
 // syncMarker is the content of a small file that records how far the write-ahead log was synced.

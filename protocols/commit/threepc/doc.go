@@ -40,6 +40,8 @@
 //     systems", 1998) numbers the attempts on disk, and a majority adopts the latest attempt that
 //     it knows. Any connected majority of the cohort can decide.
 //
+// The default is simple in the simulator, and e3pc on a real cluster.
+//
 // With quorums, a process whose first attempt has failed takes another ballot only after a quorum
 // has answered a poll that binds nobody (a pre-vote). So a minority cannot keep preempting a majority.
 //

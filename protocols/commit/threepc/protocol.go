@@ -46,6 +46,8 @@ func Protocol() protocols.Protocol {
 		}),
 		New:      newNode,
 		Timeouts: protocols.Timeouts{Latencies: latencies},
+		// A real network can be partitioned, in which case termination=simple breaks atomicity.
+		ServerDefaults: map[string]string{"termination": terminationE3PC},
 		Lab: protocols.Lab{
 			SettleTicks: txnmanager.SettleTicks,
 			// With termination=simple, ac1 and conservation hold only while every silent node has
