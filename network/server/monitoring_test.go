@@ -126,7 +126,8 @@ func TestMetricsPortHasWhatAlertsAndDocumentsName(t *testing.T) {
 			c.Error("the data folder has no size")
 		}
 		checked := 0
-		for _, rule := range regexp.MustCompile(`expr: (.*)`).FindAllStringSubmatch(leader.read("deploy/alerts.yaml"), -1) {
+		rules, _, _ := strings.Cut(leader.read("deploy/alerts.yaml"), "- name: commit") // See TestCommitMetricsAreThoseOfAlertsAndDocuments.
+		for _, rule := range regexp.MustCompile(`expr: (.*)`).FindAllStringSubmatch(rules, -1) {
 			operands := regexp.MustCompile(`\{.*?\}|\[.*?\]|(\w+ by|on) \(.*?\)|\w+\(|\bup\b`).ReplaceAllString(rule[1], " ")
 			for _, name := range regexp.MustCompile(`[a-z]\w+`).FindAllString(operands, -1) {
 				if checked++; !strings.Contains(page, "\n"+name+" ") && !strings.Contains(page, "\n"+name+"{") {
@@ -145,6 +146,23 @@ func TestMetricsPortHasWhatAlertsAndDocumentsName(t *testing.T) {
 		}
 		if exported := strings.Count(page, " As in ZooKeeper.\n"); checked < 10 || documented != exported {
 			c.Errorf("alerts read %d metrics; %d of ZooKeeper's are exported, and %d are documented", checked, exported, documented)
+		}
+	})
+}
+
+func TestCommitMetricsAreThoseOfAlertsAndDocuments(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "twopc", "").start()
+		page := s.call("GET /metrics", "")
+		names := regexp.MustCompile(`quorumlab_(in_doubt|heuristic)\w+`)
+		_, rules, _ := strings.Cut(s.read("deploy/alerts.yaml"), "- name: commit")
+		alerted := regexp.MustCompile(`quorumlab_\w+`).FindAllString(rules, -1)
+		for _, name := range append(names.FindAllString(s.read("monitoring.md"), -1), alerted...) {
+			c.wantText(page, "\n"+name+`{node="1"} 0`)
+		}
+		c.wantText(s.read("monitoring.md"), names.FindAllString(page, -1)...)
+		if len(alerted) < 2 {
+			c.Errorf("the alerts read only %v", alerted)
 		}
 	})
 }

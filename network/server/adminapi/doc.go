@@ -23,6 +23,8 @@
 //	POST /export                              → an ExportFiles: this node has written its frozen tree for ZooKeeper
 //	POST /mark                                → {"mark": "x1", "members": [1, 2, 3]}
 //	GET  /digest?mark=x1                      → {"mark": "x1", "revision": 7, "sha256": "…"}
+//	GET  /in-doubt                            → an InDoubtList: this node's transactions in doubt, and its wrong guesses
+//	POST /resolve    (a Resolve)              → a Resolution: this node has asked the others for a transaction's outcome
 //
 // PUT /members may carry the header Idempotency-Key, with a random number from 1 to 2147483647. The
 // request can then be repeated at any node, and changes the members only once.

@@ -268,6 +268,8 @@ type Status struct {
 	Procedure tree.Procedure `json:"procedure,omitempty"`
 	// HistorySince is the earliest moment for which the node keeps its znodes, so that later writes can be undone.
 	HistorySince time.Time `json:"historySince,omitzero"`
+	// Doubts counts the transactions of an atomic commit protocol that may need an operator.
+	Doubts DoubtSummary `json:"doubts,omitzero"`
 }
 
 // Members is the body of PUT /members, the request to change the cluster's voting members.

@@ -142,3 +142,20 @@ groups:
           summary: "{{ $labels.instance }} accepts no clients until it has data."
           description: Restore a backup, or complete the migration from ZooKeeper.
           runbook: network/server/runbooks/lost-majority.md
+  # Only the nodes of twopc, threepc and paxoscommit have these metrics, so the job may have any name.
+  - name: commit
+    rules:
+      - alert: TransactionInDoubt
+        expr: quorumlab_in_doubt_keys > 0 and quorumlab_in_doubt_oldest_seconds > 60
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} keys at {{ $labels.instance }} are locked by transactions in doubt, the oldest for more than a minute."
+          description: No client can use those keys. quorumlab cluster in-doubt lists them, and the nodes that they wait for.
+          runbook: network/server/runbooks/commit.md
+      - alert: HeuristicDamage
+        expr: quorumlab_heuristic_damage_transactions > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has guessed the outcome of {{ $value }} transactions wrongly."
+          description: Their writes may have taken effect at only some nodes. quorumlab cluster in-doubt lists the keys to repair.
+          runbook: network/server/runbooks/commit.md

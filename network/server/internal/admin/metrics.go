@@ -214,6 +214,7 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	}
 	if node := s.driver.Load(); node != nil {
 		writeDriverMetrics(node.Stats(), write)
+		s.writeDoubtMetrics(node, write)
 	}
 }
 

@@ -102,6 +102,8 @@ type Service struct {
 	roles   roleTracker
 	// transfers logs and counts the snapshots that the node sends and receives.
 	transfers *transfers
+	// doubts knows since when transactions have been in doubt.
+	doubts doubtTracker
 	// driver is the event loop that currently runs the node. It is nil until SetDriver is first
 	// called.
 	driver atomic.Pointer[tcp.Driver]
@@ -184,6 +186,7 @@ func (s *Service) SetStartDelay(reason string) { s.startDelay.Store(&reason) }
 // handled an event. The node's event loop must call it after every event.
 func (s *Service) Observe(step tcp.Step) {
 	s.transfers.observe(&step)
+	s.doubts.observe(&step, s.config.Log)
 	if persisted, ok := step.Event.(protocols.Persisted); ok {
 		s.metrics.observePersisted(persisted.Mark)
 	}
@@ -260,6 +263,8 @@ func (s *Service) AdminHandler() http.Handler {
 		s.respond(&request{Request: r, w: w}, s.ifSupported(hasLog, "backups", s.serveRestore))
 	})
 	s.addTreeEndpoints(mux)
+	mux.Handle("GET /in-doubt", s.handle(s.serveInDoubt))
+	mux.Handle("POST /resolve", s.handle(s.serveResolve))
 	mux.Handle("POST /mark", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveMark)))
 	mux.Handle("GET /digest", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveDigest)))
 	mux.Handle("GET /metrics", s.scrapeHandler(fmt.Sprintf(`node="%d"`, s.config.ID)))

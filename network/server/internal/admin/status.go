@@ -23,6 +23,7 @@ func (s *Service) serveStatus(r *request) (any, error) {
 	status.Version = version.String()
 	isRunning := r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) {
 		status.Recovering = isRecovering(node)
+		status.Doubts = s.doubts.summarize(node)
 		switch m := stateMachineOf(node).(type) {
 		case *kv.KV:
 			status.Keys = len(m.Values)

@@ -47,8 +47,8 @@ func newCluster(a *app) *cobra.Command {
 		Long: "Cluster runs each node as a process of its own, and keeps everything in one folder.\n" +
 			"Traffic between nodes goes through a proxy that can block it, so partitions need no\n" +
 			"special privileges. The nodes stop with `cluster down`, or when their supervisor ends.\n\n" +
-			"The commands status, members, lead, backup, restore, compare and export also operate servers on\n" +
-			"other machines, given their admin ports in --servers.",
+			"The commands status, members, lead, backup, restore, compare, export, in-doubt and resolve also operate\n" +
+			"servers on other machines, given their admin ports in --servers.",
 	}, " of cluster",
 		newClusterSupervise(a),
 		servercmd.LocalOnly(useMembers, newClusterAdd(a)), servercmd.LocalOnly(useMembers, newClusterRemove(a)),

@@ -25,6 +25,7 @@ func writeStatus(w io.Writer, s *ensemble.Status, electsLeader bool) {
 			if node.Report.Recovering {
 				fmt.Fprint(w, "  recovering")
 			}
+			fmt.Fprint(w, servercmd.DescribeDoubts(node.Report))
 		case node.State == supervisor.Running:
 			fmt.Fprintf(w, "  does not answer  %s  pid %d", node.Clients, node.PID)
 		case node.ExitStatus != "":

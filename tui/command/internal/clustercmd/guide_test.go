@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -43,6 +44,7 @@ func readServerFile(t *testing.T, name string, programs ...string) string {
 func writeBlocks(t *testing.T, dir string) {
 	blocks := fstest.MapFS{}
 	pages, _ := fs.Glob(os.DirFS(serverFolder), "runbooks/*.md")
+	pages = slices.DeleteFunc(pages, func(page string) bool { return page == commitRunbook }) // It has its own test.
 	for _, page := range append(pages, "README.md") {
 		text := readServerFile(t, page, "bash", "openssl", "curl")
 		for i, block := range regexp.MustCompile("(?s)```(?:shell|properties|jaas)\n(.*?)```").FindAllStringSubmatch(text, -1) {
@@ -80,6 +82,7 @@ func TestEachAlertNamesARunbook(t *testing.T) {
 	}
 	for _, rule := range strings.Split(string(rules), "- alert: ")[1:] {
 		_, page, _ := strings.Cut(rule, "runbook: ")
+		page, _, _ = strings.Cut(page, "\n")
 		if _, err := os.ReadFile(filepath.Join(moduleRoot, strings.TrimSpace(page))); err != nil {
 			t.Errorf("%s%v", rule, err)
 		}

@@ -48,6 +48,7 @@ type LocalCluster interface {
 func (a *App) ClusterCommands() []*cobra.Command {
 	remote := []*cobra.Command{
 		newClusterStatus(a), newClusterMembers(a), newClusterLead(a), newClusterBackup(a), newClusterRestore(a), newClusterCompare(a), newClusterExport(a),
+		newClusterInDoubt(a), newClusterResolve(a),
 	}
 	const hint = "status, members, lead, backup, restore, compare and export work with --servers"
 	return append(cli.Map(remote, withServers), LocalOnly(hint, newClusterImport(a)), LocalOnly(hint, newClusterSalvage(a)))

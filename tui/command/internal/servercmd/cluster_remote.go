@@ -105,6 +105,7 @@ func writeRemoteStatus(w io.Writer, s *ensemble.Status) {
 		if node.Report.Procedure != "" {
 			fmt.Fprintf(w, "  %s in progress", node.Report.Procedure)
 		}
+		fmt.Fprint(w, DescribeDoubts(node.Report))
 		if problem != "" {
 			fmt.Fprint(w, "  not ready: ", problem)
 		}

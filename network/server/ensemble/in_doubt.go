@@ -1,0 +1,95 @@
+package ensemble
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols"
+)
+
+// NodeDoubts is one server's list of transactions in doubt.
+type NodeDoubts struct {
+	adminapi.InDoubtList
+	// Admin is the server's admin address.
+	Admin string `json:"admin"`
+	// Err says why the server has not answered, or is nil.
+	Err error `json:"-"`
+	// Problem is Err in words.
+	Problem string `json:"problem,omitempty"`
+}
+
+// ListInDoubt asks the servers at the given admin addresses for their transactions in doubt. It fails if none answers.
+func ListInDoubt(ctx context.Context, addresses []string) ([]NodeDoubts, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	nodes := make([]NodeDoubts, len(addresses))
+	var requests sync.WaitGroup
+	for i, address := range addresses {
+		requests.Go(func() {
+			node := &nodes[i]
+			node.Admin = address
+			if node.InDoubtList, node.Err = adminapi.GetInDoubt(ctx, address); node.Err != nil {
+				node.Problem = node.Err.Error()
+			}
+		})
+	}
+	requests.Wait()
+	var err error
+	for _, node := range nodes {
+		if node.Err == nil {
+			return nodes, nil
+		}
+		if _, isRejection := errors.AsType[*adminapi.Error](node.Err); err == nil || isRejection { // That says more than a server that is down.
+			err = node.Err
+		}
+	}
+	return nil, Failed(err)
+}
+
+// A Resolved is the result of resolving one node's part of a transaction.
+type Resolved struct {
+	adminapi.Resolution
+	// Transaction identifies the transaction.
+	Transaction adminapi.TransactionID
+	// Node is the participant.
+	Node protocols.NodeID
+	// Err says why there is no Resolution, or is nil.
+	Err error
+}
+
+// concurrentResolutions limits the requests in flight, each of which may wait for several timeouts. A node
+// has only 128 slots for its clients' requests and these.
+const concurrentResolutions = 32
+
+// Resolve sends request to each of nodes for each transaction that it has listed and to which the request applies.
+// If only is not empty, it leaves out all other transactions.
+func Resolve(ctx context.Context, nodes []NodeDoubts, only []adminapi.TransactionID, request adminapi.Resolve) []*Resolved {
+	var results []*Resolved
+	var requests sync.WaitGroup
+	slots := make(chan struct{}, concurrentResolutions)
+	for _, node := range nodes {
+		for _, d := range node.Transactions {
+			applies := d.Guess == ""
+			if request.Forget {
+				applies = d.Outcome != ""
+			}
+			if !applies || len(only) > 0 && !slices.Contains(only, d.Transaction) {
+				continue
+			}
+			result := &Resolved{Transaction: d.Transaction, Node: node.Node}
+			results = append(results, result)
+			own := request
+			own.Transaction = d.Transaction
+			slots <- struct{}{}
+			requests.Go(func() {
+				result.Resolution, result.Err = adminapi.ResolveTransaction(ctx, node.Admin, own)
+				<-slots
+			})
+		}
+	}
+	requests.Wait()
+	return results
+}
