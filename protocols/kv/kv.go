@@ -34,9 +34,12 @@ const (
 	// Separator. It returns the zero Result.
 	Append Op = "append"
 	// Mark makes every replica keep a copy of its store at this position in the log, so that an
-	// operator can compare the replicas. Value is a name for the copy. Only Journal supports this
-	// operation, and clients do not use it.
+	// operator can compare the replicas. Value is a name for the copy. Clients do not use it.
+	// Journal supports it, and so do the commit protocols, whose nodes name their copies themselves: see ShardReader.
 	Mark Op = "mark"
+	// ReadCopy reads a part of the copy that a node of a commit protocol has kept for a Mark. The result is a part of
+	// KV.SplitSnapshot, or the zero Result after the last. Clients do not use it.
+	ReadCopy Op = "read-copy"
 )
 
 // Separator separates the elements of a list that Append operations build up in a key's value. No

@@ -312,7 +312,7 @@ func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *proto
 		n.Send(from, txnmanager.Performed{Transaction: id, Answer: txnmanager.Answer{Superseded: true}}, out)
 	case outcome.Duplicate, m.Request.IsReadOnly():
 		n.Store.Release(id)
-		answer := txnmanager.Answer{Results: outcome.Results, Refusal: outcome.Refusal}
+		answer := txnmanager.Answer{Results: outcome.Results, Refusal: outcome.Refusal, Reply: outcome.Reply}
 		n.Send(from, txnmanager.Performed{Transaction: id, Answer: answer}, out)
 	case outcome.Vote == resource.No:
 		n.OnePhase[id] = resource.RefuseOnePhase(&m.Request, outcome.Refusal)

@@ -39,6 +39,8 @@
 // serializable. If one of several participants is read-only, all of them must therefore execute
 // before any is asked to vote.
 //
+// A backup is a read-only transaction with one lock on all keys of each node: see [Copy] and kv.ShardReader.
+//
 // # Undo and redo
 //
 // Committed values change only when a branch is resolved. The records Prepared and OnePhase hold a

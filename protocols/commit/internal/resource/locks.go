@@ -22,18 +22,28 @@ type Waiter struct {
 // KeySet maps the keys of some commands to whether any of the commands writes them.
 type KeySet map[string]bool
 
+// someKey is written in a KeySet if any key is.
+const someKey = "\x00some"
+
 // Add adds the keys of the commands.
 func (k KeySet) Add(commands []kv.Command) {
 	for _, c := range commands {
-		k[c.Key] = k[c.Key] || c.Op != kv.Get
+		k[c.Key] = k[c.Key] || isWrite(c)
+	}
+	if !isReadOnly(commands) {
+		k[someKey] = true
 	}
 }
 
 // Conflicts reports whether one of the commands needs a key of the set, and either side writes it.
 func (k KeySet) Conflicts(commands []kv.Command) bool {
+	if IsMark(commands) {
+		return k[someKey]
+	}
+	_, areAllRead := k[allKeys]
 	return slices.ContainsFunc(commands, func(c kv.Command) bool {
 		isWritten, isUsed := k[c.Key]
-		return isWritten || isUsed && c.Op != kv.Get
+		return isWritten || (isUsed || areAllRead) && isWrite(c)
 	})
 }
 
@@ -41,12 +51,12 @@ func (k KeySet) Conflicts(commands []kv.Command) bool {
 // (exclusive), without duplicates.
 func keysOf(commands []kv.Command) (shared, exclusive []string) {
 	for _, c := range commands {
-		if c.Op != kv.Get && !slices.Contains(exclusive, c.Key) {
+		if isWrite(c) && !slices.Contains(exclusive, c.Key) {
 			exclusive = append(exclusive, c.Key)
 		}
 	}
 	for _, c := range commands {
-		if c.Op == kv.Get && !slices.Contains(exclusive, c.Key) && !slices.Contains(shared, c.Key) {
+		if !isWrite(c) && !slices.Contains(exclusive, c.Key) && !slices.Contains(shared, c.Key) {
 			shared = append(shared, c.Key)
 		}
 	}
@@ -55,11 +65,17 @@ func keysOf(commands []kv.Command) (shared, exclusive []string) {
 
 // holdersAgainst returns the transactions whose locks conflict with r.
 func (s *Store) holdersAgainst(r *Request) (holders []ID) {
+	if IsMark(r.Commands) {
+		return s.writers()
+	}
+	if !r.IsReadOnly() {
+		holders = append(holders, s.Locks[allKeys].Shared...)
+	}
 	for _, c := range r.Commands {
 		lock := s.Locks[c.Key]
 		if lock.Exclusive != 0 {
 			holders = append(holders, lock.Exclusive)
-		} else if c.Op != kv.Get {
+		} else if isWrite(c) {
 			holders = append(holders, lock.Shared...)
 		}
 	}

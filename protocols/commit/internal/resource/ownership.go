@@ -98,6 +98,9 @@ func (o Ownership) Split(command protocols.Command) (parts []Part, conditional b
 	var commands []kv.Command
 	switch c := command.(type) {
 	case kv.Command:
+		if c.Op == kv.Mark || c.Op == kv.ReadCopy {
+			return o.splitBackupCommand(c)
+		}
 		commands = []kv.Command{c}
 	case kv.Transaction:
 		commands, conditional = c.Commands, true

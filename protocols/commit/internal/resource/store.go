@@ -47,6 +47,12 @@ type Store struct {
 	ShouldWake bool
 	// LastSerial is the highest Session.Serial.
 	LastSerial uint64
+	// Copies holds the copies that the latest backups have made, oldest first.
+	Copies []Copy
+	// CopyCount is the number of copies since the node has started.
+	CopyCount uint64
+	// Incarnation tells this start of the node from all earlier ones, for the names of Copies.
+	Incarnation uint64
 }
 
 // Lock lists the transactions that have locked one key. At most one of its fields is set.
@@ -96,13 +102,32 @@ type ExecResult struct {
 	// Blocker is a prepared transaction that holds a lock which the request needs, or 0 if there is
 	// none.
 	Blocker ID
-	// Reply is the Request.Reply of the original, for a duplicate.
+	// Reply is the Request.Reply of the original for a duplicate, and the client's result for a kv.ReadCopy.
 	Reply protocols.Result
 }
 
 // resultBytesMax limits the results of a transaction, so that they fit into one message with the smallest frame that
 // a server allows. Each participant has an equal share, because an acceptor of Paxos Commit sends them all together.
 const resultBytesMax = 8 << 20
+
+// rewrittenBytes returns a bound on the size of the values that the commands replace or append to. The log gets a
+// copy of each, so a short request could otherwise cost gigabytes, or build a value that no result has room for.
+func (s *Store) rewrittenBytes(commands []kv.Command) (bytes int) {
+	if len(commands) == 1 && commands[0].Op != kv.Append {
+		return 0 // A value of any size can be replaced or deleted.
+	}
+	for i, c := range commands {
+		if isWrite(c) {
+			bytes += len(s.Committed.Values[c.Key])
+		}
+		for j := 0; j <= i && c.Op == kv.Append; j++ {
+			if commands[j].Key == c.Key {
+				bytes += len(kv.Separator) + len(commands[j].Value)
+			}
+		}
+	}
+	return bytes
+}
 
 // Execute locks the keys of r, this node's part of a transaction, and executes its commands
 // tentatively. The result includes this node's vote. If the vote is Yes or ReadOnly, the
@@ -115,6 +140,9 @@ func (s *Store) Execute(r Request) ExecResult {
 			s.Branches[r.Transaction] = branch
 		}
 		return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
+	}
+	if len(r.Commands) == 1 && r.Commands[0].Op == kv.ReadCopy {
+		return ExecResult{Vote: ReadOnly, Reply: s.readCopy(r.Commands[0])}
 	}
 	if outcome, known := s.CheckDuplicate(&r); known {
 		s.CancelWait(r.Transaction) // Its client may have moved on while it waited.
@@ -131,6 +159,9 @@ func (s *Store) Execute(r Request) ExecResult {
 	s.CancelWait(r.Transaction)
 	if blocked {
 		return ExecResult{Vote: No, Refusal: protocols.Conflict, Blocker: blocker}
+	}
+	if s.rewrittenBytes(r.Commands) > resultBytesMax {
+		return ExecResult{Vote: No, Refusal: protocols.Unsupported}
 	}
 	shared, exclusive := keysOf(r.Commands)
 	branch := Branch{
@@ -164,6 +195,10 @@ func (s *Store) voteOf(b *Branch) Vote {
 // this participant's state for the transaction. It returns false if a command's condition, such as
 // an expected value, fails and so aborts the transaction.
 func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
+	if IsMark(r.Commands) {
+		branch.Results = []kv.Result{s.keepCopy()}
+		return true
+	}
 	images := make([]Image, 0, 4) // With a constant capacity, the slice needs no allocation.
 	for _, key := range branch.Exclusive {
 		images = append(images, Image{Key: key, Before: valueIn(s.Committed.Values, key)})

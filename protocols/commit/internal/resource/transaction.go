@@ -103,8 +103,11 @@ func (r *Request) IsReadOnly() bool { return isReadOnly(r.Commands) }
 
 // isReadOnly reports whether all commands are reads.
 func isReadOnly(commands []kv.Command) bool {
-	return !slices.ContainsFunc(commands, func(c kv.Command) bool { return c.Op != kv.Get })
+	return !slices.ContainsFunc(commands, isWrite)
 }
+
+// isWrite reports whether c may change its key.
+func isWrite(c kv.Command) bool { return c.Op != kv.Get && c.Op != kv.Mark && c.Op != kv.ReadCopy }
 
 // Branch is the part of a transaction that one participant has executed and not yet committed or
 // aborted. The term comes from X/Open XA.

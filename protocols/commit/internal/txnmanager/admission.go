@@ -41,7 +41,13 @@ func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested,
 		out.Refuse(r.Client, r.Request, protocols.Aborted)
 		return
 	}
-	s.Deferred = append(s.Deferred, ClientRequest{Client: r.Client, Request: r.Request, StartTime: now, Parts: parts, Conditional: conditional})
+	request := ClientRequest{Client: r.Client, Request: r.Request, StartTime: now, Parts: parts, Conditional: conditional}
+	place := len(s.Deferred)
+	if resource.IsMark(parts[0].Commands) { // Only the first in the queue keeps others from overtaking it.
+		request.Priority = resource.MarkPriority
+		place = 0
+	}
+	s.Deferred = slices.Insert(s.Deferred, place, request)
 	s.ShouldAdmit = true
 }
 

@@ -56,6 +56,7 @@ type Answer struct {
 	// Superseded is true if the client has made a later request, and no longer waits for this one.
 	Superseded bool
 	// Reply is the client's whole original result, for a duplicate of a transaction with a read-only participant.
+	// It also carries the result of a kv.ReadCopy.
 	Reply protocols.Result
 }
 
@@ -177,6 +178,8 @@ func (c *ClientRequest) ReplyOnePhase(answer Answer, out *protocols.Effects) {
 	case answer.Superseded:
 	case answer.Refusal != "":
 		out.Refuse(c.Client, c.Request, answer.Refusal)
+	case answer.Reply != nil:
+		out.Reply(c.Client, c.Request, answer.Reply)
 	case areResultsOf(c.Parts[0], answer.Results):
 		out.Reply(c.Client, c.Request, resource.Join(c.Parts, c.Conditional, [][]kv.Result{answer.Results}))
 	}

@@ -221,6 +221,7 @@ func (s *Site) onRecovered(p Protocol, disk protocols.Disk, out *protocols.Effec
 	}
 	s.IDs.Init(found.Reserved)
 	s.Incarnation = s.IDs.Next
+	s.Store.Incarnation = s.Incarnation
 	p.Recover(found, disk, out)
 }
 
