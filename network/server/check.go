@@ -97,11 +97,16 @@ func (s *server) describeListeners() (rows [][2]string) {
 	if len(z.RequireAuth) > 0 {
 		login = "clients must log in by " + strings.Join(z.RequireAuth, " or ")
 	}
+	if !nodeconfig.IsZooKeeper(c.Protocol) && c.HTTP.Login != "" {
+		login = "a login is needed"
+	}
 	switch {
-	case !nodeconfig.IsZooKeeper(c.Protocol) && c.HTTP.Login != "":
-		add("client", httpAddress(c.Listen.Clients), "HTTP; a login is needed")
-	case !nodeconfig.IsZooKeeper(c.Protocol):
+	case !nodeconfig.IsZooKeeper(c.Protocol) && z.TLS == nil:
 		add("client", httpAddress(c.Listen.Clients), "HTTP; "+login)
+	case !nodeconfig.IsZooKeeper(c.Protocol) && z.Unified:
+		add("client", httpAddress(c.Listen.Clients), "HTTP without or "+withTLS+login)
+	case !nodeconfig.IsZooKeeper(c.Protocol):
+		add("client", httpAddress(c.Listen.Clients), "HTTP "+withTLS+login)
 	case z.Unified:
 		add("client", c.Listen.Clients, "without or "+withTLS+login)
 	case z.TLS != nil && z.Secure == "":

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"log/slog"
@@ -51,7 +52,7 @@ const (
 	idleTimeout       = 2 * time.Minute
 )
 
-// maxHTTPClients is the maximum number of open HTTP connections at the address on which the node
+// maxHTTPClients is the default maximum number of open HTTP connections at the address on which the node
 // serves clients.
 const maxHTTPClients = 4096
 
@@ -90,20 +91,35 @@ func listensOnLoopback(listener net.Listener) bool {
 // listenForCommands opens the node's address for clients, and accepts their state machine commands
 // there over HTTP (POST /v1/command). It is used for every protocol except ZooKeeper's.
 func (s *server) listenForCommands() (err error) {
-	c := s.config
+	c, z := s.config, &s.config.ZooKeeper
 	if s.clientListener, err = s.listen("$.listen.clients", httpAddress(c.Listen.Clients), &s.closers); err != nil {
 		return err
 	}
-	if !listensOnLoopback(s.clientListener) && c.HTTP.Login == "" {
+	isLocal, requiresTLS := listensOnLoopback(s.clientListener), clientTransport(z) == zkport.Secure
+	needsCertificate := requiresTLS && cmp.Or(z.ClientAuth, "need") == "need"
+	if !isLocal && !requiresTLS {
+		s.log.Warn("anybody on the way to the clients' port can read data and passwords", "address", s.clientListener.Addr().String(),
+			"hint", "let clients use TLS ("+describeClientTLS(c)+")")
+	}
+	if !isLocal && c.HTTP.Login == "" && !needsCertificate {
 		s.log.Warn("anybody who reaches this address can read, change and delete everything", "address", s.clientListener.Addr().String(),
 			"hint", "set "+c.SettingSyntax("http.login", "NAME:PASSWORD")+", or listen on 127.0.0.1")
 	}
 	listener := s.clientListener
-	if c.HTTP.Login != "" {
+	if c.HTTP.Login != "" || requiresTLS {
 		listener = tcp.ThrottleListener(listener)
 	}
-	s.serveHTTP(tcp.LimitListener(listener, min(s.connectionLimits.Clients, maxHTTPClients)), s.admin.GuardClients(s.admin.ClientHandler()))
+	s.commandListener = tcp.LimitListener(listener, s.maxCommandConnections())
+	s.serveHTTP(withTLS(s.commandListener, s.clientTLSConfig(), z.Unified), s.admin.GuardClients(s.admin.ClientHandler()))
 	return nil
+}
+
+// maxCommandConnections returns how many connections the clients' HTTP port keeps open.
+func (s *server) maxCommandConnections() int {
+	if s.config.ZooKeeper.Connections > 0 {
+		return s.maxSessionConnections()
+	}
+	return min(s.connectionLimits.Clients, maxHTTPClients)
 }
 
 // listenForAdmins opens the address of the HTTP API for operators, if the configuration has one,

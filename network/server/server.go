@@ -96,6 +96,8 @@ type server struct {
 	audit *auditfile.File
 	// clientListener listens at the node's main address for clients.
 	clientListener net.Listener
+	// commandListener holds the connections of the clients' port, if that speaks HTTP.
+	commandListener *tcp.LimitedListener
 	// connectionLimits divides the process's file descriptors among the listeners.
 	connectionLimits tcp.ConnectionLimits
 	// portListeners are the listeners for ZooKeeper's clients.
@@ -295,6 +297,9 @@ func (s *server) start(ctx context.Context, plan startPlan) (err error) {
 	if s.machine == machineJournal {
 		adminConfig.Store = admin.JournalStore
 	}
+	if s.protocol.Sharded {
+		adminConfig.Shards = c.Nodes()
+	}
 	listenForClients := s.listenForCommands
 	if nodeconfig.IsZooKeeper(c.Protocol) {
 		if s.port, err = s.newPort(plan.parameters); err != nil {
@@ -324,8 +329,10 @@ const drainTimeout = 3 * time.Second
 func (s *server) drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
-	if s.adminListener != nil {
-		context.AfterFunc(ctx, s.adminListener.CloseConnections)
+	for _, listener := range []*tcp.LimitedListener{s.adminListener, s.commandListener} {
+		if listener != nil {
+			context.AfterFunc(ctx, listener.CloseConnections)
+		}
 	}
 	var wg sync.WaitGroup
 	for _, httpServer := range s.httpServers {

@@ -129,7 +129,7 @@ func limitURIs(chain [][]byte, _ [][]*x509.Certificate) error {
 	return nil
 }
 
-// clientTLSConfig returns the TLS configuration for ZooKeeper's clients, or nil if they use no TLS.
+// clientTLSConfig returns the TLS configuration for clients, or nil if they use no TLS.
 func (s *server) clientTLSConfig() *tls.Config {
 	switch z := &s.config.ZooKeeper; {
 	case z.TLS == nil:
@@ -148,13 +148,21 @@ func (s *server) withAdminTLS(listener net.Listener) net.Listener {
 	if options.NeedClientAuth {
 		clientAuth = tls.RequireAnyClientCert
 	}
-	switch {
-	case options.TLS == nil:
+	if options.TLS == nil {
 		return listener
-	case options.Unified:
-		return tcp.UnifiedListener(listener, newTLSConfig(s.stores[portAdmin], clientAuth))
 	}
-	return tls.NewListener(listener, newTLSConfig(s.stores[portAdmin], clientAuth))
+	return withTLS(listener, newTLSConfig(s.stores[portAdmin], clientAuth), options.Unified)
+}
+
+// withTLS adds TLS to the listener of an HTTP port, unless config is nil. A unified port accepts plain HTTP too.
+func withTLS(listener net.Listener, config *tls.Config, isUnified bool) net.Listener {
+	switch {
+	case config == nil:
+		return listener
+	case isUnified:
+		return tcp.UnifiedListener(listener, config)
+	}
+	return tls.NewListener(listener, config)
 }
 
 // reportCertificateExpiry reports for each port when the first certificate of its chain expires.

@@ -64,7 +64,7 @@ type Config struct {
 	// Limits bounds the memory that peers and clients can make the node use.
 	Limits Limits `yaml:"limits,omitempty"`
 	// ZooKeeper configures the port for ZooKeeper's clients. It applies if the protocol is named
-	// "zookeeper" or begins with "zookeeper-".
+	// "zookeeper" or begins with "zookeeper-". The client port of other protocols takes commandPortSettings from it.
 	ZooKeeper ZooKeeper `yaml:"zookeeper,omitempty"`
 	// ZooCfg holds further details of a configuration that was read from a zoo.cfg, ZooKeeper's
 	// configuration file. It is nil for a YAML configuration.
@@ -361,9 +361,9 @@ func (c *Config) validateOptional() error {
 		return c.ErrorAt("$.zookeeper.clientAuth", hint.For(z.ClientAuth, clientAuths), "clientAuth cannot be %q", z.ClientAuth)
 	case slices.ContainsFunc(z.RequireAuth, func(scheme string) bool { return !slices.Contains(AuthSchemes, scheme) }):
 		return c.ErrorAt("$.zookeeper.requireAuth", "the schemes are "+strings.Join(AuthSchemes, ", "), "requireAuth cannot be %v", z.RequireAuth)
-	case !IsZooKeeper(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != "" || z.SuperSubject != ""):
+	case !IsZooKeeper(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.Audit != "" || z.SuperDigest != "" || z.SuperSubject != ""):
 		return c.ErrorAt("$.protocol", "remove these settings; http.login protects the clients' address of other protocols",
-			"awaitRestore, http.rootACL, and zookeeper's requireAuth, tls, audit, superDigest and superSubject need the protocol zookeeper")
+			"awaitRestore, http.rootACL, and zookeeper's requireAuth, audit, superDigest and superSubject need the protocol zookeeper")
 	case !IsZooKeeper(c.Protocol) && (c.Autopurge.SnapRetainCount != 0 || c.Autopurge.PurgeInterval != nil || z.Sessions != 0):
 		return c.ErrorAt("$.protocol", "remove these settings", "autopurge and zookeeper.sessions need the protocol zookeeper")
 	case c.Autopurge.SnapRetainCount < 0 || c.Autopurge.PurgeInterval != nil && *c.Autopurge.PurgeInterval < 0:
@@ -384,7 +384,7 @@ func (c *Config) validateOptional() error {
 		return c.ErrorAt("$.http.login", c.SettingSyntax("http.login", "NAME:PASSWORD"), "the login has no colon")
 	}
 	_, err := c.parseLimits()
-	return cmp.Or(c.validateTLS(), err, c.validateSkipACL(), c.loadSASLUsers())
+	return cmp.Or(c.validateTLS(), err, c.validateSkipACL(), c.loadSASLUsers(), c.validateCommandPort())
 }
 
 // Reread reads the configuration file of c again, and returns the configuration that the file holds

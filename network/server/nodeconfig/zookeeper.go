@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"reflect"
+	"slices"
 	"strings"
 
 	"quorumlab/network/tcp"
@@ -64,6 +66,27 @@ type ZooKeeper struct {
 	// ClientAuth says whether TLS clients must present a certificate from a trusted authority:
 	// "need" (the default), "want" or "none".
 	ClientAuth string `yaml:"clientAuth,omitempty"`
+}
+
+// commandPortSettings lists the keys of the section ZooKeeper that also apply to a client port that speaks HTTP.
+var commandPortSettings = []string{"tls", "clientAuth", "unified", "connections"}
+
+// validateCommandPort returns a Problem for the first setting that a client port that speaks HTTP would ignore.
+func (c *Config) validateCommandPort() error {
+	if IsZooKeeper(c.Protocol) {
+		return nil
+	}
+	if c.ZooKeeper.Connections < 0 {
+		return c.ErrorAt("$.zookeeper.connections", "remove it for the default", "connections is %d, and must be positive", c.ZooKeeper.Connections)
+	}
+	section := reflect.ValueOf(c.ZooKeeper)
+	for i, key := range yamlKeys(section.Type()) {
+		if !section.Field(i).IsZero() && !slices.Contains(commandPortSettings, key) {
+			return c.ErrorAt("$.zookeeper."+key, "remove it; other protocols take only "+strings.Join(commandPortSettings, ", "),
+				"zookeeper.%s needs the protocol zookeeper", key)
+		}
+	}
+	return nil
 }
 
 // AuthSchemes are the schemes by which a client can be authenticated.

@@ -130,6 +130,7 @@ func TestZooKeepersDynamicConfiguration(t *testing.T) {
 // TestServerList: clients are told where they reach the servers if that is known of all; of some
 // would have them forget the others.
 func TestServerList(t *testing.T) {
+	good := strings.Replace(good, "protocol: zab", "protocol: zookeeper", 1)
 	for _, c := range []struct{ config, want string }{
 		{good, "server.1=127.0.0.1:4201:0,server.2=127.0.0.1:4202:0,server.3=[::1]:4203:0"},
 		{

@@ -25,7 +25,7 @@ import (
 // needed, but the copy may be stale.
 func (s *Service) serveBackup(r *request) (any, error) {
 	local := r.URL.Query().Get("local") == "yes"
-	if !local {
+	if !local && !s.isSharded() {
 		// Once the node has applied a new mark, it has applied every write that was acknowledged before.
 		if _, err := s.serveMark(r); err != nil {
 			return nil, err
@@ -82,6 +82,9 @@ func (s *Service) CopyLocalState(node protocols.Node) (adminapi.BackupHeader, pr
 // If the argument `local` is true, the backup is taken without a quorum, and the copy also includes
 // the uncommitted entries of the node's log.
 func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeader, machine protocols.StateMachine, err error) {
+	if s.isSharded() {
+		return s.copyShards(r, local)
+	}
 	var materialize func() (adminapi.BackupHeader, protocols.StateMachine)
 	if !r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) { materialize = s.captureState(node, local) }) {
 		return header, nil, stoppedError()
@@ -213,7 +216,7 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 		}
 		result.Written += len(puts)
 		outcome, err := s.execute(r, "restore", s.submitWrite, kv.Transaction{Commands: puts})
-		if err == nil && outcome.(kv.TransactionResult).Aborted { // The next attempt finds out whose keys are there.
+		if isAborted(outcome, err) { // The next attempt finds out whose keys are there.
 			return busyError("another client is writing to the cluster, or an earlier attempt still is")
 		}
 		return err
@@ -221,10 +224,18 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 	if err == nil && hasExisting {
 		err = notEmptyError(foreignKeys)
 	}
-	if err == nil && result.Written > 0 {
+	if err == nil && result.Written > 0 && !s.isSharded() {
 		_, err = s.execute(r, "mark", s.submitOnce, s.markCommand(restoreMarkPrefix+s.newMarkName()))
 	}
 	return result, err
+}
+
+// isAborted reports whether a transaction has failed because of another. A commit protocol says so by a refusal.
+func isAborted(outcome protocols.Result, err error) bool {
+	if refusal, ok := errors.AsType[*adminapi.Error](err); ok {
+		return slices.Contains([]string{protocols.Declined, protocols.Conflict, protocols.Aborted}, refusal.Kind)
+	}
+	return err == nil && outcome.(kv.TransactionResult).Aborted
 }
 
 // restoreTree writes the znodes of the backup in r's body to the cluster, with one log entry for

@@ -93,7 +93,7 @@ var refusalMessages = map[string]string{
 	protocols.NotLeader:   "the node is not the leader",
 	protocols.Aborted:     "the transaction was aborted",
 	protocols.Conflict:    "the command conflicts with another one",
-	protocols.Unsupported: "the protocol cannot execute such a command",
+	protocols.Unsupported: "the protocol cannot execute such a command, or not on so much data at once",
 }
 
 // submitOnce passes a state machine command to the consensus node once, without retries, and waits

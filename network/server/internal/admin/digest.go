@@ -154,6 +154,9 @@ func (s *Service) compareWithLeader(own *pendingDigest, leaderDigest string) {
 
 // catchUp waits until this node has applied every write that was acknowledged before the call.
 func (s *Service) catchUp(r *request) error {
+	if s.isSharded() { // No node has a copy of another's keys.
+		return nil
+	}
 	if s.config.Store == TreeStore { // A Probe is always a linearizable read.
 		_, err := s.execute(r, "get", s.submitOnce, tree.Probe{})
 		return err

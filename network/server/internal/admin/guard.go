@@ -24,7 +24,7 @@ import (
 func (s *Service) GuardClients(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		loggedIn := s.isOwnLogin(loginOf(r))
-		if loggedIn {
+		if loggedIn || r.TLS != nil && s.config.Login == "" { // The handshake is all that the second kind has to pass.
 			protectConnection(r)
 		}
 		if rejection := s.checkAccess(r, s.config.Login != "", loggedIn); rejection != nil {

@@ -29,8 +29,8 @@ type Store int
 
 const (
 	// OpaqueStore is for a protocol that exposes no single replicated log, such as two-phase
-	// commit. Such a node executes commands, but cannot be backed up or compared with other
-	// replicas.
+	// commit. Such a node executes commands, but cannot be compared with other
+	// replicas, and can be backed up only if Config.Shards is set.
 	OpaqueStore Store = iota
 	// JournalStore means that the node holds a key-value store (kv.Journal), whose commands are
 	// ordered by a replicated log.
@@ -91,6 +91,8 @@ type Config struct {
 	Reload func(context.Context) error
 	// Log receives the Service's log. If it is nil, nothing is logged.
 	Log *slog.Logger
+	// Shards lists all nodes in increasing order if each owns some of the keys, and is otherwise nil.
+	Shards []protocols.NodeID
 }
 
 // A Service serves the HTTP requests of one node: key-value commands, status, metrics, backups and
@@ -255,9 +257,9 @@ func (s *Service) AdminHandler() http.Handler {
 	if s.config.Reload != nil {
 		mux.Handle("POST /reload", plainTextHandler(s.config.Reload, http.StatusConflict))
 	}
-	mux.Handle("GET /backup", s.handle(s.ifSupported(hasLog, "backups", s.serveBackup)))
+	mux.Handle("GET /backup", s.handle(s.ifSupported(hasLog || s.isSharded(), "backups", s.serveBackup)))
 	mux.HandleFunc("PUT /backup", func(w http.ResponseWriter, r *http.Request) { // The body may have any length.
-		s.respond(&request{Request: r, w: w}, s.ifSupported(hasLog, "backups", s.serveRestore))
+		s.respond(&request{Request: r, w: w}, s.ifSupported(hasLog || s.isSharded(), "backups", s.serveRestore))
 	})
 	s.addTreeEndpoints(mux)
 	mux.Handle("POST /mark", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveMark)))
