@@ -5,10 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/cluster/load"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
@@ -84,7 +88,8 @@ func NewBenchKV(e *labcli.Env) *cobra.Command {
 			"rate whether or not earlier ones have been answered, and latency counts from the time a request was\n" +
 			"due. So if the cluster stalls for a second, the percentiles show it. A request whose connection\n" +
 			"breaks is repeated at the next server, so the longest latency shows a fail-over. A write is answered\n" +
-			"once it is on the disks of a majority. The keys are written below /bench, and stay there.",
+			"once it is on the disks of a majority. The keys are written below /bench, and stay there. A\n" +
+			"cluster with another --protocol is reached over HTTP, where a write whose connection breaks counts as failed.",
 		Example: "  quorumlab cluster up --dir /tmp/q\n  quorumlab bench kv --clients 64\n  quorumlab bench kv --rate 1000 --json\n" +
 			"  quorumlab bench kv --servers 10.0.0.1:2181,10.0.0.2:2181",
 		Args: cli.NoArgs,
@@ -122,7 +127,8 @@ func (b *kvBench) measure(ctx context.Context) error {
 		return err
 	}
 	servers, err := b.cluster.CheckServes(ctx)
-	if err != nil {
+	isHTTP := errors.Is(err, servercmd.ErrNoZnodes)
+	if err != nil && !isHTTP {
 		return err
 	}
 	current := func() []string { return servers }
@@ -138,6 +144,9 @@ func (b *kvBench) measure(ctx context.Context) error {
 			b.load.Processes = append(b.load.Processes, node.PID)
 		}
 	}
+	if isHTTP {
+		return b.cluster.OverHTTP(ctx, b.measureOverHTTP)
+	}
 	result, err := load.RunZooKeeper(ctx, b.load, load.ZooKeeperWorkload{
 		Servers: current, Sessions: b.report.Clients, SessionTimeout: servercmd.SessionTimeout, InFlight: b.report.Ahead,
 		Keys: b.report.Keys, ValueBytes: b.report.Bytes, ReadPercent: b.report.Reads, Access: b.cluster.Access,
@@ -145,6 +154,34 @@ func (b *kvBench) measure(ctx context.Context) error {
 	if err != nil {
 		return b.cluster.Explain(ctx, servers, err)
 	}
+	return b.record(ctx, servers, result)
+}
+
+// measureOverHTTP is measure for a protocol without znodes.
+func (b *kvBench) measureOverHTTP(ctx context.Context, servers []string) error {
+	b.load.Clients = b.report.Clients * b.report.Ahead
+	clients := make([]*adminapi.CommandClient, b.load.Clients)
+	for i := range clients {
+		first := i % len(servers)
+		clients[i] = adminapi.NewCommandClient(slices.Concat(servers[first:], servers[:first]), adminapi.RetryOptions{SingleRound: true})
+	}
+	value := strings.Repeat("x", b.report.Bytes)
+	b.load.Do = func(ctx context.Context, client int, n uint64) error {
+		command := kv.Command{Op: kv.Put, Key: b.cluster.UnderChroot(fmt.Sprint("bench/", n%uint64(b.report.Keys))), Value: value}
+		if n*61%100 < uint64(b.report.Reads) {
+			command.Op = kv.Get
+		}
+		_, err := clients[client].Do(ctx, command)
+		return err
+	}
+	if err := b.load.Do(ctx, 0, 0); err != nil { // A wrong login is reported at once.
+		return err
+	}
+	return b.record(ctx, servers, load.Run(ctx, b.load))
+}
+
+// record stores the measurements in b.report. It returns an error if no request was answered.
+func (b *kvBench) record(ctx context.Context, servers []string, result *load.Result) error {
 	if result.Done == 0 {
 		if cause := errors.Join(result.FirstError, ctx.Err()); cause != nil {
 			return servercmd.Failure(fmt.Errorf("no request was answered: %w", cause))

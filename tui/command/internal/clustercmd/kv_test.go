@@ -47,7 +47,10 @@ func TestKVWithoutZnodes(t *testing.T) {
 		t.Errorf("b and c are %q", got)
 	}
 	address := c.status().Nodes[0].Clients
-	if code, _, errText := c.run("kv", "get", "a", "--servers", address); code != cli.ExitUsage || !strings.Contains(errText, "curl http://"+address+"/v1/command") {
+	if got := c.mustRun("kv", "get", "a", "--servers", address); got != "1" {
+		t.Errorf("a is %q at %s", got, address)
+	}
+	if code, _, errText := c.run("kv", "watch", "a", "--servers", address); code != cli.ExitUsage || !strings.Contains(errText, "curl http://"+address+"/v1/command") {
 		t.Errorf("a Paxos node among ZooKeeper's servers: code %d, %s", code, errText)
 	}
 }

@@ -33,6 +33,7 @@ func newClusterBackup(a *App) *cobra.Command {
 			"began. The file is text, one JSON object per line, and a reader can check that it is complete. For a\n" +
 			"cluster with --protocol zookeeper it contains everything that clients can see of the znodes, except\n" +
 			"ephemeral ones: they end with their sessions, which are not saved. The name - is the standard output.\n\n" +
+			"With twopc, threepc and paxoscommit, a backup needs all nodes and no transaction in doubt; there is no --local.\n\n" +
 			"If most nodes are gone for good, no node can tell what was acknowledged. With --local the file has\n" +
 			"what one node has, including the end of its log. Writes that only the other nodes had are lost, and\n" +
 			"writes that were still in progress may be included although no client was told that they are done.\n" +
@@ -109,6 +110,8 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 	}
 	if nodeconfig.IsZooKeeper(header.Protocol) {
 		a.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, header.Revision, header.Node)
+	} else if header.Revision == 0 && count > 0 { // Without a common log there are no revisions.
+		a.Hint("%s: %d keys of all nodes", name, count)
 	} else {
 		a.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
 	}
@@ -189,6 +192,9 @@ func (a *App) printReplicaPositions(ctx context.Context, adminAddresses []string
 	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()
 	headers, errs := adminapi.GetLocalBackupHeaders(ctx, adminAddresses)
+	if slices.ContainsFunc(errs, isUnsupported) {
+		return
+	}
 	for i, header := range headers {
 		switch {
 		case errs[i] != nil:
@@ -202,6 +208,12 @@ func (a *App) printReplicaPositions(ctx context.Context, adminAddresses []string
 		}
 	}
 	a.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")
+}
+
+// isUnsupported reports whether a node has refused a request that its protocol cannot serve.
+func isUnsupported(err error) bool {
+	apiError, ok := errors.AsType[*adminapi.Error](err)
+	return ok && apiError.Kind == protocols.Unsupported
 }
 
 // newClusterRestore returns the command `cluster restore`, which writes a backup into a new

@@ -14,9 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server/adminapi"
-	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/server/zkclient"
-	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/tui/command/internal/cli"
@@ -31,8 +29,8 @@ func NewKV(flags *Client) *cobra.Command {
 		Short: "Read, write and watch the keys of a real cluster",
 		Long: "Kv talks to a cluster as any ZooKeeper client does, and so works with ZooKeeper servers, too. A key\n" +
 			"is a path: `a` means /a, and writing a/b creates /a if necessary. A cluster that was started with\n" +
-			"another --protocol, such as raft, does not speak ZooKeeper's client protocol; send it commands\n" +
-			"over HTTP instead, as `cluster up` shows. A write takes effect at most once, whatever\n" +
+			"another --protocol, such as raft, does not speak ZooKeeper's client protocol. Kv then uses HTTP,\n" +
+			"with the login of http.login, and cannot watch. A write takes effect at most once, whatever\n" +
 			"fails. The exit code is 1 if a key has no value or a condition did not hold, and 3 if nobody answers\n" +
 			"in time; the message says whether a write may have taken effect.\n\n" + ClientHelp,
 		Example: "  quorumlab kv put a 1\n  QUORUMLAB_LOGIN=ann:secret quorumlab kv get a --servers zk1:2281,zk2:2281/shop --cacert ca.pem",
@@ -280,29 +278,21 @@ const MaxValueBytes = 1 << 20
 const SessionTimeout = 10 * time.Second
 
 // Execute sends a key-value operation or transaction to a real cluster, and waits at most --timeout
-// for its result, which has the type R. It uses ZooKeeper's client protocol, unless the cluster is
-// a local one that runs another protocol.
+// for its result, which has the type R. It uses ZooKeeper's client protocol, unless the cluster runs
+// another protocol.
 func Execute[R any](ctx context.Context, f *Client, command protocols.Command) (result R, err error) {
 	ctx, cancel := context.WithTimeout(ctx, f.Timeout)
 	defer cancel()
 	var untyped protocols.Result
-	if c := f.Local(); c != nil && !nodeconfig.IsZooKeeper(c.ProtocolName()) {
-		if f.set.Changed("login") || f.set.Changed("acl") {
-			return result, cli.UsageError("", "the cluster runs %s, which takes neither --login nor --acl", c.ProtocolName())
-		}
-		if err := c.CheckUp(ctx); err != nil {
-			return result, err
-		}
-		untyped, err = adminapi.NewCommandClient(c.ClientAddresses(), adminapi.RetryOptions{}).Do(ctx, command)
+	servers, client, err := f.connect(ctx)
+	if errors.Is(err, ErrNoZnodes) {
+		err = f.OverHTTP(ctx, func(ctx context.Context, servers []string) (err error) {
+			untyped, err = adminapi.NewCommandClient(servers, adminapi.RetryOptions{}).Do(ctx, command)
+			return err
+		})
 		result, _ = untyped.(R)
-		if errors.Is(err, tcp.ErrUnknown) {
-			err = &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
-		} else if err != nil && ctx.Err() != nil {
-			err = noServerError(c.ClientAddresses(), err)
-		}
 		return result, err
 	}
-	servers, client, err := f.connect(ctx)
 	if err != nil {
 		return result, err
 	}

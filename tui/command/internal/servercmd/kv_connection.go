@@ -111,7 +111,7 @@ func (f *Client) Addresses(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	if !nodeconfig.IsZooKeeper(c.ProtocolName()) {
-		return nil, notZooKeeperError(c.ClientAddresses()[0], c.ProtocolName())
+		return nil, notZooKeeperError(endpoint{address: c.ClientAddresses()[0]})
 	}
 	return c.ClientAddresses(), c.CheckUp(ctx)
 }
@@ -166,7 +166,7 @@ func (f *Client) connect(ctx context.Context) ([]string, *zkclient.Client, error
 func (f *Client) checkWorthWaiting(ctx context.Context, servers []string) error {
 	all := f.diagnoseAll(ctx, servers, probeTimeout)
 	if all.has(func(c condition) bool { return c == speaksHTTP }) {
-		if err := checkSpeaksZooKeeper(ctx, servers); err != nil {
+		if err := f.checkSpeaksZooKeeper(ctx, servers); err != nil {
 			return err
 		}
 	}
@@ -187,26 +187,6 @@ func (f *Client) CheckServes(ctx context.Context) ([]string, error) {
 		client.Close()
 	}
 	return servers, err
-}
-
-// checkSpeaksZooKeeper returns a usage error if one of the servers says over HTTP that it runs a
-// protocol without znodes.
-func checkSpeaksZooKeeper(ctx context.Context, servers []string) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	for _, server := range servers {
-		if status, err := adminapi.GetStatus(ctx, server); err == nil && !nodeconfig.IsZooKeeper(status.Protocol) {
-			return notZooKeeperError(server, status.Protocol)
-		}
-	}
-	return nil
-}
-
-// notZooKeeperError returns the error for a ZooKeeper request to a server with another protocol.
-func notZooKeeperError(server, protocol string) error {
-	return cli.UsageError(fmt.Sprintf(`send it a raw command: curl http://%s/v1/command -d '{"op": "get", "key": "a"}'`+"\n"+
-		"        or start a cluster for ZooKeeper's clients: quorumlab cluster up --dir /tmp/q (on Paxos: --protocol zookeeper-paxos)", server),
-		"the node at %s runs %s, which has no znodes", server, protocol)
 }
 
 // noServerError returns the error for a request over HTTP that none of the nodes answered in time.

@@ -196,7 +196,8 @@ const serveExample = `  id: 1
               skipACL: false,  # if true, every client of this node passes all ACLs
               tls: {certificate: node.pem, key: node.key, authority: ca.pem}}   # with clients;
                                # also: unified: true admits those without TLS, too; secure, a second
-                               # address for TLS; clientAuth: need, want or none (a certificate)
+                               # address for TLS; clientAuth: need, want or none (a certificate).
+                               # Other protocols take only tls, clientAuth, unified and connections
   http: {login: "ops:secret", hosts: [node1.example.com]}   # at the admin address (and at that of
                                # clients that talk HTTP), which is on this machine only if it has no
                                # host; without a login, requests for any other host name are rejected;

@@ -2,8 +2,8 @@ package servercmd
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -14,17 +14,18 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// TestCheckSpeaksZooKeeper checks that only a node with another protocol is reported as having no
-// znodes.
+// TestCheckSpeaksZooKeeper checks that only the client port of another protocol is reported as having no
+// znodes, even if it needs a login. The first answer is that of an admin port.
 func TestCheckSpeaksZooKeeper(t *testing.T) {
-	for protocol, other := range map[string]bool{"zookeeper": false, "paxos": true} {
+	refusal, _ := json.Marshal(adminapi.NewError(adminapi.Unauthorized, "the login is missing or wrong", ""))
+	for answer, other := range map[string]bool{"the node has no quorum": false, string(refusal): true} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprintf(w, `{"schema":1,"protocol":%q}`, protocol)
+			http.Error(w, answer, http.StatusServiceUnavailable)
 		}))
-		err := checkSpeaksZooKeeper(t.Context(), []string{server.Listener.Addr().String()})
+		err := new(Client).checkSpeaksZooKeeper(t.Context(), []string{server.Listener.Addr().String()})
 		server.Close()
-		if (err != nil) != other {
-			t.Errorf("a node of %s: %v", protocol, err)
+		if errors.Is(err, ErrNoZnodes) != other {
+			t.Errorf("a port that answers %s: %v", answer, err)
 		}
 	}
 }

@@ -1,0 +1,157 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"quorumlab/checker/effort"
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols/kv"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// backUpKeys takes a backup into the named file, and returns its content.
+func (c *testCluster) backUpKeys(name string) map[string]string {
+	c.t.Helper()
+	c.mustRun("cluster", "backup", name)
+	file, err := os.Open(name)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer file.Close()
+	values := map[string]string{}
+	if _, _, err := adminapi.ReadBackup(file, func(_ adminapi.BackupHeader, part adminapi.BackupPart) error {
+		for _, put := range part.Puts {
+			values[put.Key] = put.Value
+		}
+		return nil
+	}); err != nil {
+		c.t.Fatal(err)
+	}
+	return values
+}
+
+// startTransfers moves money between the keys 0 to accounts-1 until stop is called. Each transfer of writer N adds 1 to
+// the key countN, and to acknowledged[N] once it has succeeded.
+func (c *testCluster) startTransfers(accounts int, acknowledged []atomic.Int64) (stop func()) {
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var writers sync.WaitGroup
+	for i := range acknowledged {
+		client := adminapi.NewCommandClient(rotate(i, c.clientAddresses()), adminapi.RetryOptions{SingleRound: true})
+		writers.Go(func() {
+			for ctx.Err() == nil {
+				transfer := kv.Transfer(strconv.Itoa(rand.IntN(accounts)), strconv.Itoa(rand.IntN(accounts)), 1)
+				transfer.Commands = append(transfer.Commands, kv.Command{Op: kv.Add, Key: fmt.Sprint("count", i), Value: "1"})
+				if _, err := client.Do(ctx, transfer); err == nil {
+					acknowledged[i].Add(1)
+				}
+			}
+		})
+	}
+	return func() {
+		cancel()
+		writers.Wait()
+	}
+}
+
+func TestBackupOfACommitProtocol(t *testing.T) {
+	t.Parallel()
+	const accounts, balance = 20, 1000
+	for _, protocol := range []string{"twopc", "threepc", "paxoscommit"}[:effort.Of(1, 1, 3)] {
+		t.Run(protocol, func(t *testing.T) {
+			c := startCluster(t, "--protocol", protocol, "--direct")
+			for i := range accounts {
+				c.put(strconv.Itoa(i), strconv.Itoa(balance))
+			}
+			for i := range effort.Of(2, 2, 60) { // The largest message has 16 MiB.
+				c.put(fmt.Sprint("large", i), strings.Repeat("v", 1<<20))
+			}
+			acknowledged := make([]atomic.Int64, 4)
+			stop := c.startTransfers(accounts, acknowledged)
+			defer stop()
+			var name string
+			var values map[string]string
+			for round, owed := 0, int64(0); round < 3 || owed == 0 && round < 30; round++ {
+				name = filepath.Join(t.TempDir(), "backup")
+				owed = acknowledged[0].Load()
+				values = c.backUpKeys(name)
+				sum := 0
+				for i := range accounts {
+					amount, _ := strconv.Atoi(values[strconv.Itoa(i)])
+					sum += amount
+				}
+				if count, _ := strconv.ParseInt(values["count0"], 10, 64); sum != accounts*balance || count < owed {
+					t.Fatalf("a backup has the sum %d, and %d of %d acknowledged transfers", sum, count, owed)
+				}
+			}
+			stop()
+			if values["count0"] == "" || len(values["large1"]) != 1<<20 {
+				t.Fatal("the last backup lacks the transfers or a large value")
+			}
+			checkRestoreResumes(t, protocol, name, values)
+			if effort.Long() { // The command waits for the node for some seconds.
+				c.mustRun("cluster", "kill", "2")
+				code, _, errText := c.run("cluster", "backup", name+".2")
+				if _, err := os.Stat(name + ".2"); err == nil || code != cli.ExitInconclusive || !strings.Contains(errText, "node 2 does not answer") {
+					t.Errorf("without node 2: code %d, %s", code, errText)
+				}
+			}
+		})
+	}
+}
+
+// checkRestoreResumes restores the named backup, which holds values, into a larger cluster that has its first key.
+func checkRestoreResumes(t *testing.T, protocol, name string, values map[string]string) {
+	c := startCluster(t, "--protocol", protocol, "--direct", "--nodes", "4")
+	first := slices.Min(slices.Collect(maps.Keys(values)))
+	c.put(first, "other")
+	if code, _, errText := c.run("cluster", "restore", name); code == 0 || !strings.Contains(errText, "not from this backup") {
+		t.Errorf("a restore over other data: code %d, %s", code, errText)
+	}
+	c.put(first, values[first])
+	if code, _, errText := c.run("cluster", "restore", name); code != 0 || !strings.Contains(errText, fmt.Sprint(len(values)-1, " were written now")) {
+		t.Errorf("the rest of a restore: code %d, %s", code, errText)
+	}
+	if !maps.Equal(c.backUpKeys(name+".restored"), values) {
+		t.Error("the restored cluster differs from the backup")
+	}
+}
+
+func TestCommitBackupPage(t *testing.T) {
+	s := newZooServer(t, 1)
+	writeBlocks(t, s.dir)
+	_, port, _ := strings.Cut(s.clients, ":")
+	page := strings.NewReplacer("db1:4101", "localhost:"+port, "db1:4301", s.admin, "db1", "localhost").Replace(readServerFile(t, "commit-backup.md"))
+	blocks := regexp.MustCompile("(?s)```shell\n(.*?)```").FindAllStringSubmatch(page, -1)
+	for i, name := range []string{"back-up", "restore", "configure", "connect"} {
+		s.write(name, blocks[i][1])
+	}
+	s.write("node.yaml", fmt.Sprintf("id: 1\ncluster: bank\nprotocol: twopc\ndata: data\nlisten: {clients: %q, admin: %q}\n", s.clients, s.admin))
+	if code, output := s.runShell(`set -ex; host=localhost password=secret admin=` + s.admin + ` at="--servers localhost:` + port + `"
+		serve() {
+			quorumlab serve --config node.yaml & server=$!
+			curl -fsS --retry 20 --retry-delay 1 --retry-all-errors --noproxy '*' "http://$admin/readyz"
+		}
+		trap 'kill $server' EXIT
+		. blocks/secure.1; . blocks/secure.2; . ./configure
+		serve; . ./connect; . ./back-up
+		kill $server; wait $server; rm -r data
+		serve; . ./restore
+		quorumlab kv get greeting $at --cacert ca.pem | grep hello
+		quorumlab kv put a 1 $at 2>&1 | grep 'requires TLS'
+		quorumlab kv put a 1 $at --cacert ca.pem --login ops:wrong 2>&1 | grep 'rejected the login'
+		QUORUMLAB_LOGIN= quorumlab bench kv $at --cacert ca.pem 2>&1 | grep 'requires a login'`); code != 0 {
+		t.Error(output)
+	}
+}
