@@ -106,6 +106,7 @@ network/wal: protocols/codec protocols/bootstrap network/privatefile network/was
 network/wasi: protocols/external/... network/unixprocess github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
 network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
+network/server/commitbench: protocols/kv network/server/adminapi scenarios/cluster/load scenarios/cluster/supervisor github.com/jackc/pgx/v5
 network/server/internal/kerberos: network/tcp github.com/jcmturner/gokrb5/v8
 network/server/zkfolder: protocols/zookeeper/... network/privatefile network/wal network/server/adminapi golang.org/x/sys/unix
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
