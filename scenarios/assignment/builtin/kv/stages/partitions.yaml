@@ -10,7 +10,8 @@ workload:
     - {from: 10s, rate: 1/s, keys: 1, mix: {read: 1, write: 1}}
 # Each seed plays this timeline once, and random faults once.
 timeline:
-  - {at: 1500ms, links: {duplicate: 30%, reorder: {chance: 30%, delay: {uniform: [10ms, 300ms]}}}, for: 2s}
+  # The copy of a request may arrive after its client's next one.
+  - {at: 1500ms, links: {duplicate: 50%, reorder: {chance: 30%, delay: {uniform: [10ms, 900ms]}}}, for: 2s}
   - {at: 3500ms, partition: {isolate: n1}, for: 2s}
   - {at: 5500ms, partition: {isolate: n2}, for: 2s}
   - {at: 7500ms, partition: {isolate: n3}, for: 2s}
