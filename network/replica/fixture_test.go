@@ -22,6 +22,8 @@ type Notes struct{ Texts map[string]string }
 type Append struct {
 	Name, Text string
 	Repeat     int
+	// Pieces, if not 0, divides the text among so many new notes.
+	Pieces int
 }
 
 // isBroken makes Apply panic for the note "poison".
@@ -32,6 +34,13 @@ func NewNotes() *Notes { return &Notes{Texts: map[string]string{}} }
 func (n *Notes) Apply(a Append) int {
 	if a.Name == "poison" && isBroken.Load() {
 		panic("the note is poisoned")
+	}
+	for i := range a.Pieces {
+		size := len(a.Text) / a.Pieces
+		n.Texts[fmt.Sprint(a.Name, "/", i)] = strings.Clone(a.Text[i*size:][:size])
+	}
+	if a.Pieces > 0 {
+		return 0
 	}
 	n.Texts[a.Name] += strings.Repeat(a.Text, 1+a.Repeat)
 	return len(n.Texts[a.Name])

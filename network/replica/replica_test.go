@@ -102,7 +102,7 @@ func TestErrorsSayWhetherACommandMayHaveBeenApplied(t *testing.T) {
 		expect(1, Append{Name: "early"}, replica.ErrNotDone, context.DeadlineExceeded)
 		c.open(2, 3)
 		expect(1, Append{Name: "large", Text: strings.Repeat("x", replica.MaxCommandBytes)}, replica.ErrNotDone, replica.ErrTooLarge)
-		c.submit(2, Append{Name: "largest", Text: strings.Repeat("x", replica.MaxCommandBytes-30)})
+		c.submit(2, Append{Name: "largest", Text: strings.Repeat("x", replica.MaxCommandBytes-40)})
 		if names := slices.Collect(maps.Keys(c.read(1))); len(names) != 1 {
 			t.Errorf("there are the notes %q", names)
 		}
