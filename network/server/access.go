@@ -50,7 +50,7 @@ func (s *server) addPeerLogins(driver *tcp.Config) {
 		return
 	}
 	users := peerlogin.Users{Passwords: peers.Passwords(), Kerberos: s.kerberos.peerPrincipals(driver.Peers)}
-	driver.Listener = peerlogin.Listener(tcp.ThrottleListener(driver.Listener), driver.Self, users, peers.RequiresLogin)
+	driver.Listener = peerlogin.Listener(tcp.ThrottleListener(driver.Listener), s.config.ID, users, peers.RequiresLogin)
 	if !peers.RequiresLogin {
 		s.log.Warn("the peer port also accepts servers that do not log in", "hint", "require the login when all servers log in")
 	}

@@ -5,19 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
-	"quorumlab/protocols/bootstrap"
-	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"
 )
@@ -33,24 +30,18 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if t := s.takeover.Load(); t != nil {
 		maps.Copy(parameters, t.offer.Parameters())
 	}
-	typeCodec, err := s.newCodec()
+	disk, err := s.diskOptions(parameters)
 	if err != nil {
 		return err
 	}
-	disk := s.diskOptions(typeCodec, parameters)
 	disk.SegmentBytes = s.segmentBytes
 	disk.OnSync = s.observeFsync
 	disk.Monitor = s.diskMonitor
 	disk.OnDamage = func(file, what string) { s.log.Warn("a file "+what, "file", file) }
-	driver := tcp.Config{
-		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Links: s.protocol.Links, Dial: dialPeer,
-		Clock: tcp.BootTime, Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
-		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
-	}
+	driver := tcp.Config{Dial: dialPeer, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log, Limits: c.DriverLimits()}
 	if err := s.recallPeers(&driver, parameters); err != nil {
 		return err
 	}
-	driver.HasFixedNodes = !s.protocol.SupportsLearners
 	driver.OnWaiting = s.reportMissingMembers
 	driver.AwaitsData = s.awaitsRestore.Load()
 	driver.OnAwaitsData = s.awaitOthersData
@@ -66,12 +57,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if s.injector != nil {
 		installInjector(s.injector, &driver, &disk)
 	}
-	if s.protocol.ComparesClocks {
-		driver.Clock = setToWallTime(driver.Clock)
-	}
-	store := wal.New(c.Data, disk)
-	s.incarnationClosers = []io.Closer{store}
-	driver.Disk = store
+	s.incarnationClosers = nil
 	driver.TLS = s.peerIdentity()
 	if c.Listen.Peers != "" {
 		if driver.Listener, err = s.listenForPeers(ctx); err != nil {
@@ -79,45 +65,20 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		}
 	}
 	s.addPeerLogins(&driver)
-	return s.startDriver(ctx, driver, s.describeIncarnation(parameters))
+	return s.startDriver(ctx, realnode.Config{Identity: s.identity(parameters), Dir: c.Data, Disk: disk, Driver: driver}, s.describeIncarnation(parameters))
 }
 
-// setToWallTime returns a clock that advances like the given one, and now reads the time since 1970.
-func setToWallTime(clock func() time.Duration) func() time.Duration {
-	offset := time.Duration(time.Now().UnixNano()) - clock()
-	return func() time.Duration { return clock() + offset }
-}
-
-// newCodec returns the codec for all that the node sends and stores.
-func (s *server) newCodec() (*codec.Codec, error) {
-	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), s.protocol.Types))
-	if err != nil {
-		return nil, fmt.Errorf("the types of the protocol %s: %w", s.protocol.Name, err)
-	}
-	return typeCodec, nil
-}
-
-// protocolIdentity returns the name of the protocol followed by the settings on which its safety
-// depends. The text is stored in the data folder and sent to peers, so that a node cannot start or
-// connect with different settings.
-func (s *server) protocolIdentity(parameters map[string]string) string {
-	return strings.TrimSpace(s.protocol.Name + " " + s.protocol.FixedSettings(s.config.Tick, parameters))
-}
-
-// diskIdentity returns the text that marks a data folder as belonging to this node of this cluster.
-func (s *server) diskIdentity(parameters map[string]string) string {
-	return fmt.Sprintf("%s node %d, %s", s.config.Cluster, s.config.ID, s.protocolIdentity(parameters))
+// identity returns what the node's data folder and its peers must agree with.
+func (s *server) identity(parameters map[string]string) realnode.Identity {
+	c := s.config
+	return realnode.Identity{Protocol: s.protocol, Cluster: c.Cluster, ID: c.ID, Tick: c.Tick, Parameters: parameters}
 }
 
 // diskOptions returns the options that decide whether the node may use its data folder.
-func (s *server) diskOptions(typeCodec *codec.Codec, parameters map[string]string) wal.Options {
-	return wal.Options{
-		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: s.config.DataLog,
-		IsProvisional: func(record protocols.Record) bool {
-			label, _ := record.(bootstrap.Label)
-			return len(label.InitialDisks) == 0 // After a proposal, the peers may have formed a cluster with this disk.
-		},
-	}
+func (s *server) diskOptions(parameters map[string]string) (wal.Options, error) {
+	options, err := new(s.identity(parameters)).DiskOptions()
+	options.LogDir = s.config.DataLog
+	return options, err
 }
 
 // describeIncarnation returns the settings from which the consensus node is constructed at its next
@@ -202,13 +163,13 @@ func (s *server) logConfigDifferences(parameters map[string]string, members, nod
 // startDriver starts the event loop that runs the consensus node. It waits until the cluster's
 // initial voters are known and the node is running, and then directs the requests of clients and
 // operators to the node.
-func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation Incarnation) error {
+func (s *server) startDriver(ctx context.Context, config realnode.Config, incarnation Incarnation) error {
 	var record func(tcp.Step)
 	if s.startRecorder != nil {
-		config.Observers = slices.Insert(config.Observers, 0, func(step tcp.Step) { record(step) })
+		config.Driver.Observers = slices.Insert(config.Driver.Observers, 0, func(step tcp.Step) { record(step) })
 	}
 	var nodeErr error
-	newNode := func(members, nodes []protocols.NodeID) (node protocols.Node, err error) {
+	config.NewNode = func(members, nodes []protocols.NodeID) (node protocols.Node, err error) {
 		defer func() { nodeErr = err }()
 		if err := s.markFilesUsed(); err != nil {
 			return nil, err
@@ -232,14 +193,14 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 		s.admin.SetInitialMembers(members)
 		return node, nil
 	}
-	configured := protocols.Config{Nodes: incarnation.Nodes, Members: incarnation.Members}
-	driver, err := tcp.Bootstrap(ctx, config, configured.Voters(), newNode)
+	config.Voters = protocols.Config{Nodes: incarnation.Nodes, Members: incarnation.Members}.Voters()
+	driver, err := realnode.Open(ctx, config)
 	if err != nil {
 		return cmp.Or(nodeErr, failure(err))
 	}
 	s.driver = driver
-	if config.TLS != nil {
-		config.TLS.GuardReloads(config.Self, config.Cluster, ownAddress(s.config), driver)
+	if identity := config.Driver.TLS; identity != nil {
+		identity.GuardReloads(config.ID, config.Cluster, ownAddress(s.config), driver)
 	}
 	s.incarnationClosers = append(s.incarnationClosers, s.driver)
 	s.admin.SetDriver(s.driver)
@@ -283,7 +244,7 @@ func (s *server) reload(ctx context.Context) error {
 		return err
 	}
 	s.log.Info("the node restarts with other peers", "peers", slices.Sorted(maps.Keys(next.Peers)))
-	s.transferLeadership()
+	s.admin.TransferLeadership()
 	if err := s.driver.Close(); err != nil {
 		return err
 	}
@@ -308,14 +269,6 @@ func (s *server) restartIncarnation(ctx context.Context) error {
 		return failure(fmt.Errorf("the disk cannot be used: %w", err))
 	}
 	return s.startIncarnation(ctx)
-}
-
-// transferLeadership makes another member the leader if this node leads, and waits up to a second
-// for that. A transfer interrupts clients for less time than an election timeout would.
-func (s *server) transferLeadership() {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	s.admin.TransferLeadership(ctx)
 }
 
 // restrictFolderAccess sets the mode of the data folder dir to 0700 if dir is empty and open to

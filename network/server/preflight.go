@@ -96,12 +96,12 @@ func (s *server) preflight() (p startPlan, err error) {
 // checkDisk reports whether the node's folders have a log, and returns an error if it is another node's.
 func (s *server) checkDisk(parameters map[string]string) (hasLog bool, err error) {
 	c := s.config
-	typeCodec, err := s.newCodec()
-	if err != nil {
-		return false, err
-	}
 	check := func() (bool, error) {
-		return wal.New(c.Data, s.diskOptions(typeCodec, parameters)).Check()
+		options, err := s.diskOptions(parameters)
+		if err != nil {
+			return false, err
+		}
+		return wal.New(c.Data, options).Check()
 	}
 	if hasLog, err = check(); err == nil || c.ZooCfg == nil || len(c.Peers) > 0 {
 		return hasLog, err
@@ -123,11 +123,11 @@ func (s *server) checkPeers(c *nodeconfig.Config) error {
 	if err != nil {
 		return err
 	}
-	typeCodec, err := s.newCodec()
+	options, err := s.diskOptions(parameters)
 	if err != nil {
 		return err
 	}
-	record, err := wal.New(c.Data, s.diskOptions(typeCodec, parameters)).ReadLabel()
+	record, err := wal.New(c.Data, options).ReadLabel()
 	if err != nil {
 		return failure(fmt.Errorf("the disk cannot be used: %w", err))
 	}

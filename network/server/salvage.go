@@ -36,11 +36,11 @@ func Salvage(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config
 	if _, err := s.checkDisk(parameters); err != nil && !errors.Is(err, wal.ErrLogMissing) && !errors.Is(err, wal.ErrFolderOutdated) {
 		return failure(err)
 	}
-	typeCodec, err := s.newCodec()
+	options, err := s.diskOptions(parameters)
 	if err != nil {
 		return err
 	}
-	options := wal.Options{Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: config.DataLog, OnDamage: onDamage}
+	options.IsProvisional, options.OnDamage = nil, onDamage
 	readings, err := wal.New(config.Data, options).Salvage()
 	if err != nil {
 		return failure(err)

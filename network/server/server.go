@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/keystore"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/network/server/internal/auditfile"
@@ -241,7 +242,7 @@ func (s *server) run(ctx context.Context) error {
 		case <-ctx.Done():
 			log.Info("stopping")
 			s.notifySystemd("STOPPING=1")
-			s.transferLeadership()
+			s.admin.TransferLeadership()
 			s.drain()
 			err := s.driver.Close()
 			log.Info("stopped", "error", err)
@@ -262,7 +263,7 @@ func (s *server) onNodeStopped(ctx context.Context) (isRunning bool, err error) 
 	if err = s.driver.Close(); err == nil && len(s.fatalErrors) > 0 { // A reload has stopped the node, and could not restart it.
 		err = <-s.fatalErrors
 	}
-	if !errors.Is(err, tcp.ErrRolledBack) && !errors.Is(err, tcp.ErrDuplicateID) {
+	if !realnode.NeedsRestart(err) {
 		s.log.Error("the node has stopped", "error", err)
 		return false, failure(s.withDiskAdvice(err))
 	}

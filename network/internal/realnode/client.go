@@ -105,7 +105,7 @@ func (c *Client) SubmitIdempotent(ctx context.Context, command protocols.Command
 
 // The bounds of the exponential backoff while a request waits for a new leader.
 const (
-	minBackoff = 5 * time.Millisecond
+	MinBackoff = 5 * time.Millisecond
 	MaxBackoff = 200 * time.Millisecond
 )
 
@@ -113,7 +113,7 @@ const (
 // former leader may never answer. The error is tcp.ErrUnknown if any attempt may have been executed.
 func (c *Client) Submit(ctx context.Context, session Session, command protocols.Command) tcp.Response {
 	mayBeExecuted := false
-	for backoff := minBackoff; ; {
+	for backoff := MinBackoff; ; {
 		answer := c.attempt(ctx, session, command)
 		isUnanswered := errors.Is(answer.Err, tcp.ErrUnknown)
 		mayBeExecuted = mayBeExecuted || isUnanswered

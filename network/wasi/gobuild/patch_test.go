@@ -31,7 +31,7 @@ func TestSourceCannotBlameTheMachine(t *testing.T) {
 		`./main.go:5:9: cannot use "a \"permission denied\"" (untyped string constant) as int value`: false,
 		"./main.go:5:9: cannot use `build cache` (untyped string constant) as int value":             false,
 		`./main.go:3:8: could not import "fmt" (open cache/a1: permission denied)`:                   true,
-		`./main.go:5:9: cannot use s (untyped string constant "permission denied: che...) as int`: false,
+		`./main.go:5:9: cannot use s (untyped string constant "permission denied: che...) as int`:    false,
 		`main.go:5:2: module lookup disabled by GOPROXY=off`:                                         true,
 	} {
 		if got := blamesMachine(output); got != want {

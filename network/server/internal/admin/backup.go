@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -271,7 +272,7 @@ func (s *Service) restoreTree(r *request, existing *tree.Tree) (result adminapi.
 		if load.Last {
 			command = tree.Restore{Load: load, Floor: floor}
 		}
-		outcome, err := s.execute(r, "load", s.submitIdempotent, command)
+		outcome, err := s.execute(r, "load", s.node.SubmitIdempotent, command)
 		loaded, _ := outcome.(tree.LoadStatus)
 		return cmp.Or(loadError(loaded), err)
 	})
@@ -324,12 +325,12 @@ func restoreFloor(r *request, header adminapi.BackupHeader) (int64, error) {
 // LoadPart writes a part of a tree of znodes to a cluster that has only the earlier parts. It repeats that until it has an
 // answer or ctx is canceled. It may be called again with a part that has been written.
 func (s *Service) LoadPart(ctx context.Context, part tree.PackedLoad) error {
-	answer := s.submitIdempotent(ctx, part)
+	answer := s.node.SubmitIdempotent(ctx, part)
 	for answerError(answer) != nil {
-		if !tcp.Sleep(ctx, maxBackoff) {
+		if !tcp.Sleep(ctx, realnode.MaxBackoff) {
 			return ctx.Err()
 		}
-		answer = s.submitIdempotent(ctx, part)
+		answer = s.node.SubmitIdempotent(ctx, part)
 	}
 	if status, _ := answer.Result.(tree.LoadStatus); status.Error != "" {
 		return errors.New(status.Error)

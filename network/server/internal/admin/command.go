@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -103,83 +103,17 @@ func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp
 	if s.config.Store == OpaqueStore { // Such a protocol need not support client 0.
 		return s.submitWrite(ctx, command)
 	}
-	return s.driver.Load().Request(ctx, 0, s.lastRequest.Add(1), command)
-}
-
-// submitIdempotent submits a state machine command that is harmless to execute twice, and submits
-// it again whenever the leader changes.
-func (s *Service) submitIdempotent(ctx context.Context, command protocols.Command) tcp.Response {
-	return s.submitAcrossEpochs(ctx, 0, s.lastRequest.Add(1), command)
+	return s.node.Driver().Request(ctx, 0, s.node.NextNumber(), command)
 }
 
 // submitWrite passes a state machine command to the consensus node so that it takes effect at most
-// once, and waits for the answer. It labels the command with one of this node's reserved client IDs
-// and a request number. Protocols with a replicated log discard duplicates by that label, so for
-// them it safely retries whenever the leader changes.
+// once, and waits for the answer. Protocols with a replicated log discard duplicates, so for
+// them it retries whenever the leader changes.
 func (s *Service) submitWrite(ctx context.Context, command protocols.Command) tcp.Response {
-	select {
-	case client := <-s.idleClients:
-		client.lastRequest++
-		defer func() { s.idleClients <- client }()
-		if s.config.Store == OpaqueStore {
-			return s.driver.Load().Request(ctx, client.id, client.lastRequest, command)
-		}
-		return s.submitAcrossEpochs(ctx, client.id, client.lastRequest, command)
-	default:
-		return tcp.Response{Err: tcp.ErrBusy}
+	if s.config.Store != OpaqueStore {
+		return s.node.SubmitWrite(ctx, command)
 	}
-}
-
-// The bounds of the exponential backoff while a request waits for a new leader.
-const (
-	minBackoff = 5 * time.Millisecond
-	maxBackoff = 200 * time.Millisecond
-)
-
-// submitAcrossEpochs submits a request, and submits it again each time that the node sees a new epoch or
-// restarts, because a former leader may never answer. The request must be safe to repeat.
-func (s *Service) submitAcrossEpochs(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) tcp.Response {
-	for attempt, backoff := 1, minBackoff; ; attempt++ {
-		attemptCtx, cancel := context.WithCancel(ctx)
-		stop := context.AfterFunc(s.roles.get().epochCtx, cancel)
-		answer := s.driver.Load().Request(attemptCtx, client, request, command)
-		stop()
-		cancel()
-		unanswered := errors.Is(answer.Err, tcp.ErrUnknown)
-		isTransient := answer.Refusal == protocols.NoQuorum || answer.Refusal == protocols.NotLeader || answer.Refusal == protocols.Busy ||
-			errors.Is(answer.Err, tcp.ErrBusy) || errors.Is(answer.Err, tcp.ErrStopped)
-		switch {
-		case answer.Err == nil && answer.Refusal == "", !unanswered && attempt == 1:
-			return answer
-		case unanswered && ctx.Err() == nil:
-		case !isTransient || !tcp.Sleep(ctx, backoff):
-			return tcp.Response{Err: tcp.ErrUnknown} // An earlier attempt may have been executed.
-		default:
-			backoff = min(2*backoff, maxBackoff)
-		}
-	}
-}
-
-// localClientsPerNode is how many client IDs each node reserves for the writes that it receives
-// over HTTP. An ID carries one write at a time, so this is also the limit on such writes in flight.
-const localClientsPerNode = 128
-
-// localClient is a client ID under which a node submits the writes that arrive over HTTP.
-type localClient struct {
-	id          protocols.ClientID
-	lastRequest uint64
-}
-
-// newLocalClients returns a pool, in the form of a channel, of the client IDs under which a node
-// submits the writes that arrive over HTTP. No other node uses these IDs. Their request numbers
-// start at the wall-clock time, and so exceed those that the node used before a restart.
-func newLocalClients(node protocols.NodeID) chan localClient {
-	idle := make(chan localClient, localClientsPerNode)
-	for i := range protocols.ClientID(localClientsPerNode) {
-		idle <- localClient{
-			id:          math.MaxUint32 - protocols.ClientID(node)*localClientsPerNode - i,
-			lastRequest: uint64(time.Now().UnixMicro()),
-		}
-	}
-	return idle
+	return s.node.WithSession(ctx, func(session realnode.Session) tcp.Response {
+		return s.node.Driver().Request(ctx, session.Client, session.Request, command)
+	})
 }

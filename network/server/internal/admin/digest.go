@@ -36,7 +36,7 @@ func (s *Service) serveMark(r *request) (any, error) {
 	// with one name could make nodes hash their data at different positions.
 	submit := func(ctx context.Context, _ protocols.Command) tcp.Response {
 		for timeout := firstMarkTimeout; ; timeout *= 2 {
-			mark = adminapi.Mark{Name: s.newMarkName(), Members: s.roles.get().members}
+			mark = adminapi.Mark{Name: s.newMarkName(), Members: s.node.Role().Members}
 			attemptCtx, cancel := context.WithTimeout(ctx, timeout)
 			answer := s.submitOnce(attemptCtx, s.markCommand(mark.Name))
 			isLate := attemptCtx.Err() != nil
@@ -59,7 +59,7 @@ func (s *Service) serveMark(r *request) (any, error) {
 const firstMarkTimeout = time.Second
 
 // newMarkName returns a unique name for a mark, a log entry at which every node hashes its data.
-func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
+func (s *Service) newMarkName() string { return strconv.FormatUint(s.node.NextNumber(), 36) }
 
 // markCommand returns a replicated command that makes every node hash its data at the same log
 // position, so that the replicas can be compared. Such a log entry is called a mark. The argument
@@ -78,7 +78,7 @@ func (s *Service) markCommand(text string) protocols.Command {
 // often, so that hashing takes at most 1/500 of a processor.
 func (s *Service) CompareReplicas(ctx context.Context, interval time.Duration) {
 	for pause := interval; tcp.Sleep(ctx, pause); {
-		if s.driver.Load() == nil || !s.roles.get().isLeader || s.config.Store == OpaqueStore {
+		if s.node.Driver() == nil || !s.node.Role().IsLeader || s.config.Store == OpaqueStore {
 			continue
 		}
 		text := s.newMarkName()
@@ -162,7 +162,7 @@ func (s *Service) catchUp(r *request) error {
 		return err
 	}
 	// Reads may be configured as local, so the barrier is a write that changes nothing.
-	_, err := s.execute(r, "barrier", s.submitIdempotent, kv.Command{Op: kv.Delete, Key: adminapi.ProbeKey})
+	_, err := s.execute(r, "barrier", s.node.SubmitIdempotent, kv.Command{Op: kv.Delete, Key: adminapi.ProbeKey})
 	return err
 }
 

@@ -49,7 +49,7 @@ func (s *Service) saveReported() {
 // reportMembers logs and counts a membership change that the consensus node has reported. It does
 // nothing if the members stay the same or the change was logged before.
 func (s *Service) reportMembers(note protocols.Note) {
-	before, after := s.roles.get().members, note.Value.(protocols.Reconfigure).Members
+	before, after := s.node.Role().Members, note.Value.(protocols.Reconfigure).Members
 	if note.Slot <= s.reported.MembersSlot || slices.Equal(before, after) {
 		return
 	}

@@ -37,7 +37,7 @@ func (s *Service) describeExport(t *tree.Tree) (adminapi.ExportFiles, error) {
 	if err := t.CheckExportable(); err != nil {
 		return adminapi.ExportFiles{}, adminapi.NewError(protocols.Conflict, err.Error(), "delete it first")
 	}
-	folder, err := s.config.Exporter.Check(t, s.roles.get().members)
+	folder, err := s.config.Exporter.Check(t, s.node.Role().Members)
 	if err != nil {
 		return adminapi.ExportFiles{}, adminapi.NewError(protocols.Conflict, err.Error(), "")
 	}
@@ -96,7 +96,7 @@ func (s *Service) CompleteExports(ctx context.Context) {
 		if !s.isExportDue.Load() || answerError(s.probe()) != nil || !s.isExportDue.Swap(false) {
 			continue
 		}
-		t, err := copyLocalTree(ctx, s.driver.Load())
+		t, err := copyLocalTree(ctx, s.node.Driver())
 		if err == nil && t.IsFrozen() {
 			_, err = s.writeExport(t)
 		}

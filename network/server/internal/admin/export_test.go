@@ -1,17 +1,23 @@
 package admin
 
 import (
-	"context"
 	"testing"
+
+	"quorumlab/network/internal/realnode"
+	"quorumlab/network/tcp"
 )
 
 // CheckIdle fails the test unless every permit and every client ID has been returned exactly once.
 func (s *Service) CheckIdle(t *testing.T) {
 	t.Helper()
-	if len(s.largeSlots) != 0 || len(s.idleClients) != localClientsPerNode {
-		t.Errorf("%d permits for large requests and %d client IDs are still in use", len(s.largeSlots), localClientsPerNode-len(s.idleClients))
+	idle := 0
+	var takeAll func(realnode.Session) tcp.Response
+	takeAll = func(realnode.Session) tcp.Response {
+		idle++
+		return s.node.WithSession(t.Context(), takeAll)
+	}
+	s.node.WithSession(t.Context(), takeAll)
+	if len(s.largeSlots) != 0 || idle != realnode.SessionsPerNode {
+		t.Errorf("%d permits for large requests and %d client IDs are still in use", len(s.largeSlots), realnode.SessionsPerNode-idle)
 	}
 }
-
-// SetEpochContext replaces the context that stands for the current epoch.
-func (s *Service) SetEpochContext(ctx context.Context) { s.roles.current.epochCtx = ctx }

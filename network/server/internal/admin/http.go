@@ -96,7 +96,7 @@ func (s *Service) respond(r *request, serve endpoint) {
 	}()
 	var result any
 	err := error(stoppedError())
-	if r.driver = s.driver.Load(); r.driver != nil {
+	if r.driver = s.node.Driver(); r.driver != nil {
 		result, err = serve(r)
 	} else if reason := s.startDelay.Load(); reason != nil && *reason != "" {
 		err = adminapi.NewError(adminapi.Stopped, *reason, "try another node")

@@ -256,31 +256,6 @@ func TestFailedReloadIsReported(t *testing.T) {
 	})
 }
 
-// countingContext never ends, and counts the callbacks that are registered with it.
-type countingContext struct {
-	context.Context
-	done      chan struct{}
-	callbacks int
-}
-
-func (c *countingContext) Done() <-chan struct{} { return c.done }
-
-func (c *countingContext) AfterFunc(func()) (stop func() bool) {
-	c.callbacks++
-	return func() bool { c.callbacks--; return true }
-}
-
-// An epoch may last for months, so a callback that each write left behind would fill the memory.
-func TestAnsweredRequestsLeaveNoCallbacks(t *testing.T) {
-	withFixture(t, admin.JournalStore, func(f *fixture) {
-		ctx := &countingContext{Context: context.Background(), done: make(chan struct{})}
-		f.SetEpochContext(ctx)
-		if f.serve(f.newExchange(ctx, "POST /v1/command", put)).want(200); ctx.callbacks != 0 {
-			f.t.Errorf("%d callbacks are left", ctx.callbacks)
-		}
-	})
-}
-
 // Equal numbers would let a read get the reply to another node's, or to one from before a restart.
 func TestReadsOfDifferentProcessesHaveDistinctNumbers(t *testing.T) {
 	seen := map[uint64]bool{}

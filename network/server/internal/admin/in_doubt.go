@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -107,7 +108,7 @@ func (s *Service) inspectResolver(ctx context.Context, driver *tcp.Driver, inspe
 }
 
 // writeDoubtMetrics writes the metrics of an atomic commit protocol. They name no keys, because they need no login.
-func (s *Service) writeDoubtMetrics(driver *tcp.Driver, write func(kind, name string, value float64, help string, label ...string)) {
+func (s *Service) writeDoubtMetrics(driver *tcp.Driver, write realnode.MetricWriter) {
 	if s.config.Store != OpaqueStore {
 		return // The scrapes of other protocols need not wait for the event loop.
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -30,7 +31,7 @@ func (s *Service) serveMembers(r *request) (any, error) {
 	}
 	slices.Sort(body.Members)
 	body.Members = slices.Compact(body.Members)
-	if node, unknownPeer := r.driver.FindMissingAddress(r.Context(), slices.Concat(s.roles.get().members, body.Members)); node != 0 {
+	if node, unknownPeer := r.driver.FindMissingAddress(r.Context(), slices.Concat(s.node.Role().Members, body.Members)); node != 0 {
 		return nil, adminapi.NewError(protocols.Aborted, fmt.Sprintf("node %d does not know the address of node %d", node, unknownPeer),
 			"add it to that node's peers (server.N in a zoo.cfg), and then POST /reload there")
 	}
@@ -39,7 +40,7 @@ func (s *Service) serveMembers(r *request) (any, error) {
 		return nil, err
 	}
 	submit := func(ctx context.Context, command protocols.Command) tcp.Response {
-		return s.submitAcrossEpochs(ctx, client, 1, command)
+		return s.node.Submit(ctx, realnode.Session{Client: client, Request: 1}, command)
 	}
 	if _, err := s.execute(r, "members", submit, protocols.Reconfigure{Members: body.Members}); err != nil {
 		apiError := toAPIError(err)
@@ -81,17 +82,9 @@ func (s *Service) serveLeader(r *request) (any, error) {
 	return body, err
 }
 
-// TransferLeadership makes any other member the leader, if this node leads. It returns when the node has
-// seen the successor's epoch, or when ctx is canceled.
-func (s *Service) TransferLeadership(ctx context.Context) {
-	role := s.roles.get()
-	if s.driver.Load() == nil || !role.isLeader || !s.config.SupportsReconfigure {
-		return
-	}
-	if answerError(s.submitOnce(ctx, protocols.TransferLeadership{})) == nil {
-		select {
-		case <-role.epochCtx.Done():
-		case <-ctx.Done():
-		}
+// TransferLeadership makes any other member the leader, if this node leads, and waits up to a second for that.
+func (s *Service) TransferLeadership() {
+	if s.config.SupportsReconfigure {
+		s.node.TransferLeadership()
 	}
 }

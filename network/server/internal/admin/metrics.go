@@ -2,16 +2,14 @@ package admin
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"time"
 
 	prometheus "github.com/VictoriaMetrics/metrics"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/internal/metric"
-	"quorumlab/network/tcp"
 	"quorumlab/network/version"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper/tree"
@@ -59,10 +57,7 @@ func newFamily(node protocols.NodeID, kind, name, help string) *family {
 // label, as in `name{node="1"}`. The arguments, if any, are the name and the value of a second
 // label.
 func (f *family) series(label ...string) string {
-	if len(label) == 0 {
-		return fmt.Sprintf(`%s{node="%d"}`, f.name, f.node)
-	}
-	return fmt.Sprintf(`%s{node="%d",%s=%q}`, f.name, f.node, label[0], label[1])
+	return realnode.Series(f.name, f.node, label...)
 }
 
 // increment adds one to a counter of this Prometheus metric family. label is empty, or holds the
@@ -80,7 +75,7 @@ func (f *family) histogram(label ...string) *prometheus.PrometheusHistogram {
 
 // writeHeader writes the HELP and TYPE lines of a metric family in Prometheus' text format.
 func (f *family) writeHeader(w io.Writer) {
-	fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s %[3]s\n", f.name, f.help, f.kind)
+	realnode.WriteMetricHeader(w, f.kind, f.name, f.help)
 }
 
 // newMetrics returns the metrics of a node. Counters without labels are visible from the start, as 0.
@@ -170,41 +165,23 @@ func (s *Service) writeMetrics(w io.Writer, zooKeeperLabel string) {
 
 // writeSampledMetrics writes the metrics whose values are read from the node at the time of the request.
 func (s *Service) writeSampledMetrics(w io.Writer) {
-	described := map[string]bool{}
-	write := func(kind, name string, value float64, help string, label ...string) {
-		f := family{kind: kind, name: name, help: help, node: s.config.ID}
-		if !described[name] {
-			described[name] = true
-			f.writeHeader(w)
-		}
-		fmt.Fprintln(w, f.series(label...), value)
-	}
+	write := realnode.NewMetricWriter(w, s.config.ID)
 	write(gauge, prefix+"build_info", 1, "The label has the release and the commit of this program.", "version", version.String())
 	if bytes := s.config.MemoryBytes; bytes > 0 {
 		write(gauge, prefix+"memory_limit_bytes", float64(bytes), "The memory of the server's cgroup, or else of its machine.")
 	}
-	role := s.roles.get()
-	if role.name != "" {
-		write(gauge, prefix+"role", 1, "1 for the role that the node has.", "role", role.name)
-	}
-	write(counter, prefix+"elections_total", float64(role.elections), "How often the node heard of a new epoch (ballot): each begins with an election.")
-	write(gauge, prefix+"leading", zeroOrOne(role.isLeader), "1 if the node is the established leader.")
-	write(gauge, prefix+"epoch", float64(role.epoch), "The highest epoch (ballot) that the node knows.")
-	disk := s.config.Disk.Stats()
-	write(gauge, prefix+"fsync_outstanding_seconds", disk.Outstanding.Seconds(), "How long the current fsync has been outstanding; 0 if the disk is idle.")
-	write(gauge, prefix+"fsync_stalled", zeroOrOne(s.DiskStall() != ""), "1 if the current fsync has taken so long that the node is not ready.")
-	write(counter, prefix+"fsync_slow_total", float64(disk.SlowCalls), "Fsyncs that have exceeded the warning threshold.")
+	s.node.WriteMetrics(write, s.config.Disk.Stats())
+	write(gauge, prefix+"fsync_stalled", realnode.ZeroOrOne(s.DiskStall() != ""), "1 if the current fsync has taken so long that the node is not ready.")
 	s.reportDiskUse(func(name, help, folder string, bytes float64) {
 		write(gauge, prefix+name, bytes, help, "folder", folder)
 	})
 	if since := s.oldestHistory(); !since.IsZero() {
 		write(gauge, prefix+"history_seconds", max(0, time.Since(since).Seconds()), "How far back the node's old snapshots and logs reach, for an undo.")
 	}
-	write(gauge, prefix+"members", float64(len(role.members)), "How many nodes vote, as far as this node knows.")
-	write(gauge, prefix+"restore_in_progress", zeroOrOne(s.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
-	write(gauge, prefix+"awaits_restore", zeroOrOne(s.config.AwaitsRestore != nil && s.config.AwaitsRestore()), "1 while the node accepts no clients until it gets a backup or ZooKeeper's data.")
+	write(gauge, prefix+"restore_in_progress", realnode.ZeroOrOne(s.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
+	write(gauge, prefix+"awaits_restore", realnode.ZeroOrOne(s.config.AwaitsRestore != nil && s.config.AwaitsRestore()), "1 while the node accepts no clients until it gets a backup or ZooKeeper's data.")
 	for _, p := range []tree.Procedure{tree.Exporting, tree.Restoring, tree.TakingOver, tree.Undoing, tree.ChangingMembers, tree.ReplacingPasswords} {
-		write(gauge, prefix+"procedure_in_progress", zeroOrOne(s.procedure.Load() == p), "1 while that job of an operator is in progress.", "procedure", string(p))
+		write(gauge, prefix+"procedure_in_progress", realnode.ZeroOrOne(s.procedure.Load() == p), "1 while that job of an operator is in progress.", "procedure", string(p))
 	}
 	if s.config.Counters != nil {
 		s.config.Counters(func(name, help string, value float64, label ...string) { write(counter, name, value, help, label...) })
@@ -212,50 +189,10 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	if s.config.CertificateGauges != nil {
 		s.config.CertificateGauges(func(name, help string, value float64, label ...string) { write(gauge, name, value, help, label...) })
 	}
-	if node := s.driver.Load(); node != nil {
-		writeDriverMetrics(node.Stats(), write)
+	if node := s.node.Driver(); node != nil {
 		s.writeDoubtMetrics(node, write)
 	}
 }
 
 // These are the kinds of a sampled metric, and the prefix of its name.
 const gauge, counter, prefix = "gauge", "counter", "quorumlab_"
-
-// writeDriverMetrics writes the metrics of the event loop and of the connections with the peers.
-func writeDriverMetrics(stats tcp.Stats, write func(kind, name string, value float64, help string, label ...string)) {
-	write(counter, prefix+"steps_total", float64(stats.Steps), "Steps of the node.")
-	write(counter, prefix+"connections_accepted_total", float64(stats.Accepted), "Connections that came in at the peers' port.")
-	write(counter, prefix+"connections_rejected_total", float64(stats.Rejected), "Connections at the peers' port that were rejected.")
-	write(gauge, prefix+"mailbox_events", float64(stats.Mailbox), "Events that wait for the node.")
-	write(counter, prefix+"backlog_pauses_total", float64(stats.BacklogPauses), "Times that the node stopped reading from its peers to wait for an fsync.")
-	write(gauge, prefix+"requests_in_flight", float64(stats.Requests), "Clients' requests that wait for an answer.")
-	write(gauge, prefix+"request_bytes", float64(stats.RequestBytes), "Bytes of the commands of the requests in flight.")
-	for i, metric := range []struct{ kind, name, help string }{
-		{gauge, "connected", "1 if there is a connection with the peer."},
-		{gauge, "queue_bytes", "Bytes that wait for the peer."},
-		{counter, "connects_total", "Connections with the peer so far."},
-		{counter, "breaks_total", "Connections with the peer that broke."},
-		{counter, "messages_sent_total", "Messages sent to the peer."},
-		{counter, "messages_received_total", "Messages received from the peer."},
-		{counter, "messages_lost_total", "Messages for which there was no connection or no room."},
-		{counter, "bytes_sent_total", "Bytes sent to the peer."},
-		{counter, "bytes_received_total", "Bytes received from the peer."},
-		{gauge, "wire_version", "The version of the wire format on the latest connection with the peer; 0 if there has been none."},
-	} {
-		for _, p := range stats.Peers { // The text format requires the series of one family to be adjacent.
-			values := []float64{
-				zeroOrOne(p.Connected), float64(p.Queued), float64(p.Connects), float64(p.Breaks),
-				float64(p.Sent), float64(p.Received), float64(p.Lost), float64(p.BytesOut), float64(p.BytesIn), float64(p.Version),
-			}
-			write(metric.kind, prefix+"peer_"+metric.name, values[i], metric.help, "peer", strconv.Itoa(int(p.ID)))
-		}
-	}
-}
-
-// zeroOrOne returns the value of a gauge that stands for a boolean.
-func zeroOrOne(b bool) float64 {
-	if b {
-		return 1
-	}
-	return 0
-}

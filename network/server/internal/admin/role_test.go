@@ -1,7 +1,6 @@
 package admin_test
 
 import (
-	"context"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -57,10 +56,8 @@ func TestTransferWaitsForTheSuccessor(t *testing.T) {
 	withFixture(t, admin.JournalStore, func(f *fixture) {
 		transfer := func(want time.Duration) {
 			f.t.Helper()
-			ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
-			defer cancel()
 			start := time.Now()
-			if f.TransferLeadership(ctx); time.Since(start) != want {
+			if f.TransferLeadership(); time.Since(start) != want {
 				f.t.Errorf("the transfer took %v, want %v", time.Since(start), want)
 			}
 		}
@@ -69,7 +66,7 @@ func TestTransferWaitsForTheSuccessor(t *testing.T) {
 		f.emit(protocols.Note{Kind: protocols.Leading, Term: 1})
 		f.play(protocols.NoQuorum, apply)
 		transfer(0)
-		transfer(time.Minute)
+		transfer(time.Second)
 		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
 			out.Note(protocols.Note{Kind: protocols.Role, Term: 2})
 			f.followScript(r, out)

@@ -10,12 +10,12 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net/http"
 	"net/http/pprof"
 	"sync/atomic"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/metric"
 	"quorumlab/network/tcp"
@@ -101,14 +101,12 @@ type Config struct {
 type Service struct {
 	config  Config
 	metrics *metrics
-	roles   roleTracker
+	// node submits requests to the node, and knows its role.
+	node *realnode.Client
 	// transfers logs and counts the snapshots that the node sends and receives.
 	transfers *transfers
 	// doubts knows since when transactions have been in doubt.
 	doubts doubtTracker
-	// driver is the event loop that currently runs the node. It is nil until SetDriver is first
-	// called.
-	driver atomic.Pointer[tcp.Driver]
 	// startDelay says why the node has not started yet. It is nil or "" if no reason is known.
 	startDelay atomic.Pointer[string]
 	// refusals and clientRefusals log the requests that are refused at the admin and the client address.
@@ -117,12 +115,6 @@ type Service struct {
 	probes metric.Coalescer[tcp.Response]
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
 	largeSlots chan struct{}
-	// idleClients is a pool of client IDs under which the service submits HTTP requests to the
-	// node. It holds those that have no request in flight.
-	idleClients chan localClient
-	// lastRequest numbers the requests that are submitted without a client ID. It starts at a random
-	// value, so that no two nodes or processes use the same numbers.
-	lastRequest atomic.Uint64
 	// digests holds the last two hashes of the node's data, the latest first. Replicas are compared
 	// by them.
 	digests atomic.Pointer[[2]*pendingDigest]
@@ -156,27 +148,25 @@ func New(config Config) *Service {
 	}
 	s := &Service{
 		config: config, metrics: newMetrics(config.ID), transfers: newTransfers(config.ID, config.Log),
-		largeSlots: make(chan struct{}, maxLargeRequests), idleClients: newLocalClients(config.ID),
+		largeSlots: make(chan struct{}, maxLargeRequests), node: realnode.NewClient(config.ID, realnode.ClientOptions{}),
 		refusals:       tcp.NewLimitedLog(config.Log, slog.LevelWarn, "an admin request was refused", 10),
 		clientRefusals: tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's request was refused", 10),
 	}
-	s.roles.current.epochCtx, s.roles.endEpoch = context.WithCancel(context.Background())
 	s.digests.Store(new([2]*pendingDigest))
 	s.loadReported()
-	s.lastRequest.Store(rand.Uint64() | 1<<63) // Package zookeeper numbers its own requests without the top bit.
 	return s
 }
 
 // SetInitialMembers tells the admin API which nodes were the voting members when the cluster was
 // first formed. It must be called before the node handles its first event.
 func (s *Service) SetInitialMembers(members []protocols.NodeID) {
-	s.trackRole(protocols.Note{Kind: protocols.MembershipChanged, Value: protocols.Reconfigure{Members: members}})
+	s.node.SetInitialMembers(members)
 }
 
 // SetDriver directs all further requests to the given event loop. It must be called at each start
 // or restart of the node.
 func (s *Service) SetDriver(driver *tcp.Driver) {
-	s.driver.Store(driver)
+	s.node.SetDriver(driver)
 	s.startDelay.Store(nil)
 }
 
@@ -202,14 +192,16 @@ func (s *Service) Observe(step tcp.Step) {
 			s.metrics.pendingPersists = append(s.metrics.pendingPersists, pendingPersist{e.Mark, time.Now()})
 		case protocols.Note:
 			switch e.Kind {
-			case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.LeaseExpired:
-				s.trackRole(e)
+			case protocols.Role:
+				s.metrics.roleChanges.increment("role", e.Text)
+			case protocols.Leading:
+				s.metrics.electionsWon.increment()
 			case protocols.Restored:
 				fromSnapshot = true
 			case protocols.MembershipChanged:
 				s.reportMembers(e)
-				s.trackRole(e)
 			}
+			s.node.Observe(e)
 		}
 	}
 	if s.config.Store != OpaqueStore {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -96,7 +97,7 @@ func (s *Service) askShard(ctx context.Context, node protocols.NodeID, command k
 		if answerError(answer) == nil {
 			return answer.Result, nil
 		}
-		if !tcp.Sleep(ctx, minBackoff) {
+		if !tcp.Sleep(ctx, realnode.MinBackoff) {
 			return nil, adminapi.NewError(protocols.NoQuorum, fmt.Sprintf("node %d does not answer, and no other node has its keys", node),
 				"start that node, or reduce its load, and run the command again")
 		}

@@ -37,8 +37,8 @@ func (s *Service) serveStatus(r *request) (any, error) {
 	if !isRunning {
 		return nil, stoppedError()
 	}
-	role := s.roles.get()
-	status.Role, status.Leading, status.Epoch, status.Members = role.name, role.isLeader, role.epoch, role.members
+	role := s.node.Role()
+	status.Role, status.Leading, status.Epoch, status.Members = role.Name, role.IsLeader, role.Epoch, role.Members
 	if identity := r.driver.Identity(); identity != bootstrap.Unstated {
 		status.Identity = identity.String()
 	}
@@ -68,7 +68,7 @@ func isRecovering(node protocols.Node) bool {
 
 // checkRunning implements GET /healthz. It returns an error unless the node's event loop is running.
 func (s *Service) checkRunning(context.Context) error {
-	driver := s.driver.Load()
+	driver := s.node.Driver()
 	if driver == nil {
 		return errors.New("the node is starting")
 	}
@@ -93,7 +93,7 @@ func (s *Service) checkReady(ctx context.Context) error {
 	if reason := s.startDelay.Load(); reason != nil && *reason != "" {
 		return errors.New(*reason)
 	}
-	if s.driver.Load() == nil {
+	if s.node.Driver() == nil {
 		return stoppedError()
 	}
 	if s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {

@@ -28,7 +28,7 @@ func (s *Service) restoreSubtree(r *request, root string) (adminapi.RestoreResul
 		return s.previewSubtree(r, root)
 	}
 	return graftSubtree(r, root, func(command protocols.Command) (protocols.Result, error) {
-		return s.execute(r, "restore", s.submitIdempotent, command)
+		return s.execute(r, "restore", s.node.SubmitIdempotent, command)
 	})
 }
 

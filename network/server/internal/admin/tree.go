@@ -41,8 +41,8 @@ func (s *Service) addTreeEndpoints(mux *http.ServeMux) {
 // LimitSessions makes the tree's tree.Tree.SessionsMax the given value whenever this node leads, until ctx is canceled.
 func (s *Service) LimitSessions(ctx context.Context, wanted int) {
 	for s.config.Store == TreeStore && tcp.Sleep(ctx, time.Second) {
-		driver, current := s.driver.Load(), wanted
-		if driver == nil || !s.roles.get().isLeader {
+		driver, current := s.node.Driver(), wanted
+		if driver == nil || !s.node.Role().IsLeader {
 			continue
 		}
 		driver.Inspect(ctx, func(node protocols.Node, _ time.Duration) { current = stateMachineOf(node).(*tree.Tree).SessionsMax })
@@ -57,7 +57,7 @@ func (s *Service) LimitSessions(ctx context.Context, wanted int) {
 // RecordLogin adds a login to the ensemble's replay cache, and returns the verdict. It returns an error if there is none
 // before ctx ends, for example because the ensemble has no leader.
 func (s *Service) RecordLogin(ctx context.Context, login tree.RecordLogin) (verdict tree.LoginVerdict, err error) {
-	driver := s.driver.Load()
+	driver := s.node.Driver()
 	check := func(node protocols.Node, _ time.Duration) {
 		verdict = stateMachineOf(node).(*tree.Tree).Logins.Check(login)
 	}
@@ -67,7 +67,7 @@ func (s *Service) RecordLogin(ctx context.Context, login tree.RecordLogin) (verd
 	if verdict != tree.LoginAccepted { // Whoever repeats a known login must not be able to fill the log.
 		return verdict, nil
 	}
-	answer := s.submitIdempotent(ctx, login)
+	answer := s.node.SubmitIdempotent(ctx, login)
 	verdict, isAnswered := answer.Result.(tree.LoginVerdict)
 	if !isAnswered {
 		return 0, fmt.Errorf("the ensemble has not committed the login: %s", cmp.Or(answer.Refusal, fmt.Sprint(answer.Err)))

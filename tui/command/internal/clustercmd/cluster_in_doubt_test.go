@@ -17,6 +17,9 @@ import (
 // commitRunbook is the page about commit protocols, in serverFolder.
 const commitRunbook = "runbooks/commit.md"
 
+// backupHeading begins the part of that page which TestCommitBackupPage runs.
+const backupHeading = "## Back up and restore"
+
 // awaitMatch waits until the text that get returns matches a regular expression.
 func (c *testCluster) awaitMatch(pattern string, get func() string) {
 	c.t.Helper()
@@ -44,7 +47,8 @@ func scrape(address string) string {
 
 // TestCommitRunbook frees the keys of a 2PC cluster without its coordinator, with the commands of the runbook.
 func TestCommitRunbook(t *testing.T) {
-	blocks := regexp.MustCompile("(?s)```shell\n(.*?)```").FindAllStringSubmatch(readServerFile(t, commitRunbook, "bash"), -1)
+	page, _, _ := strings.Cut(readServerFile(t, commitRunbook, "bash"), backupHeading)
+	blocks := regexp.MustCompile("(?s)```shell\n(.*?)```").FindAllStringSubmatch(page, -1)
 	t.Parallel()
 	c := startCluster(t, "--protocol", "twopc", "--set", "ranges=h,p", "--tick", "100ms", "--set", "vote_timeout=50")
 	nodes := c.status().Nodes

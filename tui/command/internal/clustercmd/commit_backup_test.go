@@ -132,7 +132,8 @@ func TestCommitBackupPage(t *testing.T) {
 	s := newZooServer(t, 1)
 	writeBlocks(t, s.dir)
 	_, port, _ := strings.Cut(s.clients, ":")
-	page := strings.NewReplacer("db1:4101", "localhost:"+port, "db1:4301", s.admin, "db1", "localhost").Replace(readServerFile(t, "commit-backup.md"))
+	_, page, _ := strings.Cut(readServerFile(t, commitRunbook), backupHeading)
+	page = strings.NewReplacer("db1:4101", "localhost:"+port, "db1:8080", s.admin, "db1", "localhost").Replace(page)
 	blocks := regexp.MustCompile("(?s)```shell\n(.*?)```").FindAllStringSubmatch(page, -1)
 	for i, name := range []string{"back-up", "restore", "configure", "connect"} {
 		s.write(name, blocks[i][1])
