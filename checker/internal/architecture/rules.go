@@ -107,6 +107,7 @@ network/wal: protocols/codec protocols/bootstrap network/privatefile network/was
 network/internal/realnode: protocols/codec protocols/bootstrap protocols/kv network/tcp network/wal
 network/replica: protocols/codec protocols/statemachine protocols/paxos protocols/raft protocols/zab
 	network/internal/realnode network/keystore network/privatefile network/tcp network/wal
+network/replica/examples/pgtransfer: network/replica github.com/jackc/pgx/v5
 network/wasi: protocols/external/... network/unixprocess github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
 network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
