@@ -6,7 +6,7 @@ package command
 //	<!-- file PATH -->  The block on the next line is the whole content of the file.
 //	<!-- edit PATH -->  The block on the next line is a diff, whose old lines occur once in the file.
 //
-// A command may be any line for the shell. The blocks of all chapters share one working directory.
+// A command may be any line for the shell. The blocks of chapters 1 to 8 share one working directory.
 
 import (
 	"errors"
@@ -32,7 +32,7 @@ const (
 type tutorialReader struct {
 	repo        *repository
 	environment []string // environment holds the variables for the reader's commands.
-	isInModule  bool     // isInModule is true once the reader has entered the generated module.
+	isInModule  bool     // isInModule is true once the reader has left the checkout.
 	hasEdits    bool     // hasEdits is true if a file has changed since the package was last compiled.
 }
 
@@ -47,17 +47,36 @@ func TestTutorial(t *testing.T) {
 	}
 	// The cache folder is where `cluster up` remembers the user's last cluster.
 	reader.environment = append(os.Environ(), "XDG_CACHE_HOME="+t.TempDir(), "GOCACHE="+strings.TrimSpace(string(buildCache)))
-	chapters, _ := filepath.Glob(filepath.Join(reader.repo.root, tutorialFolder, "[0-9]*.md"))
+	chapters, _ := filepath.Glob(filepath.Join(reader.repo.root, tutorialFolder, "[1-8]-*.md"))
 	if len(chapters) == 0 {
 		t.Fatal("the tutorial has no chapters")
 	}
 	t.Chdir(t.TempDir())
 	for _, chapter := range chapters {
-		file := path.Join(tutorialFolder, filepath.Base(chapter))
-		for _, block := range parseDocument(t, reader.repo.read(t, file)).blocks {
-			t.Logf("%s:%d", file, block.line)
-			reader.followBlock(t, block)
-		}
+		reader.followChapter(t, filepath.Base(chapter))
+	}
+}
+
+// TestTutorialOnReplicas follows chapter 9, which begins in an empty folder.
+func TestTutorialOnReplicas(t *testing.T) {
+	if !effort.Long() {
+		t.Skip("only the long run compiles the reader's module and starts its processes")
+	}
+	repo := openRepository(t)
+	reader := &tutorialReader{repo: repo, environment: append(os.Environ(), "QUORUMLAB="+repo.root), isInModule: true}
+	folder := t.TempDir()
+	t.Chdir(folder)
+	t.Cleanup(func() { // A failure must leave no server running.
+		reader.shell("kill -9 $(cat " + cli.QuoteArgument(folder) + "/*/*.pid)").Run()
+	})
+	reader.followChapter(t, "9-replica.md")
+}
+
+func (r *tutorialReader) followChapter(t *testing.T, name string) {
+	file := path.Join(tutorialFolder, name)
+	for _, block := range parseDocument(t, r.repo.read(t, file)).blocks {
+		t.Logf("%s:%d", file, block.line)
+		r.followBlock(t, block)
 	}
 }
 
@@ -118,6 +137,9 @@ func (r *tutorialReader) runCommand(t *testing.T, line string) (output string, i
 	command, comment, _ := strings.Cut(line, " # ")
 	if folder, ok := strings.CutPrefix(command, "cd "); ok {
 		t.Chdir(folder)
+		if r.isInModule {
+			return "", false
+		}
 		r.isInModule = true
 		// The module's own copy would have to be compiled again. The phase "outside" of .ci/run does that.
 		r.mustExit(t, "go mod edit -replace "+cli.QuoteArgument(cli.ModulePath()+"="+r.repo.root), 0)
