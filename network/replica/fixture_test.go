@@ -57,7 +57,7 @@ type notesReplica = replica.Replica[*Notes, Append, int]
 
 // cluster is a set of replicas in this process.
 type cluster struct {
-	t *testing.T
+	t testing.TB
 	// ctx ends long after any request should have succeeded.
 	ctx      context.Context
 	dir      string
@@ -88,7 +88,7 @@ func freeAddress() string {
 }
 
 // newCluster returns a cluster of which no replica is open yet.
-func newCluster(t *testing.T, protocol replica.Protocol, size replica.ID) *cluster {
+func newCluster(t testing.TB, protocol replica.Protocol, size replica.ID) *cluster {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	c := &cluster{t: t, ctx: ctx, dir: t.TempDir(), replicas: map[replica.ID]*notesReplica{}}
 	c.template = replica.Config{Protocol: protocol, Peers: replica.Peers{}, Tick: 20 * time.Millisecond, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}

@@ -109,6 +109,7 @@ network/replica: protocols/codec protocols/statemachine protocols/paxos protocol
 	network/internal/realnode network/keystore network/privatefile network/tcp network/wal
 network/replica/replicabench: network/replica scenarios/cluster/load github.com/lni/dragonboat/v4
 	github.com/hashicorp/raft github.com/hashicorp/raft-wal github.com/hashicorp/go-hclog
+network/replica/examples/pgtransfer: network/replica github.com/jackc/pgx/v5
 network/wasi: protocols/external/... network/unixprocess github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
 network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
