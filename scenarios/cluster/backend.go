@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"quorumlab/checker"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/verdict"
 	"quorumlab/checker/zkmodel"
@@ -537,6 +538,13 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	}
 	b.publishIf(clientSteps, func(step *sim.Step) bool { return step.Client.Client == 0 }) // These are the applications' notes.
 	c.Verdicts, err = b.checkRecords(ctx, ownVerdicts)
+	c.Verdicts = slices.DeleteFunc(c.Verdicts, func(v verdict.Verdict) bool {
+		needsFaults := v.Detail.Equal(nodetrace.MissingEvidence()[invariant.Faults]) && b.config.Run.Expect.Properties[v.Property] == ""
+		if needsFaults { // No run could decide it, and the scenario does not ask for it.
+			c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.config.Run.Name, Expectation: v.Property, Reason: v.Detail})
+		}
+		return needsFaults
+	})
 	// The requests come last, because what they are owed depends on when the nodes have repaired their disks.
 	b.publishIf(clientSteps, func(step *sim.Step) bool { return step.Client.Client != 0 })
 	return c, err
@@ -578,8 +586,8 @@ func (b *backend) forwardStep(run *nodetrace.Run, step *sim.Step) {
 		return
 	}
 	shifted := sim.Step{Time: max(0, step.Time-b.startTime.Sub(run.StartTime())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
+	b.config.Table.World.Nodes[step.Node-1].Node = run.Node(step.Node) // The observers must not see the node from before a restart.
 	b.config.Table.Publish(&shifted)
-	b.config.Table.World.Nodes[step.Node-1].Node = run.Node(step.Node)
 }
 
 // Conditions returns the delay, loss and other conditions that the scenario has set for the link
