@@ -100,3 +100,25 @@ func TestBackupFailsWhileATransactionIsInDoubt(t *testing.T) {
 		servers[1].want("GET /backup", "503", "node 3 does not answer")
 	})
 }
+
+// Node 1 coordinates a transaction with node 3, while the disks of the other two acceptors hang.
+func TestGuessFreesTheKeysAtASurvivingCoordinator(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		var servers []*testServer
+		for id := 1; id <= 3; id++ {
+			servers = append(servers, c.add(id, "paxoscommit", `parameters: {ranges: "b,c"}`, 1, 2, 3).launch())
+		}
+		virtualtime.Sleep(5 * time.Second)
+		resumed := make(chan struct{})
+		defer close(resumed)
+		for _, s := range servers[1:] {
+			s.onSync(func(string) error { <-resumed; return nil })
+		}
+		servers[0].call("POST /v1/command", `{"commands":[{"op":"put","key":"a","value":"1"},{"op":"put","key":"c","value":"1"}]}`)
+		_, id, _ := strings.Cut(servers[0].call("GET /in-doubt", ""), `"transaction":`)
+		id, _, _ = strings.Cut(id, ",")
+		c.wantText(servers[0].call("POST /resolve?timeout=1m", `{"guess":"abort","transaction":`+id+`}`), "guessed")
+		servers[0].call("POST /v1/command", `{"commands":[{"op":"put","key":"a","value":"2"},{"op":"put","key":"b","value":"2"}]}`)
+		c.wantText(servers[0].call("GET /metrics", ""), `in_doubt_transactions{node="1"} 1`) // The second transaction has begun.
+	})
+}

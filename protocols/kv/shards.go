@@ -3,6 +3,7 @@ package kv
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"quorumlab/protocols"
@@ -22,6 +23,12 @@ type ShardReader struct {
 	Names []Result
 	// Parts holds what has been read of the first node's copy.
 	Parts []protocols.Record
+}
+
+// HasGuesses reports whether one of Nodes has guessed the outcome of a transaction, and has not learned that it was right.
+// The copies may then have only a part of that transaction.
+func (r *ShardReader) HasGuesses() bool {
+	return slices.ContainsFunc(r.Names, func(name Result) bool { return name.Found })
 }
 
 // IsDone reports whether all keys have been read.

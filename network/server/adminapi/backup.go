@@ -50,6 +50,8 @@ type BackupHeader struct {
 	PartlyRestored bool `json:"partly_restored,omitempty"`
 	// Unverified is true if the backup was salvaged from a snapshot whose checksum is lost.
 	Unverified bool `json:"unverified,omitempty"`
+	// HasGuesses is true if a node of a commit protocol had a guess that was unconfirmed or wrong.
+	HasGuesses bool `json:"has_guesses,omitempty"`
 	// Time is when the backup was taken.
 	Time time.Time `json:"time"`
 }

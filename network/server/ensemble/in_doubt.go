@@ -49,6 +49,18 @@ func ListInDoubt(ctx context.Context, addresses []string) ([]NodeDoubts, error) 
 	return nil, Failed(err)
 }
 
+// FindOtherGuess returns a guess other than the given one that one of the nodes has listed for a transaction, or "".
+func FindOtherGuess(nodes []NodeDoubts, transaction adminapi.TransactionID, guess string) string {
+	for _, node := range nodes {
+		for _, d := range node.Transactions {
+			if d.Transaction == transaction && d.Guess != "" && d.Guess != guess {
+				return d.Guess
+			}
+		}
+	}
+	return ""
+}
+
 // A Resolved is the result of resolving one node's part of a transaction.
 type Resolved struct {
 	adminapi.Resolution
@@ -81,6 +93,10 @@ func Resolve(ctx context.Context, nodes []NodeDoubts, only []adminapi.Transactio
 			}
 			result := &Resolved{Transaction: d.Transaction, Node: node.Node}
 			results = append(results, result)
+			if opposite := FindOtherGuess(nodes, d.Transaction, request.Guess); request.Guess != "" && opposite != "" {
+				result.Resolution = adminapi.Resolution{Status: protocols.GuessRefused, Decision: opposite} // The two may not reach each other.
+				continue
+			}
 			own := request
 			own.Transaction = d.Transaction
 			slots <- struct{}{}

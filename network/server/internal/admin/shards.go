@@ -39,6 +39,7 @@ func (s *Service) copyShards(r *request, local bool) (adminapi.BackupHeader, pro
 		if err != nil {
 			return header, nil, adminapi.NewError(protocols.Aborted, err.Error(), "run the command again")
 		}
+		header.HasGuesses = header.HasGuesses || reader.HasGuesses()
 		for key, value := range values {
 			journal.Values.Set(key, value)
 		}

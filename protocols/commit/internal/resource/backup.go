@@ -43,6 +43,9 @@ type Copy struct {
 	Parts []protocols.Record `cost:"data"`
 }
 
+// isRead reports whether all parts of the copy have been read.
+func (c Copy) isRead() bool { return len(c.Parts) > 0 && c.Parts[0] == nil }
+
 // IsMark reports whether the commands are one node's part of a kv.Mark.
 func IsMark(commands []kv.Command) bool { return len(commands) == 1 && commands[0].Op == kv.Mark }
 
@@ -66,16 +69,17 @@ func (s *Store) writers() []ID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Branches)), func(id ID) bool { return len(s.Branches[id].Exclusive) == 0 })
 }
 
-// keepCopy copies the committed keys, and returns the result of kv.Mark.
+// keepCopy copies the committed keys, and returns the result of kv.Mark. That says whether they reflect a guess.
 func (s *Store) keepCopy() kv.Result {
 	protocols.Assert(len(s.writers()) == 0, "a copy is made while no key is locked for writing")
 	s.CopyCount++
 	name := fmt.Sprintf("%d.%d", s.Incarnation, s.CopyCount)
 	if len(s.Copies) == copiesMax {
-		s.Copies = slices.Delete(s.Copies, 0, 1)
+		evicted := max(0, slices.IndexFunc(s.Copies, Copy.isRead))
+		s.Copies = slices.Delete(s.Copies, evicted, evicted+1)
 	}
 	s.Copies = append(s.Copies, Copy{Name: name, Snapshot: s.Committed.Snapshot()})
-	return kv.Result{Value: name}
+	return kv.Result{Value: name, Found: len(s.Heuristics) > 0}
 }
 
 // readCopy returns the result of c, a kv.ReadCopy.

@@ -57,7 +57,7 @@ func (s *Site) admit(p Protocol, now time.Duration, out *protocols.Effects) {
 	if len(s.Deferred) == 0 {
 		return
 	}
-	loads, claimed := s.loads(p), s.claimedKeys(p)
+	loads, claimed := s.loads(p), s.claimedKeys(p, now)
 	kept := 0
 	for i := range s.Deferred {
 		c := &s.Deferred[i]
@@ -107,14 +107,22 @@ func (s *Site) begin(p Protocol, c *ClientRequest, out *protocols.Effects) bool 
 
 // claimedKeys returns the keys of this coordinator's undecided transactions with several participants. Another
 // that needs one of them would be refused there, after it had locked and logged its other keys in vain.
-func (s *Site) claimedKeys(p Protocol) resource.KeySet {
+func (s *Site) claimedKeys(p Protocol, now time.Duration) resource.KeySet {
 	if !slices.ContainsFunc(s.Deferred, func(c ClientRequest) bool { return len(c.Parts) > 1 }) {
 		return nil
 	}
 	claimed := resource.KeySet{}
-	p.VisitUndecided(func(_ resource.ID, c *ClientRequest) { c.claim(claimed) })
+	p.VisitUndecided(func(id resource.ID, c *ClientRequest) {
+		if !s.Store.HasGuessed(id) && now-c.StartTime < claimTimeouts*s.Limits.Timeout {
+			c.claim(claimed)
+		}
+	})
 	return claimed
 }
+
+// claimTimeouts is the number of timeouts after which a coordinator stops holding back other transactions for an undecided
+// one. Its participants may have freed their keys by a guess, of which the coordinator hears nothing.
+const claimTimeouts = 100
 
 // claim adds the keys of c to claimed, if it has several participants.
 func (c *ClientRequest) claim(claimed resource.KeySet) {

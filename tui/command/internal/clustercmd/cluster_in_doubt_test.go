@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -102,6 +103,9 @@ func TestCommitRunbook(t *testing.T) {
 	c.awaitMatch(damage, list)
 	c.awaitMatch(`heuristic_damage_transactions\S* 1\n`, metrics)
 	c.awaitMatch(`wrong guesses: 1`, func() string { return c.mustRun("cluster", "status") })
+	if code, _, errText := c.run("cluster", "backup", filepath.Join(t.TempDir(), "backup")); code != cli.ExitInconclusive || !strings.Contains(errText, "guess") {
+		t.Errorf("a backup with a wrong guess: code %d, %s", code, errText)
+	}
 	runNextBlock(0, `n2  3\.\d+  the wrong guess is dismissed`)
 	c.awaitMatch(`heuristic_damage_transactions\S* 0\n`, metrics)
 	if len(blocks) > 1 {

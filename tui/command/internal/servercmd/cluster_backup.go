@@ -119,7 +119,10 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 		a.Hint("%s: epoch %s, revision %d", name, display.Term(header.Epoch), header.Revision)
 	}
 	if warning := incompleteWarning(header); warning != "" {
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning + "\n  hint: take it from a node that has all data, if there is one")}
+		if !header.HasGuesses {
+			warning += "\n  hint: take it from a node that has all data, if there is one"
+		}
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning)}
 	}
 	return nil
 }
@@ -172,6 +175,9 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 			problem += fmt.Sprintf(", and at least %s cannot be read", cli.Plural(b.Missing, "record"))
 		}
 		problems = append(problems, problem)
+	}
+	if b.HasGuesses {
+		problems = append(problems, "the backup may have half of a transaction: a node had a wrong or unconfirmed guess, which `quorumlab cluster in-doubt` lists")
 	}
 	if b.LeftOut > 0 {
 		problems = append(problems, fmt.Sprintf("it also lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write")))

@@ -43,7 +43,7 @@ func newClusterInDoubt(a *App) *cobra.Command {
 					fmt.Fprintf(a.Out, "n%d  has nothing in doubt\n", node.Node)
 				}
 				for _, d := range node.Transactions {
-					fmt.Fprintf(a.Out, "n%d  %s  %s  keys %q\n", node.Node, d.Transaction, describeDoubt(d), d.Keys) // Clients choose the keys.
+					fmt.Fprintf(a.Out, "n%d  %s  %s  keys %q\n", node.Node, d.Transaction, describeDoubt(d, nodes), d.Keys) // Clients choose the keys.
 				}
 				writeGaps(a.Out, node)
 			}
@@ -63,7 +63,7 @@ func writeGaps(w io.Writer, node ensemble.NodeDoubts) {
 }
 
 // describeDoubt returns the state of one node's part of a transaction in words.
-func describeDoubt(d adminapi.InDoubt) string {
+func describeDoubt(d adminapi.InDoubt, all []ensemble.NodeDoubts) string {
 	waits := "waits for " + ensemble.FormatNodes(d.WaitsFor)
 	if len(d.WaitsFor) == 0 {
 		waits = "waits for its own decision"
@@ -75,6 +75,8 @@ func describeDoubt(d adminapi.InDoubt) string {
 	switch {
 	case d.Outcome != "":
 		return fmt.Sprintf("WRONG GUESS: guessed %s, but the outcome is %s", d.Guess, d.Outcome)
+	case d.Guess != "" && ensemble.FindOtherGuess(all, d.Transaction, d.Guess) != "":
+		return fmt.Sprintf("OPPOSITE GUESSES: guessed %s, and another node did not  %s", d.Guess, waits)
 	case d.Guess != "":
 		return fmt.Sprintf("guessed %s, unconfirmed  %s", d.Guess, waits)
 	case d.IsOlder:
