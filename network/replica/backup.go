@@ -91,7 +91,7 @@ func (b typedBackups[C, R, S]) restore(ctx context.Context, backup io.Reader) er
 		}
 		load.Attempt = attempt
 		result, err := b.execute(ctx, load, func(ctx context.Context, command protocols.Command) tcp.Response {
-			answer := b.client.SubmitWrite(ctx, command)
+			answer := b.submitWrite(ctx, command)
 			if !load.IsLast && (errors.Is(answer.Err, tcp.ErrUnknown) || answer.Refusal == protocols.SessionExpired) {
 				return tcp.Response{Refusal: protocols.NoQuorum} // Only the last part changes the state.
 			}

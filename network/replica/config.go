@@ -25,6 +25,9 @@ import (
 //
 // Those three are plain data: booleans, integers, strings, and slices, maps and structs of them, with exported fields. There are
 // no pointers, interfaces or floating-point numbers. Package replicatest needs the state machine to be a pointer to such a struct, too.
+// An empty slice and a nil slice count as the same value, and so do such maps: Apply gets nil slices and empty maps, and must
+// not tell the two kinds apart in its state.
+//
 // A replica never calls two methods at a time.
 type StateMachine[C, R, S any] interface {
 	// Apply executes a command. Its effect and its result must follow from the state and the command, and so not depend on
@@ -155,6 +158,9 @@ func (c *Config) validate() error {
 // identity returns what the replica's folder and peers must agree with. It fails if a parameter is invalid.
 func (c *Config) identity(protocol protocols.Protocol) (identity realnode.Identity, err error) {
 	given := maps.Clone(protocol.ServerDefaults)
+	if c.Protocol == Zab {
+		given["sessionTimeout"] = "0" // A caller of SubmitAs may repeat its command at any time.
+	}
 	maps.Copy(given, c.Parameters)
 	identity = realnode.Identity{Protocol: protocol, Cluster: c.Cluster, ID: c.ID, Tick: c.Tick}
 	if identity.Parameters, err = protocols.ParameterValues(protocol, given); err != nil {

@@ -29,7 +29,8 @@
 // If the state machine panics, the replica stops, and [Replica.Err] has the stack. So do all others that apply the same
 // command. Their logs keep it: correct the code, and open them again. Since a replica replays its log at each start, a new
 // version of Apply must give old commands their old effects. New fields go at the end of a struct, and a command may
-// use them once all replicas have the new version.
+// use them once all replicas have the new version. A struct in a slice or a map may grow to four times its first number of fields, where
+// each element of an array counts as one.
 //
 // # Large states
 //

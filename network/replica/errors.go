@@ -58,7 +58,7 @@ func (h *host) errorOf(ctx context.Context, answer tcp.Response) error {
 	case answer.Err == nil && answer.Refusal == "":
 		return nil
 	case answer.Refusal == protocols.SessionExpired:
-		return unknown(errors.New("the cluster has forgotten this client, and whether it has executed the request"))
+		return unknown(errors.New("the client has sent a later command, or the cluster has forgotten it"))
 	case errors.Is(answer.Err, tcp.ErrUnknown):
 		return unknown(cmp.Or(h.interruption(ctx), answer.Err))
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"reflect"
 	"time"
 
@@ -35,6 +36,9 @@ func Open[M StateMachine[C, R, S], C, R, S any](newMachine func() M, config Conf
 	if err = cmp.Or(config.validate(), err); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
+	protocol.NewMachine = func(map[string]string) protocols.StateMachine {
+		return &statemachine.Machine[C, R, S]{State: newMachine(), Nonce: 1 + rand.Uint64()>>1}
+	}
 	h, err := openHost(config, protocol)
 	if err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
@@ -51,7 +55,7 @@ func machineOf[C, R, S any](node protocols.Node) *statemachine.Machine[C, R, S] 
 // Submit has all replicas apply a command, and returns its result. Any replica accepts it. Submit goes on trying across
 // changes of the leader until ctx ends, and the command is applied at most once. The error wraps ErrNotDone or ErrUnknown.
 func (r *Replica[M, C, R]) Submit(ctx context.Context, command C) (R, error) {
-	return r.submit(ctx, command, r.host.client.SubmitWrite)
+	return r.submit(ctx, command, r.host.submitWrite)
 }
 
 // MaxClient is the highest client ID for SubmitAs.
@@ -68,12 +72,40 @@ func (r *Replica[M, C, R]) SubmitAs(ctx context.Context, client uint32, number u
 		return result, notDone(fmt.Errorf("the client is %d and the number %d, but both begin at 1, and clients end at %d", client, number, MaxClient))
 	}
 	return r.submit(ctx, command, func(ctx context.Context, command protocols.Command) tcp.Response {
-		return r.host.client.Submit(ctx, realnode.Session{Client: protocols.ClientID(client), Request: number}, command)
+		session := realnode.Session{Client: protocols.ClientID(client), Request: number}
+		if r.host.isSuperseded(ctx, session) { // The node would not answer.
+			return tcp.Response{Refusal: protocols.SessionExpired}
+		}
+		return r.host.client.Submit(ctx, session, command)
 	})
 }
 
+// isSuperseded reports whether the local state shows that a request will never be executed or answered.
+func (h *host) isSuperseded(ctx context.Context, session realnode.Session) (isSuperseded bool) {
+	if driver, err := h.awaitDriver(ctx); err == nil {
+		inspect(ctx, driver, func(node protocols.Node) {
+			cache, _ := protocols.As[protocols.ResultCache](node)
+			_, _, isSuperseded = cache.CachedResult(session.Client, session.Request)
+		})
+	}
+	return isSuperseded
+}
+
+// submitWrite submits a command in one of the replica's own sessions. Before the first, it finds out which numbers those have used.
+func (h *host) submitWrite(ctx context.Context, command protocols.Command) tcp.Response {
+	if !h.knowsUsedNumbers.Load() {
+		if h.inspectLatest(ctx, h.client.SkipUsedNumbers) != nil {
+			return tcp.Response{Refusal: protocols.NoQuorum}
+		}
+		h.knowsUsedNumbers.Store(true)
+	}
+	return h.client.SubmitWrite(ctx, command)
+}
+
 func (r *Replica[M, C, R]) submit(ctx context.Context, command C, send submitFunc) (none R, _ error) {
-	if size := codec.Size(command); size > MaxCommandBytes {
+	if size, err := codec.CheckedSize(command); err != nil {
+		return none, notDone(fmt.Errorf("%w: %w", ErrTooLarge, err))
+	} else if size > MaxCommandBytes {
 		return none, notDone(fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrTooLarge, size, MaxCommandBytes))
 	}
 	answer, err := r.host.execute(ctx, statemachine.Command[C]{Value: codec.Copy(command)}, send)

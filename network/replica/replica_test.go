@@ -84,6 +84,9 @@ func TestCallerCanRepeatACommandAtAnotherReplica(t *testing.T) {
 				}
 			}
 		}
+		if _, err := c.replicas[1].SubmitAs(c.ctx, 7, 1, Append{Text: "x"}); !errors.Is(err, replica.ErrUnknown) || c.ctx.Err() != nil {
+			t.Errorf("an outdated command gives %v", err)
+		}
 	})
 }
 
@@ -106,6 +109,7 @@ func TestErrorsSayWhetherACommandMayHaveBeenApplied(t *testing.T) {
 		if names := slices.Collect(maps.Keys(c.read(1))); len(names) != 1 {
 			t.Errorf("there are the notes %q", names)
 		}
+		c.submit(1, Append{Name: "largest"})
 		c.must(c.replicas[1].Read(c.ctx, func(*Notes) {
 			if c.replicas[1].Status().Leader != 0 { // The replica cannot answer during a read.
 				expect(1, Append{Name: "late"}, replica.ErrUnknown, context.DeadlineExceeded)

@@ -54,14 +54,53 @@ func (s *shape) requireConcrete(path string, visited map[*shape]bool) {
 	}
 }
 
-// Copy returns a deep copy of a value of a concrete type.
+// Copy returns a deep copy of a value of a concrete type, as Decode would return it: each empty slice is nil, and no map is.
 func Copy[T any](v T) T {
-	concreteShape[T]().deepen(unsafe.Pointer(&v), 0)
+	s := concreteShape[T]()
+	s.deepen(unsafe.Pointer(&v), 0)
+	s.normalize(unsafe.Pointer(&v))
 	return v
 }
 
-// Size returns an upper bound on the length in bytes of the encoding of a value of a concrete type.
+// normalize gives the empty slices and maps in the value at p the form that they have after decoding.
+func (s *shape) normalize(p unsafe.Pointer) {
+	switch {
+	case s.flat:
+	case s.kind == structKind:
+		for i := range s.deep {
+			s.deep[i].normalize(unsafe.Add(p, s.deep[i].offset))
+		}
+	case s.kind == mapKind && s.at(p).IsNil():
+		s.at(p).Set(reflect.MakeMap(s.typ))
+	case s.kind == mapKind && !s.elem.flat:
+		entry := s.getScratch()
+		for entry.walk.Reset(s.at(p)); entry.next(); {
+			s.elem.normalize(addressOf(entry.elem))
+			s.at(p).SetMapIndex(entry.key, entry.elem)
+		}
+		s.putScratch(entry)
+	case s.kind != mapKind:
+		first, count := s.elements(p)
+		if count == 0 {
+			s.at(p).SetZero()
+		}
+		for i := 0; i < count && !s.elem.flat; i++ {
+			s.elem.normalize(unsafe.Add(first, uintptr(i)*s.elem.size))
+		}
+	}
+}
+
+// Size returns an upper bound on the length in bytes of the encoding of a value of a concrete type. It panics if the value is nested too deeply.
 func Size[T any](v T) int { return concreteShape[T]().sizeUpTo(unsafe.Pointer(&v), math.MaxInt, 0) }
+
+// envelopeDepth is more than the nesting that a message or a record adds to a value.
+const envelopeDepth = 50
+
+// CheckedSize is like Size. It returns an error if the value is nested too deeply to be a part of a message.
+func CheckedSize[T any](v T) (size int, err error) {
+	defer recoverFailure(&err)
+	return concreteShape[T]().sizeUpTo(unsafe.Pointer(&v), math.MaxInt, envelopeDepth), nil
+}
 
 // sizeUpTo is Size for the value at p. It may return any number above limit as soon as it knows that the size exceeds that.
 func (s *shape) sizeUpTo(p unsafe.Pointer, limit, depth int) (size int) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"hash/crc32"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -113,4 +114,29 @@ func BenchmarkSplit(b *testing.B) {
 			codec.Split(whole, 64<<10)
 		}
 	})
+}
+
+func TestCopyIsWhatAPeerWouldDecode(t *testing.T) {
+	types, err := codec.NewCodec(codec.ByGoName(archive{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		whole := rapid.Make[archive]().Draw(t, "whole")
+		whole.Shelves = append(whole.Shelves, shelf{Covers: [][]byte{{}}})
+		if decoded, _ := types.Decode(types.Canonical(whole)); !reflect.DeepEqual(decoded, codec.Copy(whole)) {
+			t.Fatalf("decoded: %#v", decoded)
+		}
+	})
+}
+
+func TestValueThatIsTooDeepForAMessageHasNoSize(t *testing.T) {
+	type list struct{ Next []list }
+	var deep list
+	for range 998 {
+		deep = list{[]list{deep}}
+	}
+	if _, err := codec.CheckedSize(deep); err == nil {
+		t.Error("it has one")
+	}
 }

@@ -46,6 +46,9 @@ type Command[C any] struct {
 	Value C
 }
 
+// String returns the application's command, for the stepper.
+func (c Command[C]) String() string { return fmt.Sprint(c.Value) }
+
 // Size implements protocols.Sized.
 func (c Command[C]) Size() int { return codec.Size(c.Value) }
 
@@ -54,6 +57,9 @@ type Result[R any] struct {
 	// Value is what Apply has returned.
 	Value R
 }
+
+// String returns the application's result, for the stepper.
+func (r Result[R]) String() string { return fmt.Sprintf("result %+v", r.Value) }
 
 // Size implements protocols.Sized.
 func (r Result[R]) Size() int { return codec.Size(r.Value) }
@@ -89,6 +95,9 @@ type Machine[C, R, S any] struct {
 	Loading []codec.Part[S] `cost:"data"`
 	// Version counts the commands and the parts of backups that have been applied.
 	Version uint64
+	// Nonce, unless it is 0, is different for each snapshot. Snapshots of equal states may list their elements in different
+	// orders, so their parts must never be mixed. A real node begins with a random number.
+	Nonce uint64
 }
 
 // Apply implements protocols.StateMachine.
@@ -147,8 +156,8 @@ type snapshot[S any] struct {
 	Loading []codec.Part[S]
 	// Bytes is the size of State and Loading.
 	Bytes int
-	// Version comes last, because the last part identifies a large snapshot (see kv.SnapshotSplitter).
-	Version uint64
+	// Version and Nonce come last, because the last part identifies a large snapshot (see kv.SnapshotSplitter).
+	Version, Nonce uint64
 }
 
 // Size implements protocols.Sized.
@@ -158,6 +167,10 @@ func (s snapshot[S]) Size() int { return s.Bytes }
 func (m *Machine[C, R, S]) Snapshot() protocols.Record {
 	s := snapshot[S]{State: m.State.Snapshot(), IsUsed: m.IsUsed, Attempt: m.Attempt, Loading: slices.Clone(m.Loading), Version: m.Version}
 	s.Bytes = codec.Size(s)
+	if m.Nonce != 0 {
+		m.Nonce++
+		s.Nonce = m.Nonce
+	}
 	return s
 }
 

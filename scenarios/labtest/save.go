@@ -50,7 +50,7 @@ func (p *propertyTest) saveFailure(t rapid.TB) error {
 	f := p.failure
 	if shrunk, err := p.lab.Shrink(context.Background(), *f, nil); err == nil { // An unknown verdict cannot be shrunk.
 		f = &shrunk.Failure
-		t.Logf("Shrunk to %d faults and %d operations: %s", shrunk.Faults, shrunk.Operations, describeFailure(*f))
+		t.Logf("Shrunk (faults: %d, operations: %d): %s", shrunk.Faults, shrunk.Operations, describeFailure(*f))
 	}
 	remarks := []string{render.English(f.Detail), "Found by " + t.Name() + ".", "Its trace is " + p.traceFile() + "."}
 	if files, _ := filepath.Glob(filepath.Join(p.folder, "*.fail")); files != nil { // Their names sort by time.

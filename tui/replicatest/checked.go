@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
+	"reflect"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -18,7 +19,12 @@ type numbered[C any] struct {
 }
 
 func newRequest[C any](number int, command C) protocols.Command {
-	return statemachine.Command[numbered[C]]{Value: numbered[C]{number, command}}
+	return statemachine.Command[numbered[C]]{Value: numbered[C]{number, codec.Copy(command)}}
+}
+
+// String returns the command, for the stepper.
+func (n numbered[C]) String() string {
+	return fmt.Sprintf("%s%+v", protocols.TypeName(reflect.TypeFor[C]()), n.Command)
 }
 
 // after returns the hash of a sequence of commands that ends with this one, given the hash of those before it.
@@ -57,21 +63,23 @@ func (s *subject[C, R, S]) newChecked() *checked[C, R, S] {
 func (c *checked[C, R, S]) Apply(n numbered[C]) R {
 	s := c.Subject.Value().(*subject[C, R, S])
 	t := s.transitionOf(c.State, n.Command)
+	h := s.extendHistory(c.History, n, t)
 	c.State = s.clone(t.next)
-	c.Violation = cmp.Or(c.Violation, t.violation)
+	c.Violation = cmp.Or(c.Violation, t.violation, h.violation)
 	c.History = n.after(c.History)
-	s.histories.Store(c.History, true)
 	return t.result
 }
 
 // Snapshot implements statemachine.Interface.
 func (c *checked[C, R, S]) Snapshot() checkedSnapshot[S] {
-	return checkedSnapshot[S]{codec.Copy(c.State.Snapshot()), c.History}
+	s := c.Subject.Value().(*subject[C, R, S])
+	snapshot, _ := s.snapshots.LoadOrStore(string(s.codec.Canonical(c.State)), codec.Copy(s.clone(c.State).Snapshot()))
+	return checkedSnapshot[S]{snapshot.(S), c.History}
 }
 
 // Restore implements statemachine.Interface.
 func (c *checked[C, R, S]) Restore(snapshot checkedSnapshot[S]) {
-	c.State.Restore(throughCodec(snapshot.State))
+	c.State.Restore(codec.Copy(snapshot.State))
 	c.History = snapshot.History
 }
 

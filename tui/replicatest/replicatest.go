@@ -82,6 +82,7 @@ func (s *subject[C, R, S]) replicate(base protocols.Protocol, commands *rapid.Ge
 	p.Name = namePrefix + base.Name
 	p.Types = p.Types.With(s.types)
 	p.Lab.Invariants = slices.Concat(s.checks(), base.Lab.Invariants)
+	p.Lab.SummaryFields = append(slices.Clone(base.Lab.SummaryFields), "state=Sessions.Machine.State.State")
 	p.Lab.Mutants, p.Lab.Variants, p.Lab.Blackboard = nil, nil, nil
 	p.Lab.CheckBounds, p.Lab.CheckModels, p.Lab.DeepCheckModels = nil, nil, nil
 	p.Lab.Service = &protocols.Service{
@@ -115,6 +116,6 @@ func step(t *testing.T, trace string, all []protocols.Protocol) {
 		defer func(before *os.File) { os.Stdin = before }(os.Stdin)
 		os.Stdin = terminal
 	}
-	code := command.Run(t.Context(), []string{"step", trace, "--at", "violation"}, all...)
-	t.Fatalf("nothing was tested, because %s is set; the stepper has ended with the code %d", stepVariable, code)
+	command.Run(t.Context(), []string{"step", trace, "--at", "violation"}, all...)
+	t.Fatalf("nothing was tested, because %s is set", stepVariable)
 }

@@ -31,6 +31,7 @@ type (
 	Operation struct {
 		Queue string
 		Push  int
+		Tags  []string
 	}
 )
 
@@ -38,6 +39,13 @@ func NewQueues() *Queues { return &Queues{Items: map[string][]int{}} }
 
 // Apply pushes an item, or pops one from the first queue that has any.
 func (q *Queues) Apply(o Operation) int {
+	if bug == "nil-or-empty" {
+		wasNil := q.Items[""] == nil
+		if q.Items[""] = []int{}; wasNil {
+			return 1
+		}
+		return 0
+	}
 	if o.Push != 0 {
 		q.Items[o.Queue] = append(q.Items[o.Queue], o.Push)
 		q.Total++
@@ -98,7 +106,7 @@ func cloneItems(items map[string][]int) map[string][]int {
 }
 
 var operations = rapid.Custom(func(t *rapid.T) Operation {
-	return Operation{Queue: rapid.SampledFrom([]string{"a", "b: \"é\"\n"}).Draw(t, "queue"), Push: rapid.IntRange(0, 2).Draw(t, "push")}
+	return Operation{Queue: rapid.SampledFrom([]string{"a", "b: \"é\"\n"}).Draw(t, "queue"), Push: rapid.IntRange(0, 2).Draw(t, "push"), Tags: []string{}}
 })
 
 func countsItsItems(q *Queues) error {
@@ -128,6 +136,7 @@ func TestPlantedBugsAreFoundAndOpenInTheStepper(t *testing.T) {
 		"shallow-restore":  "snapshot-restore is violated.*Restore must copy more: Items",
 		"forgets-field":    "snapshot-restore is violated.*Total is 0, but should be 1",
 		"merges":           "snapshot-restore is violated.*Items.* but should be missing",
+		"nil-or-empty":     "snapshot-restore is violated.*another result or effect after Restore",
 		"panic":            "index out of range",
 	} {
 		t.Run(bug, func(t *testing.T) {
@@ -142,10 +151,10 @@ func TestPlantedBugsAreFoundAndOpenInTheStepper(t *testing.T) {
 			}
 			output := run()
 			step := regexp.MustCompile(`QUORUMLAB_STEP=\S+`).FindString(output)
-			if !regexp.MustCompile(`Shrunk to \d faults and \d operations: .*`+want).MatchString(output) || step == "" {
+			if !regexp.MustCompile(`Shrunk \(faults: \d, operations: \d\): .*`+want).MatchString(output) || step == "" {
 				t.Fatalf("the test prints:\n%s", output)
 			}
-			if steps := run(step); !strings.Contains(steps, "✗") || !strings.Contains(steps, "with the code 1") {
+			if steps := run(step); !strings.Contains(steps, "✗") || !strings.Contains(steps, "virtual time") {
 				t.Errorf("the stepper prints:\n%s", steps)
 			}
 		})

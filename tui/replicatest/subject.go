@@ -33,8 +33,10 @@ type subject[C, R, S any] struct {
 	// transitions maps the encodings of a state and a command to their transition. All nodes and all attempts at shrinking then see the
 	// same, even if the state machine is not deterministic.
 	transitions sync.Map
-	// histories holds the value that checked.History has had at any node.
+	// histories maps each value that checked.History has had at any node to its history.
 	histories sync.Map
+	// snapshots maps the encoding of a state to its first snapshot, because the order of that one's elements may be random.
+	snapshots sync.Map
 }
 
 func newSubject[M statemachine.Interface[C, R, S], C, R, S any](t *testing.T, newMachine func() M, invariants []func(M) error) (*subject[C, R, S], error) {
@@ -135,34 +137,52 @@ func (s *subject[C, R, S]) findSnapshotFault(before statemachine.Interface[C, R,
 	}{
 		{t.next, s.newMachine()}, {t.next, s.clone(before)}, {before, s.clone(t.next)},
 	} {
-		restore.into.Restore(throughCodec(s.clone(restore.from).Snapshot()))
+		restore.into.Restore(codec.Copy(s.clone(restore.from).Snapshot()))
 		if text := describeDifference(restore.from, restore.into); text != "" {
 			return "Restore does not bring back the state of Snapshot: " + text
 		}
 	}
-	restored, taken := s.newMachine(), throughCodec(kept)
+	restored, taken := s.newMachine(), codec.Copy(kept)
 	restored.Restore(taken)
 	restored.Apply(codec.Copy(command))
 	if text := describeDifference(kept, taken); text != "" {
 		return fmt.Sprintf("the command %s changes the snapshot that was restored, so Restore must copy more: %s", describe(command), text)
 	}
-	if text := describeDifference(t.next, restored); text != "" {
-		return fmt.Sprintf("the command %s has another effect after Restore: %s", describe(command), text)
-	}
 	return ""
 }
 
-// throughCodec returns a snapshot as it comes back from a disk or a peer, which do not tell nil from an empty map or slice.
-func throughCodec[S any](snapshot S) S {
-	types, err := codec.NewCodec(protocols.Types{"snapshot": codec.Part[S]{}})
-	if err != nil {
-		panic(err) // statemachine.Replicate has accepted the type.
+// history is a sequence of commands that a node has applied.
+type history[C any] struct {
+	commands []C
+	// violation says how a replica that is restored before the last command differs from one that never is.
+	violation violation
+}
+
+// extendHistory records that a node has applied a command, with the transition t, after the history with the given hash.
+//
+// The simulator copies states all the time. That would hide what a copy loses: that two fields share memory, or that a slice
+// is empty and not nil. So the whole history is also applied to one state machine that is never copied.
+func (s *subject[C, R, S]) extendHistory(hash uint64, n numbered[C], t transition[C, R, S]) history[C] {
+	if known, ok := s.histories.Load(n.after(hash)); ok {
+		return known.(history[C])
 	}
-	decoded, err := types.Decode(types.Canonical(codec.Part[S]{Value: snapshot}))
-	if err != nil {
-		panic(err)
+	known, _ := s.histories.Load(hash)
+	before, _ := known.(history[C])
+	h := history[C]{commands: append(slices.Clip(before.commands), n.Command), violation: cmp.Or(before.violation, t.violation)}
+	if h.violation == (violation{}) {
+		running, restored := s.newMachine(), s.newMachine()
+		for _, command := range before.commands {
+			running.Apply(codec.Copy(command))
+		}
+		restored.Restore(codec.Copy(running.Snapshot()))
+		text := describeDifference(running.Apply(codec.Copy(n.Command)), restored.Apply(codec.Copy(n.Command)))
+		if text = cmp.Or(text, describeDifference(running, restored)); text != "" {
+			h.violation = violation{snapshotRestore, fmt.Sprintf("the command %s has another result or effect after Restore: %s. "+
+				"Do two parts of the state share memory, or does Apply tell nil from empty?", describe(n.Command), text)}
+		}
 	}
-	return decoded.(codec.Part[S]).Value
+	s.histories.Store(n.after(hash), h)
+	return h
 }
 
 // describe formats a command.

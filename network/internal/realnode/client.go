@@ -21,7 +21,10 @@ type Client struct {
 	idle chan Session
 	// lastRequest numbers the requests without a session. It starts at a random value, so that no two processes use the same numbers.
 	lastRequest atomic.Uint64
-	isClosed    atomic.Bool
+	// floor is the lowest number for a request in a session.
+	floor    atomic.Uint64
+	isClosed atomic.Bool
+	id       protocols.NodeID
 
 	mu   sync.Mutex
 	role Role
@@ -52,13 +55,36 @@ const SessionsPerNode = 128
 // NewClient returns the Client of a node. No other node uses its client IDs. Their request numbers start at the
 // wall-clock time, and so exceed those that the node used before a restart.
 func NewClient(id protocols.NodeID, options ClientOptions) *Client {
-	c := &Client{options: options, idle: make(chan Session, SessionsPerNode)}
+	c := &Client{id: id, options: options, idle: make(chan Session, SessionsPerNode)}
 	for i := range protocols.ClientID(SessionsPerNode) {
-		c.idle <- Session{Client: math.MaxUint32 - protocols.ClientID(id)*SessionsPerNode - i, Request: uint64(time.Now().UnixMicro())}
+		c.idle <- Session{Client: c.clientID(i)}
 	}
+	c.floor.Store(uint64(time.Now().UnixMicro()) + 1)
 	c.role.epochCtx, c.endEpoch = context.WithCancel(context.Background())
 	c.lastRequest.Store(rand.Uint64() | 1<<63) // Package zookeeper numbers its own requests without the top bit.
 	return c
+}
+
+func (c *Client) clientID(index protocols.ClientID) protocols.ClientID {
+	return math.MaxUint32 - protocols.ClientID(c.id)*SessionsPerNode - index
+}
+
+// SkipUsedNumbers makes all later requests have higher numbers than the node has seen in their sessions. Replicas would
+// ignore them otherwise, after the clock has been set back.
+func (c *Client) SkipUsedNumbers(node protocols.Node) {
+	const margin = 1 << 20 // A request of the earlier process may still be on its way.
+	cache, _ := protocols.As[protocols.ResultCache](node)
+	floor := c.floor.Load()
+	for i := range protocols.ClientID(SessionsPerNode) {
+		for bit := uint64(1) << 60; bit > 0; bit /= 2 { // This is a binary search for the first number that is free.
+			if _, isFound, isExpired := cache.CachedResult(c.clientID(i), floor+bit-1); isFound || isExpired {
+				floor += bit
+			}
+		}
+	}
+	if floor > c.floor.Load() {
+		c.floor.Store(floor + margin)
+	}
 }
 
 // Driver returns the event loop that runs the node, or nil before the first call of SetDriver.
@@ -88,7 +114,7 @@ func (c *Client) WithSession(ctx context.Context, submit func(Session) tcp.Respo
 			return tcp.Response{Err: tcp.ErrBusy}
 		}
 	}
-	session.Request++
+	session.Request = max(session.Request+1, c.floor.Load())
 	defer func() { c.idle <- session }()
 	return submit(session)
 }
