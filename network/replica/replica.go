@@ -72,12 +72,32 @@ func (r *Replica[M, C, R]) SubmitAs(ctx context.Context, client uint32, number u
 		return result, notDone(fmt.Errorf("the client is %d and the number %d, but both begin at 1, and clients end at %d", client, number, MaxClient))
 	}
 	return r.submit(ctx, command, func(ctx context.Context, command protocols.Command) tcp.Response {
-		session := realnode.Session{Client: protocols.ClientID(client), Request: number}
-		if r.host.isSuperseded(ctx, session) { // The node would not answer.
-			return tcp.Response{Refusal: protocols.SessionExpired}
-		}
-		return r.host.client.Submit(ctx, session, command)
+		return r.host.submitIn(ctx, realnode.Session{Client: protocols.ClientID(client), Request: number}, command)
 	})
+}
+
+// submitIn submits a command in a session of the caller's. A node does not answer a request that a later one has superseded, so
+// submitIn watches for that. A replica that lags behind learns it only while the request waits.
+func (h *host) submitIn(ctx context.Context, session realnode.Session, command protocols.Command) tcp.Response {
+	expired := tcp.Response{Refusal: protocols.SessionExpired}
+	if h.isSuperseded(ctx, session) {
+		return expired
+	}
+	errSuperseded := errors.New("superseded")
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		for tcp.Sleep(ctx, h.failureTimeout) {
+			if h.isSuperseded(ctx, session) {
+				cancel(errSuperseded)
+			}
+		}
+	}()
+	answer := h.client.Submit(ctx, session, command)
+	if (answer.Err != nil || answer.Refusal != "") && errors.Is(context.Cause(ctx), errSuperseded) {
+		return expired
+	}
+	return answer
 }
 
 // isSuperseded reports whether the local state shows that a request will never be executed or answered.
@@ -94,10 +114,15 @@ func (h *host) isSuperseded(ctx context.Context, session realnode.Session) (isSu
 // submitWrite submits a command in one of the replica's own sessions. Before the first, it finds out which numbers those have used.
 func (h *host) submitWrite(ctx context.Context, command protocols.Command) tcp.Response {
 	if !h.knowsUsedNumbers.Load() {
-		if h.inspectLatest(ctx, h.client.SkipUsedNumbers) != nil {
+		err := h.inspectLatest(ctx, func(node protocols.Node) {
+			if !h.knowsUsedNumbers.Load() { // Many callers may have come this far.
+				h.client.SkipUsedNumbers(node)
+				h.knowsUsedNumbers.Store(true)
+			}
+		})
+		if err != nil {
 			return tcp.Response{Refusal: protocols.NoQuorum}
 		}
-		h.knowsUsedNumbers.Store(true)
 	}
 	return h.client.SubmitWrite(ctx, command)
 }

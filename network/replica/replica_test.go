@@ -87,6 +87,14 @@ func TestCallerCanRepeatACommandAtAnotherReplica(t *testing.T) {
 		if _, err := c.replicas[1].SubmitAs(c.ctx, 7, 1, Append{Text: "x"}); !errors.Is(err, replica.ErrUnknown) || c.ctx.Err() != nil {
 			t.Errorf("an outdated command gives %v", err)
 		}
+		c.close(3)
+		for number := uint64(3); number <= 4; number++ {
+			_, err := c.replicas[1].SubmitAs(c.ctx, 7, number, Append{Text: "x"})
+			c.must(err)
+		}
+		if _, err := c.open(3).replicas[3].SubmitAs(c.ctx, 7, 3, Append{Text: "x"}); !errors.Is(err, replica.ErrUnknown) || c.ctx.Err() != nil {
+			t.Errorf("at a replica that lags behind, an outdated command gives %v", err)
+		}
 	})
 }
 

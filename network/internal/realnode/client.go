@@ -72,17 +72,22 @@ func (c *Client) clientID(index protocols.ClientID) protocols.ClientID {
 // SkipUsedNumbers makes all later requests have higher numbers than the node has seen in their sessions. Replicas would
 // ignore them otherwise, after the clock has been set back.
 func (c *Client) SkipUsedNumbers(node protocols.Node) {
-	const margin = 1 << 20 // A request of the earlier process may still be on its way.
 	cache, _ := protocols.As[protocols.ResultCache](node)
 	floor := c.floor.Load()
 	for i := range protocols.ClientID(SessionsPerNode) {
-		for bit := uint64(1) << 60; bit > 0; bit /= 2 { // This is a binary search for the first number that is free.
-			if _, isFound, isExpired := cache.CachedResult(c.clientID(i), floor+bit-1); isFound || isExpired {
+		isUsed := func(number uint64) bool {
+			_, isFound, isExpired := cache.CachedResult(c.clientID(i), number)
+			return isFound || isExpired
+		}
+		for bit := uint64(1) << 60; bit > 0 && isUsed(floor); bit /= 2 { // This is a binary search for the first number that is free.
+			if isUsed(floor + bit - 1) {
 				floor += bit
 			}
 		}
 	}
 	if floor > c.floor.Load() {
+		// A request of an earlier process may still be on its way, and that process may have made the same search.
+		margin := 1<<20 + uint64(time.Now().UnixMicro())%(1<<40)
 		c.floor.Store(floor + margin)
 	}
 }

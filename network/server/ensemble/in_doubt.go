@@ -61,6 +61,30 @@ func FindOtherGuess(nodes []NodeDoubts, transaction adminapi.TransactionID, gues
 	return ""
 }
 
+// findObjection returns the decision that a further guess has to repeat, or "" if the given one may be made. A known outcome
+// outweighs all guesses. Once both guesses have been made, neither is refused, or the keys would stay locked for good.
+func findObjection(nodes []NodeDoubts, transaction adminapi.TransactionID, guess string) string {
+	var outcomes, guesses []string
+	for _, node := range nodes {
+		for _, d := range node.Transactions {
+			switch {
+			case d.Transaction != transaction:
+			case d.Outcome != "":
+				outcomes = append(outcomes, d.Outcome)
+			case d.Guess != "":
+				guesses = append(guesses, d.Guess)
+			}
+		}
+	}
+	if len(outcomes) > 0 {
+		guesses = outcomes
+	}
+	if len(guesses) == 0 || slices.Contains(guesses, guess) {
+		return ""
+	}
+	return guesses[0]
+}
+
 // A Resolved is the result of resolving one node's part of a transaction.
 type Resolved struct {
 	adminapi.Resolution
@@ -93,7 +117,7 @@ func Resolve(ctx context.Context, nodes []NodeDoubts, only []adminapi.Transactio
 			}
 			result := &Resolved{Transaction: d.Transaction, Node: node.Node}
 			results = append(results, result)
-			if opposite := FindOtherGuess(nodes, d.Transaction, request.Guess); request.Guess != "" && opposite != "" {
+			if opposite := findObjection(nodes, d.Transaction, request.Guess); request.Guess != "" && opposite != "" {
 				result.Resolution = adminapi.Resolution{Status: protocols.GuessRefused, Decision: opposite} // The two may not reach each other.
 				continue
 			}

@@ -177,7 +177,7 @@ func describeResolved(r *ensemble.Resolved) string {
 	case r.Status == protocols.Guessed:
 		return "guessed " + r.Decision + ", and freed the keys" + silent
 	case r.Status == protocols.GuessRefused:
-		return "still in doubt: another participant has guessed " + r.Decision + ", so guess the same"
+		return "still in doubt: another participant has guessed or learned " + r.Decision + ", so guess the same"
 	case r.Status == protocols.DamageForgotten:
 		return "the wrong guess is dismissed"
 	case r.Decision == "":
