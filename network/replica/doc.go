@@ -34,7 +34,8 @@
 //
 // # Large states
 //
-// A replica keeps its state in memory, and one goroutine runs both the protocol and the state machine. That goroutine calls
-// Snapshot, and cuts the result into parts if another replica needs it. The time for this grows with the number of elements, not
-// with their size. If it comes near the protocol's timeout, the replica logs a warning; raise Config.Tick then.
+// A replica keeps its state in memory, and one goroutine runs both the protocol and the state machine. It serves nothing while it
+// calls Snapshot. It then measures the result and, if another replica needs it, plans its parts. That takes about as long as
+// copying its maps without their contents. Keep large values in strings, which Snapshot need not copy.
+// If a pause comes near the protocol's timeout, the replica logs a warning; raise Config.Tick then.
 package replica

@@ -22,11 +22,29 @@ type Part[T any] struct {
 //
 // The parts share memory with v, so the work depends on the number of elements, and not on their size.
 func Split[T any](v T, size int) (parts []Part[T]) {
-	s := concreteShape[T]()
-	for _, p := range s.split(reflect.ValueOf(&v).Elem(), max(size, 1), 0) {
-		parts = append(parts, Part[T]{Value: p.value.Interface().(T), Continued: p.continued})
+	for _, build := range split(v, splitOptions{size: max(size, 1), isOrdered: true}) {
+		parts = append(parts, build())
 	}
 	return parts
+}
+
+// SplitLazily is like Split, but returns a function for each part that builds it, and divides the entries of a map in any order. So
+// the parts of two calls must never be mixed. In return, the call takes only about as long as a shallow copy of v.
+func SplitLazily[T any](v T, size int) []func() Part[T] {
+	return split(v, splitOptions{size: max(size, 1)})
+}
+
+func split[T any](v T, options splitOptions) (parts []func() Part[T]) {
+	for _, c := range concreteShape[T]().split(reflect.ValueOf(&v).Elem(), options, 0) {
+		parts = append(parts, func() Part[T] { return Part[T]{Value: c.build().Interface().(T), Continued: c.continued} })
+	}
+	return parts
+}
+
+type splitOptions struct {
+	size int
+	// isOrdered makes the parts of a map independent of the order in which it is iterated.
+	isOrdered bool
 }
 
 // Join is the inverse of Split. The result shares memory with the parts. It returns an error for some lists that Split cannot
@@ -49,27 +67,42 @@ type piece struct {
 	continued int
 }
 
+// cut is a piece that has not been built yet.
+type cut struct {
+	build     func() reflect.Value
+	continued int
+}
+
+// cutOf returns a cut whose value exists already.
+func cutOf(v reflect.Value) cut { return cut{build: func() reflect.Value { return v }} }
+
+// wrapped returns a cut whose value is what wrap makes of that of c.
+func (c cut) wrapped(wrap func(reflect.Value) reflect.Value) cut {
+	return cut{build: func() reflect.Value { return wrap(c.build()) }, continued: c.continued}
+}
+
 // split implements Split for an addressable value.
-func (s *shape) split(v reflect.Value, size, depth int) (pieces []piece) {
+func (s *shape) split(v reflect.Value, options splitOptions, depth int) (cuts []cut) {
+	size := options.size
 	if s.sizeUpTo(addressOf(v), size, depth) <= size {
-		return []piece{{value: v}}
+		return []cut{cutOf(v)}
 	}
 	switch s.kind {
 	case stringKind, bytesKind:
 		for from := 0; from < v.Len(); from += size {
-			pieces = append(pieces, piece{value: v.Slice(from, min(from+size, v.Len()))})
+			cuts = append(cuts, cutOf(v.Slice(from, min(from+size, v.Len()))))
 		}
 	case structKind, arrayKind:
-		pieces = s.splitMembers(v, size, depth)
+		cuts = s.splitMembers(v, options, depth)
 	case sliceKind:
-		pieces = s.splitSlice(v, size, deeper(depth))
+		cuts = s.splitSlice(v, options, deeper(depth))
 	case mapKind:
-		pieces = s.splitMap(v, size, deeper(depth))
+		cuts = s.splitMap(v, options, deeper(depth))
 	}
-	if pieces == nil {
-		return []piece{{value: v}}
+	if cuts == nil {
+		return []cut{cutOf(v)}
 	}
-	return pieces
+	return cuts
 }
 
 // memberCount returns the number of fields of a struct, or of elements of an array.
@@ -88,34 +121,36 @@ func (s *shape) member(v reflect.Value, i int) (*shape, reflect.Value) {
 	return s.fields[i].shape, v.Field(i)
 }
 
-func (s *shape) splitMembers(v reflect.Value, size, depth int) (pieces []piece) {
+func (s *shape) splitMembers(v reflect.Value, options splitOptions, depth int) (cuts []cut) {
+	var group reflect.Value // It collects adjacent small members.
 	room := 0
-	add := func(i int, p piece, isSeparate bool) {
-		if isSeparate {
-			pieces = append(pieces, piece{reflect.New(s.typ).Elem(), p.continued})
-		}
-		_, target := s.member(pieces[len(pieces)-1].value, i)
-		target.Set(p.value)
-	}
 	for i := range s.memberCount() {
 		inner, member := s.member(v, i)
-		length := inner.sizeUpTo(addressOf(member), size, depth)
+		length := inner.sizeUpTo(addressOf(member), options.size, depth)
+		wrap := func(value reflect.Value) reflect.Value {
+			whole := reflect.New(s.typ).Elem()
+			_, target := s.member(whole, i)
+			target.Set(value)
+			return whole
+		}
 		switch {
 		case inner.isEmpty(member):
-		case length > size:
-			for _, p := range inner.split(member, size, depth) {
-				add(i, p, true)
+		case length > options.size:
+			for _, c := range inner.split(member, options, depth) {
+				cuts = append(cuts, c.wrapped(wrap))
 			}
 			room = 0
 		case length > room:
-			add(i, piece{value: member}, true)
-			room = size - length
+			group = wrap(member)
+			cuts = append(cuts, cutOf(group))
+			room = options.size - length
 		default:
-			add(i, piece{value: member}, false)
+			_, target := s.member(group, i)
+			target.Set(member)
 			room -= length
 		}
 	}
-	return pieces
+	return cuts
 }
 
 // isEmpty reports whether a value has the same encoding as the zero value.
@@ -151,63 +186,70 @@ func forEachGroup(count, size int, sizeOf func(i int) int, visit func(from, to i
 }
 
 // splitElement splits one element of a slice or a map. wrap returns a container with only the given element.
-func (s *shape) splitElement(element reflect.Value, size, depth int, wrap func(reflect.Value) reflect.Value) []piece {
-	pieces := s.elem.split(element, size, depth)
-	for i := range pieces {
-		pieces[i].value = wrap(pieces[i].value)
+func (s *shape) splitElement(element reflect.Value, options splitOptions, depth int, wrap func(reflect.Value) reflect.Value) []cut {
+	cuts := s.elem.split(element, options, depth)
+	for i := range cuts {
+		cuts[i] = cuts[i].wrapped(wrap)
 		if i > 0 {
-			pieces[i].continued++
+			cuts[i].continued++
 		}
 	}
-	return pieces
+	return cuts
 }
 
-func (s *shape) splitSlice(v reflect.Value, size, depth int) (pieces []piece) {
-	sizeOf := func(i int) int { return s.elem.sizeUpTo(addressOf(v.Index(i)), size, depth) }
+func (s *shape) splitSlice(v reflect.Value, options splitOptions, depth int) (cuts []cut) {
+	sizeOf := func(i int) int { return s.elem.sizeUpTo(addressOf(v.Index(i)), options.size, depth) }
 	wrap := func(element reflect.Value) reflect.Value { return reflect.Append(reflect.Zero(s.typ), element) }
-	forEachGroup(v.Len(), size, sizeOf, func(from, to int, isTooLarge bool) {
+	forEachGroup(v.Len(), options.size, sizeOf, func(from, to int, isTooLarge bool) {
 		if isTooLarge {
-			pieces = append(pieces, s.splitElement(v.Index(from), size, depth, wrap)...)
+			cuts = append(cuts, s.splitElement(v.Index(from), options, depth, wrap)...)
 		} else {
-			pieces = append(pieces, piece{value: v.Slice3(from, to, to)})
+			cuts = append(cuts, cutOf(v.Slice3(from, to, to)))
 		}
 	})
-	return pieces
+	return cuts
 }
 
-func (s *shape) splitMap(v reflect.Value, size, depth int) (pieces []piece) {
+func (s *shape) splitMap(v reflect.Value, options splitOptions, depth int) (cuts []cut) {
 	count := v.Len()
 	keys := reflect.MakeSlice(reflect.SliceOf(s.key.typ), count, count)
 	elems := reflect.MakeSlice(reflect.SliceOf(s.elem.typ), count, count)
-	sizes := make([]int, count)
 	for i, entries := 0, v.MapRange(); entries.Next(); i++ {
-		key, elem := keys.Index(i), elems.Index(i)
-		key.SetIterKey(entries)
-		elem.SetIterValue(entries)
-		sizes[i] = s.key.sizeUpTo(addressOf(key), size, depth) + s.elem.sizeUpTo(addressOf(elem), size, depth)
+		keys.Index(i).SetIterKey(entries)
+		elems.Index(i).SetIterValue(entries)
 	}
-	order := s.key.orderByHash(keys)
-	sizeOf := func(i int) int { return sizes[order[i]] }
-	forEachGroup(count, size, sizeOf, func(from, to int, isTooLarge bool) {
+	entry := func(i int) (key, elem reflect.Value) { return keys.Index(i), elems.Index(i) }
+	if options.isOrdered {
+		order := s.key.orderByHash(keys)
+		entry = func(i int) (key, elem reflect.Value) { return keys.Index(order[i]), elems.Index(order[i]) }
+	}
+	sizeOf := func(i int) int {
+		key, elem := entry(i)
+		return s.key.sizeUpTo(addressOf(key), options.size, depth) + s.elem.sizeUpTo(addressOf(elem), options.size, depth)
+	}
+	forEachGroup(count, options.size, sizeOf, func(from, to int, isTooLarge bool) {
 		if isTooLarge {
-			pieces = append(pieces, s.splitElement(elems.Index(order[from]), size, depth, func(element reflect.Value) reflect.Value {
+			key, elem := entry(from)
+			cuts = append(cuts, s.splitElement(elem, options, depth, func(element reflect.Value) reflect.Value {
 				single := reflect.MakeMap(s.typ)
-				single.SetMapIndex(keys.Index(order[from]), element)
+				single.SetMapIndex(key, element)
 				return single
 			})...)
 			return
 		}
-		group := reflect.MakeMapWithSize(s.typ, to-from)
-		for _, i := range order[from:to] {
-			group.SetMapIndex(keys.Index(i), elems.Index(i))
-		}
-		pieces = append(pieces, piece{value: group})
+		cuts = append(cuts, cut{build: func() reflect.Value {
+			group := reflect.MakeMapWithSize(s.typ, to-from)
+			for i := from; i < to; i++ {
+				group.SetMapIndex(entry(i))
+			}
+			return group
+		}})
 	})
-	return pieces
+	return cuts
 }
 
 // orderByHash returns the indexes of a slice of keys, in an order that depends only on the keys. Sorting a million strings
-// themselves takes several times as long, and the node does nothing else meanwhile.
+// themselves takes several times as long.
 func (s *shape) orderByHash(keys reflect.Value) []int {
 	var scratch []byte
 	encode := func(i int) []byte {

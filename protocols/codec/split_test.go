@@ -62,6 +62,15 @@ func TestSplitPartsAreSmallAndJoinToTheWhole(t *testing.T) {
 		if err != nil || !bytes.Equal(encoder.Append(nil, joined), encoded) {
 			t.Fatalf("%v, with the differences %v", err, codec.Diff(whole, joined))
 		}
+		parts = nil
+		for _, build := range codec.SplitLazily(whole, size) {
+			build() // A part is built again when it is resent.
+			parts = append(parts, build())
+		}
+		joined, err = codec.Join(codec.Copy(parts))
+		if err != nil || !bytes.Equal(encoder.Append(nil, joined), encoded) {
+			t.Fatalf("split lazily: %v, with the differences %v", err, codec.Diff(whole, joined))
+		}
 	})
 }
 
@@ -112,6 +121,11 @@ func BenchmarkSplit(b *testing.B) {
 	b.Run("split", func(b *testing.B) {
 		for b.Loop() {
 			codec.Split(whole, 64<<10)
+		}
+	})
+	b.Run("lazily", func(b *testing.B) {
+		for b.Loop() {
+			codec.SplitLazily(whole, 64<<10)
 		}
 	})
 }

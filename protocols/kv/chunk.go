@@ -24,6 +24,30 @@ type Chunk struct {
 	Part protocols.Record
 }
 
+// DeferredPart is a part of a snapshot that is built only when it is sent, so that a node with a large state does not stall at the
+// start of a transfer. A transfer with such parts is identified by its sessions and its last part, however small the snapshot is.
+type DeferredPart struct {
+	// Build holds the function that returns the part.
+	Build codec.Handle
+}
+
+// Defer returns the DeferredPart that stands for the result of build, which must be the same at each call.
+func Defer(build func() protocols.Record) DeferredPart { return DeferredPart{codec.HandleOf(build)} }
+
+// built returns the part itself, or what it stands for.
+func built(part protocols.Record) protocols.Record {
+	if deferred, ok := part.(DeferredPart); ok {
+		return deferred.Build.Value().(func() protocols.Record)()
+	}
+	return part
+}
+
+// Built returns the chunk in the form in which it is sent, which holds no DeferredPart.
+func (c Chunk) Built() Chunk {
+	c.Part = built(c.Part)
+	return c
+}
+
 // ChunkCarrier is a message that carries a chunk of a snapshot. The server uses it to log and count
 // snapshot transfers without knowing the protocol.
 type ChunkCarrier interface {
@@ -55,6 +79,7 @@ type SnapshotSplitter interface {
 	// Each part is at most size bytes when encoded, unless an indivisible item is larger. If the
 	// snapshot implements protocols.Sized, a hash of its last part may be used to identify it. That
 	// part must then differ between different snapshots, for example by holding a revision number.
+	// If the parts are DeferredParts, they may differ for equal snapshots, and the last must differ in each call.
 	SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record
 	// JoinSnapshot rebuilds a snapshot from its parts, given in order. It returns an error if they
 	// are not the output of SplitSnapshot.
@@ -63,7 +88,8 @@ type SnapshotSplitter interface {
 
 // Split cuts a snapshot of the state machine and its client sessions into chunks for transfer. The
 // data of each chunk fits into the given size in bytes when encoded, unless an indivisible item,
-// such as one client's cached result, is larger. Equal snapshots give equal chunks.
+// such as one client's cached result, is larger. Chunks with the same Series and Position are equal.
+// The caller sends what Chunk.Built returns.
 func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	whole := snapshot.(sessionsSnapshot)
 	encoder := codec.Encoder{Anonymous: true}
@@ -83,8 +109,9 @@ func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 			parts = append(parts, whole.Machine)
 		}
 	}
-	if large {
-		whole.Machine = parts[len(parts)-1]
+	last := parts[len(parts)-1]
+	if _, isDeferred := last.(DeferredPart); large || isDeferred {
+		whole.Machine = built(last)
 		series, _ = digest(&encoder, whole)
 	}
 	chunks := make([]Chunk, len(parts))

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 )
 
 // Interface is a state machine with commands of the type C, results of the type R and snapshots of the type S.
@@ -95,8 +96,8 @@ type Machine[C, R, S any] struct {
 	Loading []codec.Part[S] `cost:"data"`
 	// Version counts the commands and the parts of backups that have been applied.
 	Version uint64
-	// Nonce, unless it is 0, is different for each snapshot. Snapshots of equal states may list their elements in different
-	// orders, so their parts must never be mixed. A real node begins with a random number.
+	// Nonce, unless it is 0, is different for each transfer of a snapshot. Two transfers of equal states may list their elements
+	// in different orders, so their parts must never be mixed. A real node begins with a random number.
 	Nonce uint64
 }
 
@@ -167,10 +168,6 @@ func (s snapshot[S]) Size() int { return s.Bytes }
 func (m *Machine[C, R, S]) Snapshot() protocols.Record {
 	s := snapshot[S]{State: m.State.Snapshot(), IsUsed: m.IsUsed, Attempt: m.Attempt, Loading: slices.Clone(m.Loading), Version: m.Version}
 	s.Bytes = codec.Size(s)
-	if m.Nonce != 0 {
-		m.Nonce++
-		s.Nonce = m.Nonce
-	}
 	return s
 }
 
@@ -186,8 +183,17 @@ func (m *Machine[C, R, S]) Restore(record protocols.Record) {
 
 // SplitSnapshot implements kv.SnapshotSplitter.
 func (m *Machine[C, R, S]) SplitSnapshot(record protocols.Record, size int) (records []protocols.Record) {
-	for _, part := range codec.Split(record.(snapshot[S]), size) {
-		records = append(records, part)
+	s := record.(snapshot[S])
+	if m.Nonce == 0 { // A simulated node must give the same parts in each run.
+		for _, part := range codec.Split(s, size) {
+			records = append(records, part)
+		}
+		return records
+	}
+	m.Nonce++
+	s.Nonce = m.Nonce
+	for _, build := range codec.SplitLazily(s, size) {
+		records = append(records, kv.Defer(func() protocols.Record { return build() }))
 	}
 	return records
 }

@@ -21,14 +21,17 @@ func (s *set) Apply(member []byte) bool {
 func (s *set) Snapshot() []string { return slices.Collect(maps.Keys(s.Members)) }
 func (s *set) Restore([]string)   {}
 
-func TestLargeSnapshotsOfOneStateAreDifferentSeries(t *testing.T) {
-	sessions := kv.NewSessions(&Machine[[]byte, bool, []string]{State: &set{map[string]bool{}}, Nonce: 1})
-	for i := range 2000 {
-		sessions.Apply(0, 0, Command[[]byte]{fmt.Appendf(nil, "%1000d", i)})
-	}
-	first, second := sessions.Split(sessions.Snapshot(), 64<<10), sessions.Split(sessions.Snapshot(), 64<<10)
-	if first[0].Series == second[0].Series {
-		t.Error("a receiver would mix their chunks")
+func TestTransfersOfOneSnapshotAreDifferentSeries(t *testing.T) {
+	for _, kilobytes := range []int{200, 2000} {
+		sessions := kv.NewSessions(&Machine[[]byte, bool, []string]{State: &set{map[string]bool{}}, Nonce: 1})
+		for i := range kilobytes {
+			sessions.Apply(0, 0, Command[[]byte]{fmt.Appendf(nil, "%1000d", i)})
+		}
+		snapshot := sessions.Snapshot()
+		first, second := sessions.Split(snapshot, 64<<10), sessions.Split(snapshot, 64<<10)
+		if first[0].Series == second[0].Series {
+			t.Errorf("a receiver would mix the chunks of two transfers of %d kB", kilobytes)
+		}
 	}
 }
 

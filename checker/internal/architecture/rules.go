@@ -65,7 +65,7 @@ protocols/internal/queue pure:
 protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
 protocols/kv pure: protocols/codec protocols/internal/pages
-protocols/statemachine pure: protocols/codec
+protocols/statemachine pure: protocols/codec protocols/kv
 
 # The protocols. None imports another; only the catalog knows them all.
 protocols/primarybackup pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction
