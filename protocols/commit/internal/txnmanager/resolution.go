@@ -28,7 +28,13 @@ type Resolution struct {
 	Silent []protocols.NodeID
 	// PeerGuess is another participant's guess that differs from Guess, or Undecided.
 	PeerGuess resource.Decision
+	// IsRepetition is true if another participant has made the same guess.
+	IsRepetition bool
 }
+
+// isRefused reports whether the guess would be the first to contradict another participant's. Once both guesses have
+// been made, neither is refused, or the keys would stay locked for good.
+func (r *Resolution) isRefused() bool { return r.PeerGuess != resource.Undecided && !r.IsRepetition }
 
 // TransactionID returns the ID of the transaction. It implements Keyed.
 func (r Resolution) TransactionID() resource.ID { return r.Transaction }
@@ -148,7 +154,7 @@ func (s *Site) onResolveTimer(p Protocol, id resource.ID, out *protocols.Effects
 	case r.Rounds < resolutionRounds:
 		r.Rounds++
 		s.AskWitnesses(p, id, out)
-	case r.Guess != resource.Undecided && r.PeerGuess == resource.Undecided:
+	case r.Guess != resource.Undecided && !r.isRefused():
 		s.Guess(id, r.Guess, out)
 	case !s.IsGuessing(id):
 		s.endResolution(r, out)
@@ -177,7 +183,11 @@ func (s *Site) onAskOutcomeReply(from protocols.NodeID, m AskOutcomeReply) {
 		return
 	}
 	r.Silent = slices.DeleteFunc(r.Silent, func(node protocols.NodeID) bool { return node == from })
-	if m.Guess.IsFinal() && m.Guess != r.Guess {
+	switch {
+	case !m.Guess.IsFinal():
+	case m.Guess == r.Guess:
+		r.IsRepetition = true
+	default:
 		r.PeerGuess = m.Guess
 	}
 }
@@ -208,7 +218,7 @@ func (s *Site) resultOf(r *Resolution) protocols.Resolution {
 	case !s.isInDoubt(r.Transaction):
 		outcome, _ := s.Store.IsFinished(r.Transaction)
 		return protocols.Resolution{Status: protocols.NotInDoubt, Decision: string(cmp.Or(h.Global, outcome))}
-	case r.Guess != resource.Undecided && r.PeerGuess != resource.Undecided:
+	case r.Guess != resource.Undecided && r.isRefused():
 		return protocols.Resolution{Status: protocols.GuessRefused, Decision: string(r.PeerGuess), Silent: r.Silent}
 	}
 	return protocols.Resolution{Status: protocols.StillInDoubt, Silent: r.Silent}
