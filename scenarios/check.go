@@ -34,9 +34,6 @@ type CheckOptions struct {
 	// Search sets the number of workers, the reductions, and the limits on states and memory.
 	// Search.Checkpoint is ignored; use SaveCheckpoint.
 	Search explore.Options
-	// DepthFirst selects a depth-first search. It needs less memory, but uses one worker, and its
-	// counterexamples are not the shortest.
-	DepthFirst bool
 	// Walk selects random walks instead of an exhaustive search, unless Walk.Scheduler is empty. In
 	// that case, Walk.Walks walks follow a search that ends at its limit on states or memory.
 	// Its fields Seed, StopAtViolation and MaxMemory are taken from Search.
@@ -166,9 +163,6 @@ func (r *CheckResult) search(ctx context.Context, options CheckOptions) (err err
 	switch {
 	case walk.Scheduler != "":
 		r.Search, err = explore.Walk(ctx, r.Model, walk)
-	case options.DepthFirst:
-		r.Workers = 1
-		r.Search, err = explore.RunDepthFirst(ctx, r.Model, search)
 	case options.Resume != nil:
 		r.Search, err = explore.Resume(ctx, r.Model, search, options.Resume)
 	default:

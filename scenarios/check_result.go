@@ -51,9 +51,6 @@ type CheckResult struct {
 	// UnknownTimers lists the timers that the user allowed to fire (in the setting "fires") but
 	// that no node set during the search. Their names are probably misspelled.
 	UnknownTimers []string
-	// PORIneffective says why partial-order reduction prunes nothing in this model. It is empty if
-	// the reduction was off or can prune.
-	PORIneffective i18n.Message
 	// Workers is the number of goroutines that an exhaustive search used.
 	Workers int
 	// Search holds the number of states, and the path to each violation.
@@ -147,9 +144,6 @@ func (r *CheckResult) describeSearch(options explore.Options) {
 				r.UnknownTimers = append(r.UnknownTimers, timer)
 			}
 		}
-	}
-	if model, ok := r.Model.(explore.Irreducible); ok && options.PartialOrder {
-		r.PORIneffective = model.WhyIrreducible()
 	}
 	for _, f := range r.Search.Findings {
 		r.Properties = append(r.Properties, describeFinding(r.Model, f))

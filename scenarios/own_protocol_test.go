@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"quorumlab/checker/builtin"
-	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
@@ -127,14 +126,14 @@ func runChord(t *testing.T, lab *scenarios.Lab, mutant string, overrides ...stri
 	return verdicts
 }
 
-// checkChord checks two clients with partial-order reduction.
+// checkChord checks two clients.
 func checkChord(t *testing.T, lab *scenarios.Lab, situations ...string) (*scenarios.CheckResult, error) {
 	models, err := lab.ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return lab.CheckModel(t.Context(), &models[0], scenarios.CheckOptions{
-		Settings: map[string]string{"clients": "2"}, Situations: situations, Search: explore.Options{PartialOrder: true},
+		Settings: map[string]string{"clients": "2"}, Situations: situations,
 	})
 }
 

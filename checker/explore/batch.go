@@ -20,55 +20,24 @@ type Batch struct {
 	words []uint32
 	// fingerprints holds the fingerprint of each successor, once hashStates has been called.
 	fingerprints []uint64
-	// secondHashes holds a second 64-bit hash of each successor, if the search uses 128-bit
-	// fingerprints.
-	secondHashes []uint64
 	// parentLinks records for each successor which state it came from, and which of that state's
 	// successors it is.
 	parentLinks []uint64
-	// parents holds, for each successor, the position of its parent among the states that are
-	// expanded into this batch. It is filled only if trackParents is set.
-	parents []uint32
 	// labels holds, for each successor, the model's identifier of the transition that leads to it.
 	// It is filled only if keepLabels is set.
 	labels []Label
-	// footprints holds, for each step, the process that takes it and those that it affects, if
-	// keepLabels is set.
-	footprints []Footprint
 	// discharged holds, for each step, a bit mask of the fairness constraints that the step
 	// fulfills (see Fair). It is filled only if keepLabels is set.
 	discharged []uint64
 
-	// useSleepSets is true if the search keeps sleep sets.
-	useSleepSets bool
-	// actorsToExpand is a bit mask of the processes whose steps Add accepts. It drops the steps of
-	// the others.
-	actorsToExpand uint32
-	// parentSleepSet is the sleep set of the state that is being expanded.
-	parentSleepSet uint32
-	// sleepSets holds the sleep set of each successor.
-	sleepSets []uint32
-	// nextFootprint holds the process that takes the next added step and those that the step
-	// affects, as SetActor declared them.
-	nextFootprint Footprint
 	// nextDischarged is a bit mask of the fairness constraints that the next added transition
 	// fulfills.
 	nextDischarged uint64
 
-	// wide is true if the search uses 128-bit fingerprints. keepLabels is true if Add also records
-	// which transition led to each successor.
-	wide, keepLabels bool
-	// needsActors is true if the search needs to know which process takes each step and which ones
-	// the step affects.
-	needsActors bool
-	// trackParents is true under partial-order reduction, whose cycle proviso needs each
-	// successor's parent.
-	trackParents bool
+	// keepLabels is true if Add also records which transition led to each successor.
+	keepLabels bool
 	// parentID identifies the state that is being expanded.
 	parentID stateID
-	// parent is the position of the state that is being expanded among the states that are expanded
-	// into this batch.
-	parent uint32
 	// nextIndex is the position that the next successor gets among the successors of its parent.
 	nextIndex uint32
 	// count is the number of successors in the buffer.
@@ -81,13 +50,6 @@ type Batch struct {
 	discoveries []discovery
 	// terminal counts the expanded states that have no successor.
 	terminal uint64
-
-	// reduced lists the positions of the parent states for which partial-order reduction explored
-	// only some of the steps (a persistent set).
-	reduced []uint32
-	// hasNewSuccessor is 1 for each expanded state that has a successor among the states queued for
-	// the next search depth.
-	hasNewSuccessor []uint32
 
 	// recent, if not nil, holds the fingerprints of earlier successors. It is kept when the buffer is
 	// emptied.
@@ -121,26 +83,23 @@ const initialBatchCapacity = 64
 // representative under symmetry reduction.
 func newBatch(stateLen int, o *Options, canonicalize func([]uint32)) *Batch {
 	return &Batch{
-		width: stateLen, seed: o.Seed, wide: o.WideFingerprints, canonical: canonicalize, nextFootprint: globalFootprint, actorsToExpand: allActors,
+		width: stateLen, seed: o.Seed, canonical: canonicalize,
 		words: make([]uint32, 0, initialBatchCapacity*stateLen), fingerprints: make([]uint64, 0, initialBatchCapacity),
-		parentLinks: make([]uint64, 0, initialBatchCapacity), trackParents: o.PartialOrder,
+		parentLinks: make([]uint64, 0, initialBatchCapacity),
 	}
 }
 
 // reset empties this buffer of successor states. It keeps the running count of generated
 // transitions of each kind.
 func (b *Batch) reset() {
-	b.words, b.fingerprints, b.secondHashes = b.words[:0], b.fingerprints[:0], b.secondHashes[:0]
-	b.parentLinks, b.parents, b.sleepSets = b.parentLinks[:0], b.parents[:0], b.sleepSets[:0]
-	b.labels, b.footprints, b.discharged, b.nextDischarged = b.labels[:0], b.footprints[:0], b.discharged[:0], 0
+	b.words, b.fingerprints, b.parentLinks = b.words[:0], b.fingerprints[:0], b.parentLinks[:0]
+	b.labels, b.discharged, b.nextDischarged = b.labels[:0], b.discharged[:0], 0
 	b.discoveries, b.terminal = b.discoveries[:0], 0
-	b.count, b.isSorted, b.parent, b.nextIndex = 0, false, 0, 0
+	b.count, b.isSorted, b.nextIndex = 0, false, 0
 }
 
-// beginParent tells the buffer that the states added next are the successors of another state,
-// their parent. A buffer collects the successors of several parents in turn, and parentIndex counts
-// these parents from 0.
-func (b *Batch) beginParent(parentIndex int) { b.parent, b.nextIndex = uint32(parentIndex), 0 }
+// beginParent tells the buffer that the states added next are the successors of the given state.
+func (b *Batch) beginParent(id stateID) { b.parentID, b.nextIndex = id, 0 }
 
 // Reserve returns the slice into which the caller writes the next successor state. The caller must
 // set every element and then call Add.
@@ -157,11 +116,13 @@ func (b *Batch) Reserve() []uint32 {
 // Add appends the successor state that the caller has written into the slice returned by Reserve.
 // label is a number, chosen by the model, that identifies the step leading to this state.
 func (b *Batch) Add(label Label) {
-	if b.canonical != nil || b.needsActors || b.keepLabels || b.trackParents {
-		if !b.annotate(label) {
-			b.nextIndex++
-			return
-		}
+	if b.canonical != nil {
+		b.canonical(b.words[len(b.words) : len(b.words)+b.width])
+	}
+	if b.keepLabels {
+		b.labels = append(b.labels, label)
+		b.discharged = append(b.discharged, b.nextDischarged)
+		b.nextDischarged = 0
 	}
 	b.words = b.words[:len(b.words)+b.width]
 	b.parentLinks = append(b.parentLinks, b.parentID.link(b.nextIndex))
@@ -170,40 +131,11 @@ func (b *Batch) Add(label Label) {
 	b.kinds[label&0xff]++
 }
 
-// annotate does the part of Add that only reductions and labeled graphs need. It returns false if
-// the step is asleep, so that its successor is dropped.
-func (b *Batch) annotate(label Label) bool {
-	owner := globalFootprint
-	if b.needsActors {
-		owner = b.takeFootprint()
-	}
-	if b.useSleepSets && !b.admitStep(owner) {
-		return false
-	}
-	if b.canonical != nil {
-		b.canonical(b.words[len(b.words) : len(b.words)+b.width])
-	}
-	if b.keepLabels {
-		b.labels, b.footprints, b.discharged = append(b.labels, label), append(b.footprints, owner), append(b.discharged, b.nextDischarged)
-		b.nextDischarged = 0
-	}
-	if b.trackParents {
-		b.parents = append(b.parents, b.parent)
-	}
-	return true
-}
-
 // hashStates computes the fingerprints of all successors. Add does not do that, because a processor
 // stalls when it reads as one word what the model has just written as two.
 func (b *Batch) hashStates() {
 	b.fingerprints = slices.Grow(b.fingerprints[:0], b.count)[:b.count]
 	fingerprint.HashAll(b.fingerprints, b.words, b.width, b.seed)
-	if b.wide {
-		b.secondHashes = b.secondHashes[:0]
-		for i := range b.count {
-			b.secondHashes = append(b.secondHashes, fingerprint.SecondHash(b.state(i), b.seed))
-		}
-	}
 }
 
 // state returns the i'th successor state in this buffer.
@@ -281,31 +213,12 @@ func (b *Batch) addInitial(e Expander) {
 	b.kinds = [256]uint64{}
 }
 
-// Len returns the number of successor states in this buffer.
-func (b *Batch) Len() int { return b.count }
-
-// HasChange reports whether any successor in this buffer, from index firstIndex on, differs from
-// state. A model uses it to tell whether the transitions that it just added change anything.
-func (b *Batch) HasChange(firstIndex int, state []uint32) bool {
-	for i := firstIndex; i < b.count; i++ {
-		if !slices.Equal(b.state(i), state) {
-			return true
-		}
-	}
-	return false
-}
-
 // bytes returns the memory that this buffer of successor states uses.
 func (b *Batch) bytes() uint64 {
 	recent := 0
 	if b.recent != nil {
 		recent = 8 * len(b.recent)
 	}
-	return uint64(recent + 4*(cap(b.words)+cap(b.parents)+cap(b.candidates)+cap(b.order)+cap(b.sleepSets)) +
-		8*(cap(b.fingerprints)+cap(b.parentLinks)+cap(b.secondHashes)+cap(b.sortedFingerprints)+cap(b.sortedLinks)+cap(b.labels)))
+	return uint64(recent + 4*(cap(b.words)+cap(b.candidates)+cap(b.order)) +
+		8*(cap(b.fingerprints)+cap(b.parentLinks)+cap(b.sortedFingerprints)+cap(b.sortedLinks)+cap(b.labels)))
 }
-
-// NeedsActors reports whether the model must call SetActor for each step that it adds to b.
-// SetActor says which process takes the step and which processes it affects, for partial-order
-// reduction. If NeedsActors is false, the model can skip computing that.
-func (b *Batch) NeedsActors() bool { return b.needsActors }

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"runtime"
-	"slices"
 	"time"
 
 	"quorumlab/checker/explore/intern"
@@ -26,30 +24,20 @@ type CheckpointOptions struct {
 }
 
 // checkpointVersion is the version of the checkpoint file format.
-const checkpointVersion = 8
+const checkpointVersion = 9
 
 // checkpointMagic is the text with which every checkpoint file begins.
 const checkpointMagic = "quorumlab checkpoint\n"
 
-// checkpointHeader returns the settings, such as the model and the reductions, that must be the
+// checkpointHeader returns the settings, such as the model and symmetry, that must be the
 // same when a search is saved and when it is resumed. Each is a line "name: value".
 func (s *search) checkpointHeader() []string {
 	o := &s.options
-	on := func(isOn bool) string {
-		if isOn {
-			return "on"
-		}
-		return "off"
-	}
 	return []string{
 		fmt.Sprint("version: ", checkpointVersion),
 		"processor: " + runtime.GOARCH,
 		"model: " + o.Checkpoint.Subject,
-		"symmetry: " + on(o.Symmetry),
-		"partial-order reduction: " + on(o.PartialOrder),
-		"partial-order reduction without sleep sets: " + on(o.NoSleepSets),
-		"partial-order reduction without persistent sets: " + on(o.NoPersistentSets),
-		"fingerprints of 128 bits: " + on(o.WideFingerprints),
+		fmt.Sprint("symmetry: ", o.Symmetry),
 		fmt.Sprint("seed: ", o.Seed),
 		fmt.Sprint("words per state: ", s.width),
 	}
@@ -77,16 +65,11 @@ func (s *search) saveCheckpoint(unexpanded []*block) {
 	if c == nil || s.checkpointErr != nil || s.bound == Unbounded && !c.IsDue() {
 		return
 	}
-	proviso := s.proviso
-	if len(unexpanded) > 0 && unexpanded[0].isProviso {
-		proviso = provisoQueueOf(unexpanded)
-		unexpanded = nil
-	}
 	s.checkpointErr = c.Write(func(to io.Writer) error {
 		a := intern.NewArchiveWriter(to)
 		a.Bytes([]byte(checkpointMagic))
 		a.Value(new(s.checkpointHeader()))
-		s.archive(a, &unexpanded, &proviso)
+		s.archive(a, &unexpanded)
 		return a.Finish()
 	})
 }
@@ -94,29 +77,20 @@ func (s *search) saveCheckpoint(unexpanded []*block) {
 // archive saves a search to the checkpoint file a, or loads it if a is open for reading. It covers
 // the search's progress and the tables of values to which the model's states refer by number.
 //
-// Two sets of states at the current search depth are included. unexpanded holds those whose
-// successors have not been generated yet. reexpand holds those whose successors must be generated
-// again, without partial-order reduction.
-func (s *search) archive(a *intern.Archive, unexpanded *[]*block, reexpand *provisoQueue) {
+// unexpanded holds the states of the current depth whose successors have not been generated yet.
+func (s *search) archive(a *intern.Archive, unexpanded *[]*block) {
 	if kept, ok := s.model.(intern.Archivable); ok {
 		kept.Archive(a)
 	}
 	elapsed, kinds := time.Since(s.started), s.countStepsByKind()
 	for _, value := range []any{
-		&elapsed, &kinds, &s.depth, &s.parity, &s.distinctAtLevelStart, &s.generated, &s.terminal, &s.frontier, &s.peakBytes, &s.undiscovered, &s.discoveries, reexpand, unexpanded,
+		&elapsed, &kinds, &s.depth, &s.generated, &s.terminal, &s.frontier, &s.peakBytes, &s.undiscovered, &s.discoveries, unexpanded,
 	} {
 		a.Value(value)
 	}
 	for g := range s.shards {
-		shard := &s.shards[g]
-		for _, part := range []any{&shard.table, &shard.parentLinks, &shard.sleepRecords} {
-			a.Value(part)
-		}
-		inNextLevel := slices.Sorted(maps.Keys(shard.nextLevel))
-		a.Value(&inNextLevel)
-		for _, hash := range inNextLevel {
-			shard.nextLevel[hash] = struct{}{}
-		}
+		a.Value(&s.shards[g].table)
+		a.Value(&s.shards[g].parentLinks)
 	}
 	for i := range s.queues {
 		a.Value(&s.queues[i].blocks)
@@ -161,7 +135,7 @@ func (s *search) restore(from io.Reader) error {
 			return fmt.Errorf("it belongs to a different search:\n  checkpoint: %s\n  wanted:     %s", header[i], wanted)
 		}
 	}
-	s.archive(a, &s.level, &s.proviso)
+	s.archive(a, &s.level)
 	for _, b := range s.level {
 		s.levelBytes += b.bytes()
 	}

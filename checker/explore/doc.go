@@ -3,13 +3,13 @@
 //
 // A state is a short vector of words. A model interns anything larger, such as the state of a node
 // or the messages in flight, with package intern, and stores the resulting number in the state.
-// [Run] searches breadth first, and [RunDepthFirst] depth first. [Walk] samples a model that is too
+// [Run] searches breadth first. [Walk] samples a model that is too
 // large to search. A [Definition] builds a model from a user's parameters. [DescribePath] puts a path
 // into words, and a [Trace] saves it.
 //
 // # Memory
 //
-// The search stores a 64-bit or 128-bit fingerprint of each visited state, and a link to its parent
+// The search stores a 64-bit fingerprint of each visited state, and a link to its parent
 // from which a counterexample can be rebuilt. It keeps full states for only two levels. A distinct
 // state therefore takes about 25 bytes, whatever its size.
 //
@@ -21,22 +21,14 @@
 //   - The state counts, the depth, the verdicts and the length of each counterexample are the same
 //     for any number of workers. So are the counterexamples themselves, unless the order of
 //     successors or the choice of canonical states depends on interned numbers.
-//   - A breadth-first search without partial-order reduction finds shortest paths for Always and
+//   - The search finds shortest paths for Always and
 //     Sometimes properties. Under symmetry reduction they are still paths of the original model.
 //   - A property is reported as Holds or Unreachable only if every reachable state was explored.
 //     Otherwise it is Unknown, and the result says how far the search got.
 //
-// # Partial-order reduction
+// # Symmetry
 //
-// In a [Reducible] model each step belongs to an actor, and the search can skip equivalent orders
-// of steps. It explores only one actor's steps in a state if they form a persistent set. To decide
-// that, it follows the other actors for a few steps while the actor is idle, and assumes a
-// dependency if the look-ahead is inconclusive. A cycle proviso prevents steps from being postponed
-// forever. If the model declares the actors that each step affects ([Batch.SetActor]), the search
-// also uses sleep sets.
-//
-// The reduction preserves the actors' local states, the client histories, the terminal states and
-// the verdicts. Tests compare each reduction with the full search on every model of the project.
+// Tests compare symmetry reduction with the full search on every model of the project.
 // This command does so for all models with up to a million states:
 //
 //	go test ./checker/explore/soundness -run Soundness -soundness-states 1000000

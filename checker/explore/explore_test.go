@@ -81,7 +81,7 @@ func mustRun(t *testing.T, m Model, o Options) *Result {
 func TestRun(t *testing.T) {
 	m := clocks{n: 4, limit: 8}
 	for _, o := range []Options{
-		{Workers: 1}, {Workers: 2}, {Workers: 3}, {Workers: 2, WideFingerprints: true}, {Workers: 1, Audit: true}, {Workers: 2, Seed: 7},
+		{Workers: 1}, {Workers: 2}, {Workers: 3}, {Workers: 1, Audit: true}, {Workers: 2, Seed: 7},
 	} {
 		r := mustRun(t, m, o)
 		if r.Distinct != 6561 || r.Generated != 1+4*8*729 || r.Depth != 33 || r.Terminal != 1 || !r.IsComplete() {
@@ -217,48 +217,6 @@ func TestAudit(t *testing.T) {
 	a.check(7, []uint32{1, 2, 3}, true)
 	a.check(7, []uint32{1, 2, 3}, false)
 	a.check(7, []uint32{3, 2, 1}, false)
-}
-
-// TestDepthFirst checks that a depth-first search has the counts and verdicts of a breadth-first
-// search, finds valid paths, and obeys limits.
-func TestDepthFirst(t *testing.T) {
-	m := clocks{n: 4, limit: 8}
-	for _, o := range []Options{{}, {WideFingerprints: true}, {Symmetry: true}} {
-		r, err := RunDepthFirst(context.Background(), m, o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		o.Workers = 1
-		broad := mustRun(t, m, o)
-		if r.Distinct != broad.Distinct || r.Generated != broad.Generated || r.Terminal != broad.Terminal || !r.IsComplete() ||
-			r.StepsByKind[0] != r.Generated-1 || r.Depth != 33 || r.Bytes == 0 {
-			t.Errorf("%+v: depth first %+v, breadth first %+v", o, r, broad)
-		}
-		for i, f := range r.Findings {
-			if f.Verdict != broad.Findings[i].Verdict {
-				t.Errorf("%s: %s, breadth first %s", f.Property.Name, f.Verdict, broad.Findings[i].Verdict)
-			}
-			checkPath(t, m, f.Path)
-		}
-	}
-	ended, cancel := context.WithCancel(context.Background())
-	cancel()
-	for _, test := range []struct {
-		ctx     context.Context
-		options Options
-		bound   Bound
-	}{
-		{context.Background(), Options{MaxStates: 100}, StatesBound},
-		{context.Background(), Options{MaxDepth: 5}, DepthBound},
-		{context.Background(), Options{MaxMemory: 1}, MemoryBound},
-		{context.Background(), Options{StopAtViolation: true}, StoppedAtViolation},
-		{ended, Options{}, Interrupted},
-	} {
-		r, err := RunDepthFirst(test.ctx, m, test.options)
-		if err != nil || r.Bound != test.bound || r.Depth > 5 && test.bound == DepthBound || r.Frontier == 0 {
-			t.Errorf("%+v: %v, bound %q, depth %d, %d to expand", test.options, err, r.Bound, r.Depth, r.Frontier)
-		}
-	}
 }
 
 func TestParentLinks(t *testing.T) {

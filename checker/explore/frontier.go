@@ -9,9 +9,6 @@ type block struct {
 	words []uint32
 	ids   []stateID
 	count int
-	// isProviso is true if the states are expanded a second time, without partial-order reduction,
-	// so that no step is postponed forever.
-	isProviso bool
 }
 
 // blockStates is the largest number of states that a worker goroutine expands as one unit of work.
@@ -84,7 +81,7 @@ func (l *stateQueue) newBlock(stateLen int) *block {
 // that memory is freed when the search frontier shrinks.
 func (l *stateQueue) recycle(b *block) {
 	const maxSpare = 2
-	if !b.isProviso && len(l.spare) < maxSpare {
+	if len(l.spare) < maxSpare {
 		l.spare = append(l.spare, b)
 	}
 }

@@ -41,24 +41,17 @@ func (s *search) insertShard(shardIndex int, batches []*Batch) {
 	if len(s.workers) > 1 {
 		g.prefetch(shardIndex, batches)
 	}
-	plain := s.needsOnlyFingerprints()
 	for _, batch := range batches {
 		from, to := batch.shardStart[shardIndex], batch.shardStart[shardIndex+1]
 		hashes, links := batch.sortedFingerprints[from:to], batch.sortedLinks[from:to]
-		if plain {
+		if g.audit == nil {
 			g.insertEach(shardIndex, hashes, links)
 			continue
 		}
 		for i, at := range batch.order[from:to] {
-			hashes[i] = uint64(s.insert(shardIndex, batch, at, links[i]))
+			hashes[i] = uint64(g.insertAudited(shardIndex, batch, int(at), links[i]))
 		}
 	}
-}
-
-// needsOnlyFingerprints reports whether a successor's 64-bit fingerprint alone decides what happens
-// to it, so that a duplicate has no effect on the search.
-func (s *search) needsOnlyFingerprints() bool {
-	return !s.options.WideFingerprints && !s.options.PartialOrder && !s.options.Audit
 }
 
 // prefetch speeds up the insertion of new states into g, one shard of the model checker's set of
@@ -71,8 +64,7 @@ func (g *shard) prefetch(shardIndex int, batches []*Batch) {
 }
 
 // insertEach adds the hashes of successor states to g, the shard of the visited set with the index
-// shardIndex. It is the fast path for 64-bit hashes without partial-order reduction or collision
-// checks.
+// shardIndex. It is the fast path for a search without an audit.
 //
 // It returns its results in hashes: a hash that was already present becomes 0, and a new one
 // becomes the state's ID plus 1. For a new hashes[i] it also stores parentLinks[i], which says from
@@ -85,29 +77,17 @@ func (g *shard) insertEach(shardIndex int, hashes, parentLinks []uint64) {
 	}
 }
 
-// insert adds the successor state batch.state(stateIndex) to the visited set, in the shard
-// s.shards[shardIndex]. If the state is new, it also stores parentLink, the reference to the
-// state's parent. The result says whether the state must be expanded, and gives its ID.
-func (s *search) insert(shardIndex int, batch *Batch, stateIndex uint32, parentLink uint64) insertOutcome {
-	g := &s.shards[shardIndex]
-	slot, isNew := g.table.insertSuccessor(batch, int(stateIndex))
-	if g.audit != nil {
-		g.audit.check(batch.fingerprints[stateIndex], batch.state(int(stateIndex)), isNew)
-	}
-	if s.options.PartialOrder {
-		s.trackProviso(g, batch, stateIndex, isNew)
-	}
-	known, next := g.parentLinks.count, isNew
-	if s.useSleepSets {
-		known, next = s.mergeSleepSet(g, batch, stateIndex, slot, isNew)
-	}
-	if isNew {
-		g.parentLinks.add(parentLink)
-	}
-	if !next {
+// insertAudited is insertEach for the one successor batch.state(stateIndex), in a search with an audit.
+func (g *shard) insertAudited(shardIndex int, batch *Batch, stateIndex int, parentLink uint64) insertOutcome {
+	hash := batch.fingerprints[stateIndex]
+	_, isNew := g.table.insert(hash, 0)
+	g.audit.check(hash, batch.state(stateIndex), isNew)
+	if !isNew {
 		return 0
 	}
-	return insertOutcome(makeStateID(shardIndex, known)) | 1
+	id := makeStateID(shardIndex, g.parentLinks.count)
+	g.parentLinks.add(parentLink)
+	return insertOutcome(id) | 1
 }
 
 // enqueue appends to a search queue those of the buffered successor states that still need to be

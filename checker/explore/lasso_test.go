@@ -95,26 +95,18 @@ func TestEventually(t *testing.T) {
 		{"a class is owed that stays inside", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 1, 0}, {1, 1, 1}, {1, 2, 2}, {2, 2, 2}, {1, 3, -1}}, goal: 3}, verdict.Violated, 3, 3},
 		{"all classes have their turn", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 0, 1}, {0, 2, 2}, {2, 0, 3}, {0, 3, -1}}, goal: 3}, verdict.Violated, 2, 1},
 	} {
-		for _, run := range []string{"breadth", "depth"} {
-			r := mustRun(t, test.m, Options{Workers: 1})
-			if run == "depth" {
-				var err error
-				if r, err = RunDepthFirst(t.Context(), test.m, Options{}); err != nil {
-					t.Fatal(err)
-				}
-			}
-			f := r.Findings[0]
-			if f.Verdict != test.verdict {
-				t.Errorf("%s, %s first: %s, want %s", test.name, run, f.Verdict, test.verdict)
-				continue
-			}
-			if f.Path == nil {
-				continue
-			}
-			checkLasso(t, test.name, test.m, f.Path)
-			if f.Path.Loop != test.loop || len(f.Path.Steps) != test.steps {
-				t.Errorf("%s: %d steps, loop %d, want %d and %d", test.name, len(f.Path.Steps), f.Path.Loop, test.steps, test.loop)
-			}
+		r := mustRun(t, test.m, Options{Workers: 1})
+		f := r.Findings[0]
+		if f.Verdict != test.verdict {
+			t.Errorf("%s: %s, want %s", test.name, f.Verdict, test.verdict)
+			continue
+		}
+		if f.Path == nil {
+			continue
+		}
+		checkLasso(t, test.name, test.m, f.Path)
+		if f.Path.Loop != test.loop || len(f.Path.Steps) != test.steps {
+			t.Errorf("%s: %d steps, loop %d, want %d and %d", test.name, len(f.Path.Steps), f.Path.Loop, test.steps, test.loop)
 		}
 	}
 }

@@ -6,7 +6,6 @@ package explore
 // second, and so on.
 func (s *search) advanceLevel() bool {
 	s.level, s.levelBytes = s.level[:0], 0
-	s.parity = 1 - s.parity
 	s.countFrontier()
 	if s.frontier <= blockStates {
 		s.mergeSmallLevel()
@@ -24,16 +23,10 @@ func (s *search) advanceLevel() bool {
 	for i := range s.queues {
 		s.queues[i].reset()
 	}
-	for g := range s.shards {
-		clear(s.shards[g].nextLevel)
-	}
 	if s.frontier == 0 {
 		return false
 	}
-	if distinct := s.countDistinct(); distinct > s.distinctAtLevelStart {
-		s.distinctAtLevelStart = distinct
-		s.depth++
-	}
+	s.depth++
 	return true
 }
 

@@ -11,7 +11,7 @@ import (
 type Options struct {
 	// Workers is the number of goroutines that search. It must be at least 1.
 	Workers int
-	// MaxStates limits the number of distinct states. A breadth-first search tests the limit only
+	// MaxStates limits the number of distinct states. The search tests the limit only
 	// between rounds, in each of which it expands up to 3,072 states, so that its result is the same
 	// for any number of workers. It may exceed the limit by the new successors of one round.
 	MaxStates uint64
@@ -23,19 +23,9 @@ type Options struct {
 	// interchangeable parts, such as nodes, only one is explored. The model's generators of
 	// successor states must implement the interface Symmetric.
 	Symmetry bool
-	// PartialOrder turns on partial-order reduction with persistent sets and sleep sets. The
-	// model's generators of successor states must implement the interface Reducible.
-	// Counterexamples are then not always the shortest.
-	PartialOrder bool
-	// NoSleepSets makes partial-order reduction use only persistent sets.
-	NoSleepSets bool
-	// NoPersistentSets makes partial-order reduction use only sleep sets.
-	NoPersistentSets bool
 	// StopAtViolation ends the search once it has finished the depth at which it found the first
 	// violation.
 	StopAtViolation bool
-	// WideFingerprints makes fingerprints 128 bits long instead of 64.
-	WideFingerprints bool
 	// Audit stores every state in full, and panics if two states have the same fingerprint.
 	Audit bool
 	// Seed selects the fingerprint function. States that collide under one seed are unlikely to

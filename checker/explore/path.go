@@ -23,18 +23,13 @@ func (s *search) pathTo(id stateID) *Path {
 // and each further index selects a successor of the previous state.
 func (s *search) replayIndexes(indexes []int) *Path {
 	r := NewStepper(s.model)
-	canon := func(state []uint32) []uint32 { // its representative in the search
-		if s.options.Symmetry {
-			return r.Canonical(state)
-		}
-		return state
-	}
 	path := &Path{States: r.Initial()[indexes[0]:][:1:1]}
 	for i, at := range indexes[1:] {
 		states, labels := r.Successors(path.States[i])
-		if s.options.Symmetry || at&reducedFlag != 0 {
-			kept := canon(r.successor(canon(path.States[i]), at))
-			at = slices.IndexFunc(states, func(state []uint32) bool { return slices.Equal(canon(state), kept) })
+		if s.options.Symmetry {
+			searched, _ := r.Successors(r.Canonical(path.States[i]))
+			kept := r.Canonical(searched[at])
+			at = slices.IndexFunc(states, func(state []uint32) bool { return slices.Equal(r.Canonical(state), kept) })
 		}
 		if at < 0 {
 			panic("explore: a step of a path cannot be replayed; the model is not deterministic")
@@ -42,19 +37,6 @@ func (s *search) replayIndexes(indexes []int) *Path {
 		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
 	}
 	return path
-}
-
-// successor returns one successor of state. Normally index is its position in the order in which
-// the model generates successors. If partial-order reduction kept the steps of only one process in
-// this state, index has the bit reducedFlag set. Its other bits then give that process and the
-// position among that process's successors.
-func (s *Stepper) successor(state []uint32, index int) []uint32 {
-	if index&reducedFlag == 0 {
-		next, _ := s.Successors(state)
-		return next[index]
-	}
-	next, _, _ := s.ActorSuccessors(state, index&^reducedFlag>>actorShift)
-	return next[index&(1<<actorShift-1)]
 }
 
 // Demonstrates reports whether path is valid evidence for the verdict on m.Properties()[property].

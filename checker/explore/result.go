@@ -19,7 +19,7 @@ func (s *search) result() *Result {
 	if s.bound != Unbounded {
 		r.Frontier = s.frontier
 	}
-	r.CollisionBound = collisionBound(distinct, s.options.WideFingerprints, s.width)
+	r.CollisionBound = collisionBound(distinct, s.width)
 	for i, p := range s.model.Properties() {
 		finding := Finding{Property: p, Verdict: verdict.Unknown}
 		switch at := slices.IndexFunc(s.discoveries, func(h discovery) bool { return h.properties>>i&1 != 0 }); {
@@ -40,16 +40,11 @@ func (s *search) result() *Result {
 }
 
 // collisionBound returns an upper bound on the probability that two of n states have the same hash:
-// the number of pairs divided by the number of possible hashes. Hashes have 64 bits, or 128 if
-// is128Bit is true. stateLen is the size of a state in 32-bit words; states of at most two words
-// never collide.
-func collisionBound(n uint64, is128Bit bool, stateLen int) float64 {
+// the number of pairs divided by the number of possible hashes. stateLen is the size of a state in
+// 32-bit words; states of at most two words never collide.
+func collisionBound(n uint64, stateLen int) float64 {
 	if stateLen <= 2 || n < 2 {
 		return 0 // the fingerprints are one to one
 	}
-	size := math.Ldexp(1, 64)
-	if is128Bit {
-		size = math.Ldexp(1, 128)
-	}
-	return min(1, float64(n)*float64(n-1)/2/size)
+	return min(1, float64(n)*float64(n-1)/2/math.Ldexp(1, 64))
 }

@@ -26,8 +26,9 @@ type search struct {
 	options Options
 	width   int
 
-	shards  [shardCount]shard
-	workers []worker
+	shards [shardCount]shard
+	// workers holds one generator of successor states for each goroutine.
+	workers []Expander
 	pool    workerPool
 	// batches holds one successor buffer for each group of states that is expanded in parallel.
 	batches [roundBlocks]*Batch
@@ -36,9 +37,6 @@ type search struct {
 	// level holds the states of the current search depth.
 	level []*block
 	depth int
-	// distinctAtLevelStart is the number of distinct states when the search began the current
-	// depth.
-	distinctAtLevelStart uint64
 
 	// levelBytes is the memory used by the unexpanded states of the current depth.
 	levelBytes uint64
@@ -60,13 +58,6 @@ type search struct {
 	restoredStepsByKind []uint64
 	// checkpointErr is the error from writing a checkpoint, which ends the search.
 	checkpointErr error
-	// useSleepSets is true if the search keeps sleep sets.
-	useSleepSets bool
-	// parity alternates between 0 and 1 from one search depth to the next.
-	parity int
-	// proviso holds the states of the current depth that must be expanded again without
-	// partial-order reduction, so that no step is postponed forever.
-	proviso provisoQueue
 }
 
 // shard is one partition of the set of visited states: those whose hashes have the same leading
@@ -83,20 +74,7 @@ type shard struct {
 	prefetchSink uint64
 	// audit, if not nil, keeps full copies of the states to detect hash collisions.
 	audit *collisionAudit
-	// sleepRecords holds each state's sleep set and related flags (see sleep.go), if sleep sets are
-	// on.
-	sleepRecords wordLog
-	// nextLevel holds the fingerprints of the states at the next search depth. Partial-order
-	// reduction uses it to detect steps that may close a cycle.
-	nextLevel map[uint64]struct{}
-	_         intern.CacheLinePad
-}
-
-// worker holds what one search goroutine needs for itself: a generator of successor states, and a
-// helper for partial-order reduction.
-type worker struct {
-	expander Expander
-	reducer  *reducer // nil without partial-order reduction
+	_     intern.CacheLinePad
 }
 
 // discovery records the first state found that violates some invariants or reaches some goals. Bit
@@ -130,7 +108,7 @@ func (s *search) run(ctx context.Context) (*Result, error) {
 		s.expandLevel(ctx)
 	}
 	if s.overflow.Load() {
-		return nil, fmt.Errorf("explore: a state has %d successors or more", 1<<actorShift)
+		return nil, fmt.Errorf("explore: a state has %d successors or more", maxIndex)
 	}
 	if s.checkpointErr != nil {
 		return nil, fmt.Errorf("the checkpoint cannot be written: %w", s.checkpointErr)
@@ -148,9 +126,6 @@ func newSearch(model Model, options Options) (*search, error) {
 	if options.Workers < 1 {
 		return nil, errors.New("explore: Options.Workers must be at least 1")
 	}
-	if m, ok := model.(Irreducible); ok && !m.WhyIrreducible().IsZero() {
-		options.PartialOrder = false
-	}
 	s := &search{model: model, options: options, width: model.Width(), started: time.Now()}
 	if options.MaxDepth < 0 {
 		return nil, errors.New("explore: Options.MaxDepth must not be negative")
@@ -165,34 +140,16 @@ func newSearch(model Model, options Options) (*search, error) {
 		if _, ok := expander.(Symmetric); options.Symmetry && !ok {
 			return nil, ErrNotSymmetric
 		}
-		w := worker{expander: expander}
-		if options.PartialOrder {
-			reducible, ok := expander.(Reducible)
-			if !ok {
-				return nil, ErrNotReducible
-			}
-			if reducible.ActorCount() > maxReducibleActors {
-				return nil, fmt.Errorf("explore: partial-order reduction supports at most %d actors", maxReducibleActors)
-			}
-			w.reducer = newReducer(reducible, s.width)
-			// Under symmetry the sleeping actors would have to be permuted too.
-			s.useSleepSets = !options.NoSleepSets && !options.Symmetry && reducible.ActorCount() <= maxSleepActors
-		}
-		s.workers = append(s.workers, w)
+		s.workers = append(s.workers, expander)
 	}
 	if options.Checkpoint != nil {
 		if err := s.checkArchivable(); err != nil {
 			return nil, err
 		}
 	}
-	for g := range s.shards {
-		shard := &s.shards[g]
-		shard.table.wide, shard.table.numbered = options.WideFingerprints, s.useSleepSets
-		if options.PartialOrder {
-			shard.nextLevel = map[uint64]struct{}{}
-		}
-		if options.Audit {
-			shard.audit = newCollisionAudit(s.width)
+	if options.Audit {
+		for g := range s.shards {
+			s.shards[g].audit = newCollisionAudit(s.width)
 		}
 	}
 	return s, nil
@@ -212,7 +169,7 @@ func (s *search) canonicalizer(worker int) func([]uint32) {
 	if !s.options.Symmetry {
 		return nil
 	}
-	return s.workers[worker].expander.(Symmetric).Canonical
+	return s.workers[worker].(Symmetric).Canonical
 }
 
 // minGeneratedForCache is the number of generated successors from which a search is large enough to
@@ -225,10 +182,9 @@ func (s *search) emptyBatch(workerIndex, i int) *Batch {
 	b := s.batches[i]
 	if b == nil {
 		b = newBatch(s.width, &s.options, nil)
-		b.useSleepSets, b.needsActors = s.useSleepSets, s.useSleepSets
 		s.batches[i] = b
 	}
-	if b.recent == nil && s.generated >= minGeneratedForCache && s.needsOnlyFingerprints() {
+	if b.recent == nil && s.generated >= minGeneratedForCache && !s.options.Audit {
 		b.recent = new(recentFingerprints)
 	}
 	b.canonical = s.canonicalizer(workerIndex)
@@ -240,7 +196,7 @@ func (s *search) emptyBatch(workerIndex, i int) *Batch {
 func (s *search) insertInitial() {
 	b := s.emptyBatch(0, 0)
 	b.parentID = stateID(noParent)
-	b.addInitial(s.workers[0].expander)
+	b.addInitial(s.workers[0])
 	s.insertAll(s.batches[:1], s.queues[:1])
 }
 
@@ -248,10 +204,7 @@ func (s *search) insertInitial() {
 // resource limits allow. It checks the properties in all states of that depth, even after a limit
 // is reached.
 func (s *search) expandLevel(ctx context.Context) {
-	s.expandBlocks(ctx, s.level, s.options.PartialOrder && !s.options.NoPersistentSets)
-	if s.bound == Unbounded {
-		s.expandBlocks(ctx, s.proviso.takeBlocks(s.width), false)
-	}
+	s.expandBlocks(ctx, s.level)
 	if s.bound == Unbounded && s.options.StopAtViolation && s.hasViolation() {
 		s.bound = StoppedAtViolation
 		s.countFrontier()
@@ -261,14 +214,13 @@ func (s *search) expandLevel(ctx context.Context) {
 
 // expandBlocks generates the successors of the queued states, which are stored in the given blocks.
 // It processes several blocks at a time. In between, it checks the resource limits and writes a
-// checkpoint if one is due. usePersistentSets turns on partial-order reduction with persistent
-// sets.
-func (s *search) expandBlocks(ctx context.Context, blocks []*block, usePersistentSets bool) {
+// checkpoint if one is due.
+func (s *search) expandBlocks(ctx context.Context, blocks []*block) {
 	for from := 0; from < len(blocks); from += roundBlocks {
 		round := blocks[from:min(from+roundBlocks, len(blocks))]
 		if s.bound == Unbounded {
 			distinct, bytes := s.size()
-			s.checkBounds(ctx, Progress{Generated: s.generated, Distinct: distinct, Depth: s.depth, Frontier: s.frontier, Bytes: bytes}, true)
+			s.checkBounds(ctx, Progress{Generated: s.generated, Distinct: distinct, Depth: s.depth, Frontier: s.frontier, Bytes: bytes})
 			s.saveCheckpoint(blocks[from:])
 		}
 		if s.checkpointErr != nil {
@@ -276,18 +228,18 @@ func (s *search) expandBlocks(ctx context.Context, blocks []*block, usePersisten
 		}
 		if len(s.workers) == 1 {
 			for i := range round {
-				s.expandRound(round[i:i+1], s.queues[i:i+1], usePersistentSets)
+				s.expandRound(round[i:i+1], s.queues[i:i+1])
 			}
 		} else {
-			s.expandRound(round, s.queues[:len(round)], usePersistentSets)
+			s.expandRound(round, s.queues[:len(round)])
 		}
 	}
 }
 
 // expandRound expands several blocks of states in parallel, and appends the new successors of
-// round[i] to queues[i]. usePersistentSets turns on partial-order reduction with persistent sets.
-func (s *search) expandRound(round []*block, queues []stateQueue, usePersistentSets bool) {
-	s.runParallel(len(round), func(number, i int) { s.expandBlock(number, s.emptyBatch(number, i), round[i], usePersistentSets) })
+// round[i] to queues[i].
+func (s *search) expandRound(round []*block, queues []stateQueue) {
+	s.runParallel(len(round), func(number, i int) { s.expandBlock(number, s.emptyBatch(number, i), round[i]) })
 	s.insertAll(s.batches[:len(round)], queues)
 	for i, b := range round {
 		s.terminal += s.batches[i].terminal
@@ -296,8 +248,7 @@ func (s *search) expandRound(round []*block, queues []stateQueue, usePersistentS
 				s.discoveries, s.undiscovered = append(s.discoveries, h), s.undiscovered&^h.properties
 			}
 		}
-		s.proviso.collect(s.batches[i], b, s.width)
-		if s.bound == Unbounded && !b.isProviso {
+		if s.bound == Unbounded {
 			s.frontier -= uint64(b.count)
 			s.levelBytes -= b.bytes()
 			queues[i].recycle(b)
@@ -307,16 +258,14 @@ func (s *search) expandRound(round []*block, queues []stateQueue, usePersistentS
 }
 
 // checkBounds reports the search's progress. If the search must end, because it was canceled or
-// reached a resource limit, it records the reason in s.bound. The depth limit ends only a
-// breadth-first search, because only there are all remaining states at least as deep as the current
-// one.
-func (s *search) checkBounds(ctx context.Context, p Progress, breadthFirst bool) {
+// reached a resource limit, it records the reason in s.bound.
+func (s *search) checkBounds(ctx context.Context, p Progress) {
 	o := &s.options
 	s.peakBytes = max(s.peakBytes, p.Bytes)
 	switch {
 	case ctx.Err() != nil:
 		s.bound = Interrupted
-	case o.MaxDepth > 0 && p.Depth >= o.MaxDepth && breadthFirst:
+	case o.MaxDepth > 0 && p.Depth >= o.MaxDepth:
 		s.bound = DepthBound
 	case o.MaxStates > 0 && p.Distinct >= o.MaxStates:
 		s.bound = StatesBound
@@ -342,7 +291,7 @@ func (s *search) size() (distinct, bytes uint64) {
 	distinct = s.countDistinct()
 	for g := range s.shards {
 		shard := &s.shards[g]
-		bytes += shard.sleepRecords.bytes() + shard.table.bytes() + mapOverhead*8*uint64(len(shard.nextLevel)) + shard.parentLinks.bytes()
+		bytes += shard.table.bytes() + shard.parentLinks.bytes()
 		if shard.audit != nil {
 			bytes += shard.audit.bytes()
 		}
@@ -354,11 +303,6 @@ func (s *search) size() (distinct, bytes uint64) {
 	for _, b := range s.batches {
 		if b != nil {
 			bytes += b.bytes()
-		}
-	}
-	for i := range s.workers {
-		if r := s.workers[i].reducer; r != nil {
-			bytes += r.size()
 		}
 	}
 	return distinct, bytes + s.model.Bytes()
@@ -387,45 +331,28 @@ func (s *search) runSerial(jobCount int, runJob func(workerIndex, job int)) {
 
 // expandBlock checks the model's properties in each state of b, on behalf of
 // s.workers[workerIndex]. Unless a resource limit has been reached, it also adds the states'
-// successors to batch. usePersistentSets turns on partial-order reduction with persistent sets.
-func (s *search) expandBlock(workerIndex int, batch *Batch, b *block, usePersistentSets bool) {
-	w := &s.workers[workerIndex]
-	if s.options.PartialOrder {
-		batch.resetProviso(b.count)
-	}
+// successors to batch.
+func (s *search) expandBlock(workerIndex int, batch *Batch, b *block) {
+	expander := s.workers[workerIndex]
 	for i := range b.count {
 		state := b.state(i, s.width)
 		if s.options.Visit != nil {
 			s.options.Visit(state)
 		}
-		if matches := w.expander.Matches(state) & s.undiscovered; matches != 0 {
+		if matches := expander.Matches(state) & s.undiscovered; matches != 0 {
 			batch.discoveries = append(batch.discoveries, discovery{matches, b.ids[i]})
 		}
 		if s.bound != Unbounded {
 			continue
 		}
 		before := batch.count
-		batch.beginParent(i)
-		batch.parentID = b.ids[i]
+		batch.beginParent(b.ids[i])
 		batch.remember(state)
-		var reduced, terminal bool
-		switch {
-		case s.useSleepSets:
-			reduced, terminal = s.expandAwake(w, state, b.ids[i], batch, usePersistentSets, b.isProviso)
-		case usePersistentSets:
-			reduced = w.reducer.expand(state, batch)
-			terminal = batch.count == before
-		default:
-			w.expander.Expand(state, batch)
-			terminal = batch.count == before
-		}
-		if reduced {
-			batch.reduced = append(batch.reduced, uint32(i))
-		}
-		if terminal {
+		expander.Expand(state, batch)
+		if batch.count == before {
 			batch.terminal++
 		}
-		if batch.count-before >= 1<<actorShift {
+		if batch.count-before >= maxIndex {
 			s.overflow.Store(true)
 		}
 	}

@@ -12,7 +12,7 @@ type Stepper struct {
 // state without running a search.
 func NewStepper(model Model) *Stepper {
 	s := &Stepper{expander: model.Expander(), batch: newBatch(model.Width(), &Options{}, nil)}
-	s.batch.keepLabels, s.batch.needsActors = true, true
+	s.batch.keepLabels = true
 	return s
 }
 
@@ -30,24 +30,6 @@ func (s *Stepper) Successors(state []uint32) ([][]uint32, []Label) {
 	s.batch.reset()
 	s.expander.Expand(state, s.batch)
 	return s.copyStates(), slices.Clone(s.batch.labels)
-}
-
-// Footprints returns the footprints of the steps that Successors or ActorSuccessors has last returned. A model's tests can
-// check with them that steps commute if the model calls them independent.
-func (s *Stepper) Footprints() []Footprint { return slices.Clone(s.batch.footprints) }
-
-// ActorSuccessors returns the states that one process of the model, numbered by actor, can reach
-// from the given state in one step. labels[i] identifies the step to states[i]. It serves
-// partial-order reduction, which explores only one process's steps in a state. ok is false if that
-// would be unsound here, or if the model does not support the reduction.
-func (s *Stepper) ActorSuccessors(state []uint32, actor int) (states [][]uint32, labels []Label, ok bool) {
-	reducible, ok := s.expander.(Reducible)
-	if !ok {
-		return nil, nil, false
-	}
-	s.batch.reset()
-	ok = reducible.ExpandActor(state, actor, s.batch)
-	return s.copyStates(), slices.Clone(s.batch.labels), ok
 }
 
 // Canonical returns the representative of state under symmetry reduction. If the model has no

@@ -198,16 +198,6 @@ func (t *fingerprintTable) insert(hash, secondHash uint64) (at int, isNew bool) 
 	}
 }
 
-// insertSuccessor adds the hash of the state b.state(stateIndex) to the table. It returns the index
-// of the slot, which is valid until the next insertion, and whether the hash is new.
-func (t *fingerprintTable) insertSuccessor(b *Batch, stateIndex int) (slot int, isNew bool) {
-	var second uint64
-	if t.wide {
-		second = b.secondHashes[stateIndex]
-	}
-	return t.insert(b.fingerprints[stateIndex], second)
-}
-
 // insertEach inserts 64-bit hashes into the table, and overwrites with 0 each element of hashes
 // that was already present. It appends the indexes of the other elements to newIndexes, and returns
 // the extended slice.

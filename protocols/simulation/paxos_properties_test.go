@@ -1,7 +1,9 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,7 +11,6 @@ import (
 
 	"quorumlab/protocols/paxos"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -66,27 +67,21 @@ func TestPaxosPropertiesOfLeases(t *testing.T) {
 	})
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters, Nodes: []int{3, 5, 4, 2}, Faults: faults,
-		Shape: func(t *rapid.T, run *spec.Run) { driftWithin(t, run, 100_000) },
+		DrawOverrides: drawDrifts,
 	})
 }
 
-// driftWithin adds faults that repeatedly change the rate of every clock, by at most the given
-// number of parts per million.
-func driftWithin(t *rapid.T, run *spec.Run, most int) {
-	for _, node := range run.Cluster.Nodes {
-		for _, at := range []time.Duration{0, 5 * time.Second, 8 * time.Second} {
-			drift := int64(rapid.SampledFrom([]int{-most, most, 0, most / 2}).Draw(t, "drift"))
-			if at == 0 {
-				clock := run.Cluster.Clocks[node.Name]
-				clock.Drift = drift
-				run.Cluster.Clocks[node.Name] = clock
-				continue
-			}
-			run.Timeline = append(run.Timeline, spec.Entry{
-				At: at, Action: spec.ClockFault{Node: spec.Target{Node: node.ID}, Drift: &drift},
-			})
+// drawDrifts returns overrides that repeatedly change the rate of every clock, by at most a tenth.
+func drawDrifts(t *rapid.T, nodes int) (overrides []string) {
+	drift := rapid.SampledFrom([]string{"-10%", "10%", "0%", "5%"})
+	var timeline []string
+	for node := 1; node <= nodes; node++ {
+		overrides = append(overrides, fmt.Sprintf("cluster.clocks.n%d.drift=%s", node, drift.Draw(t, "drift")))
+		for _, at := range []string{"5s", "8s"} {
+			timeline = append(timeline, fmt.Sprintf("{at: %s, clock: n%d, drift: %s}", at, node, drift.Draw(t, "drift")))
 		}
 	}
+	return append(overrides, "timeline=["+strings.Join(timeline, ", ")+"]")
 }
 
 // TestPaxosPropertiesOfFlexibleQuorums checks the properties of TestPaxosProperties for any quorum sizes in

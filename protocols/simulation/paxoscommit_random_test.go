@@ -1,14 +1,13 @@
 package simulation
 
 import (
-	"strconv"
+	"fmt"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols/commit/paxoscommit"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -21,8 +20,8 @@ func TestPaxosCommitRandomBanks(t *testing.T) {
 			"faults": {"0"}, "variant": {"plain", "faster"}, "timeout": {"2", "3", "4", "5"},
 			"snapshot_every": {"0", "1", "5", "50"},
 		},
-		Shape: func(t *rapid.T, run *spec.Run) {
-			run.Parameters["faults"] = strconv.Itoa(rapid.IntRange(0, (len(run.Cluster.Nodes)-1)/2).Draw(t, "faults"))
+		DrawOverrides: func(t *rapid.T, nodes int) []string {
+			return []string{fmt.Sprint("parameters.faults=", rapid.IntRange(0, (nodes-1)/2).Draw(t, "faults"))}
 		},
 	})
 }

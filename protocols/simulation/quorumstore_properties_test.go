@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -10,7 +11,6 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -38,10 +38,8 @@ func register(faults ...sim.FaultClass) labtest.Space {
 		Faults:   faults,
 		Liveness: 12 * time.Second,
 		// A retry at another node is another write of the same value.
-		Shape: func(_ *rapid.T, run *spec.Run) {
-			for i := range run.Clients {
-				run.Clients[i].Nodes = run.Clients[i].Nodes[:1]
-			}
+		DrawOverrides: func(t *rapid.T, _ int) []string {
+			return []string{fmt.Sprintf("clients=[{count: %d, timeout: 500ms, retry: []}]", rapid.IntRange(1, 4).Draw(t, "clients"))}
 		},
 	}
 }

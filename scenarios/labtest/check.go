@@ -16,7 +16,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
 	"quorumlab/sim/watchdog"
@@ -47,9 +46,9 @@ type Space struct {
 	Bank bool
 	// DrawRequest, if not nil, takes the place of the protocol's Service.Draw, so that rapid shrinks the requests too.
 	DrawRequest func(t *rapid.T, number int) protocols.Command
-	// Shape, if not nil, modifies each run before its random faults and operations are generated.
-	// Faults that it schedules are kept.
-	Shape func(t *rapid.T, run *spec.Run)
+	// DrawOverrides, if not nil, returns changes to the scenario of a run with the given number of nodes, before its random faults
+	// and operations are generated. Each has the form path=value, as for --set. The faults of a timeline that they set are kept.
+	DrawOverrides func(t *rapid.T, nodes int) []string
 }
 
 // Check is a property-based test of a protocol, built on pgregory.net/rapid. It generates random

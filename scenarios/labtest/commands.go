@@ -37,7 +37,7 @@ func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 // Explore model-checks the protocol, like the command `check`, and fails the test if a property is
 // violated. Each of the bounds has the form name=value, such as "crashes=2", and overrides the
 // protocol's default.
-func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) *explore.Result {
+func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) {
 	t.Helper()
 	defer watchdog.InTest(&protocol)()
 	worlds, err := newLab(t, protocol).ProtocolModels("")
@@ -50,7 +50,6 @@ func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) *explore
 		command := strings.Join(append([]string{"check " + protocol.Name}, bounds...), " --set ")
 		t.Fatalf("violated: %s\nto see a shortest counterexample, run: %s", strings.Join(result.FailedProperties(), ", "), command)
 	}
-	return result
 }
 
 // Mutants does mutation testing, like the command `sweep --mutants`. A protocol declares deliberate

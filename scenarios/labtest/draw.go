@@ -29,11 +29,19 @@ const (
 // same that `quorumlab sweep`, the command for randomized testing, would generate for the given
 // seed.
 func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, error) {
-	scenario, err := p.lab.Parse("drawn.yaml", strings.NewReader(p.space.drawDocument(t)))
+	document, nodes := p.space.drawDocument(t)
+	var overrides []string
+	if p.space.DrawOverrides != nil {
+		overrides = p.space.DrawOverrides(t, nodes)
+	}
+	scenario, err := p.lab.Parse("drawn.yaml", strings.NewReader(document), overrides...)
 	if err != nil {
 		return nil, err
 	}
 	run := &scenario.Runs[0]
+	for _, node := range run.Cluster.Nodes {
+		run.Timeline = append(run.Timeline, spec.Entry{At: faultsEnd, Action: spec.Restart{Node: spec.Target{Node: node.ID}}})
+	}
 	run.Expect.Properties = maps.Clone(p.space.Expect)
 	// The limit on progress depends on the tick, so configuration edits are left out.
 	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(p.space.Faults), func(kind sim.FaultClass) bool {
@@ -43,21 +51,18 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 		node := rapid.Map(rapid.SampledFrom(run.Cluster.Nodes), func(n spec.Node) protocols.NodeID { return n.ID })
 		run.Cluster.Members = rapid.SliceOfNDistinct(node, 1, len(run.Cluster.Nodes), rapid.ID).Draw(t, "members")
 	}
-	if p.space.Shape != nil {
-		p.space.Shape(t, run)
-	}
 	if fitting := swarm.FittingPatterns(run, p.space.Protocol); len(fitting) > 0 && len(run.Swarm.Faults) > 0 {
 		// Most runs keep independent faults, and a failing one shrinks towards those.
 		if rapid.IntRange(0, 3).Draw(t, "faults") == 3 {
 			run.Swarm.Patterns = rapid.SliceOfNDistinct(rapid.SampledFrom(fitting), 1, 2, rapid.ID).Draw(t, "patterns")
 		}
 	}
-	shaped := run.Timeline
+	scripted := run.Timeline
 	*run = p.lab.Swarm(*run, seed)
 	run.Timeline = append(slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool {
 		_, isPermanent := e.Action.(spec.Core) // A Core entry would leave nodes down or cut off
 		return isPermanent
-	}), shaped...)
+	}), scripted...)
 	if p.space.DrawRequest != nil {
 		service := *run.Service
 		service.Draw = func(number int, _ func(int) int) protocols.Command { return p.space.DrawRequest(t, number) }
@@ -69,7 +74,7 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 
 // drawDocument generates the YAML text of a random scenario for a property-based test: its
 // parameters, cluster, disks, clocks, links, clients and workload. s limits what may be generated.
-func (s *Space) drawDocument(t *rapid.T) string {
+func (s *Space) drawDocument(t *rapid.T) (document string, nodes int) {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	number := func(what string, low, high int) int { return rapid.IntRange(low, high).Draw(t, what) }
@@ -103,11 +108,10 @@ func (s *Space) drawDocument(t *rapid.T) string {
 	line("workload: {random: {from: 1s, until: %v, %s}}", clientsEnd, work)
 	line("until: %v\ndeadline: 500ms", until)
 	line("swarm: {faults: [crash], from: %v, until: %v, last: [10ms, 2s], down: %d}", faultsStart, faultsEnd, nodes)
-	line("timeline: [{at: %v, restart: all}]", faultsEnd)
 	if s.Liveness > 0 {
 		line("liveness: {within: %v}", s.Liveness)
 	}
-	return b.String()
+	return b.String(), nodes
 }
 
 // drawBankWorkload generates, as YAML, a random rate, set of accounts and mix of operations for

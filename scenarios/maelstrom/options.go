@@ -121,8 +121,6 @@ func (o *Options) validateCombination(given func(option string) bool) error {
 	switch {
 	case given("key-count") && w.Model == nil && w.Name != workloads.Registers && w.Name != "kafka":
 		return errorWithHint("leave it out", "--key-count: the workload %s has no keys", w.Name)
-	case given("refine"):
-		return errorWithHint("leave it out", "--refine compares Zab with its specification, and does not apply to --bin")
 	case given("nodes") && given("node-count"):
 		return errorWithHint("leave one out", "--nodes cannot be combined with --node-count")
 	case given("topology") && w.Name != workloads.Broadcast:

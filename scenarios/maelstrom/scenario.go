@@ -2,6 +2,7 @@ package maelstrom
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/property"
+	"quorumlab/protocols/external"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -20,15 +22,39 @@ import (
 // service would otherwise keep time from advancing.
 const minLatency = 500 * time.Microsecond
 
-// Scenario returns the scenario that tests the program in the file bin. o must be valid. log is as in
-// spec.Program, and each override has the form path=value.
-func (o *Options) Scenario(r *runner.Runner, bin string, log bool, overrides ...string) (*spec.Scenario, error) {
-	return r.Parse("--bin", strings.NewReader(o.document(bin, log).YAML()), overrides...)
+// Scenario returns the scenario that tests the program in the file bin. o must be valid.
+// Each override has the form path=value.
+func (o *Options) Scenario(r *runner.Runner, bin string, overrides ...string) (*spec.Scenario, error) {
+	return r.Parse("--bin", strings.NewReader(o.document(bin).YAML()), overrides...)
+}
+
+// SaveScenario writes a result of Options.Scenario to the named file, and creates its folder. The program's path in the
+// file is absolute, because a relative one would start from that folder.
+func SaveScenario(scenario *spec.Scenario, file string) error {
+	folder := filepath.Dir(file)
+	if err := os.MkdirAll(folder, 0o777); err != nil {
+		return err
+	}
+	saved := *scenario
+	saved.Runs = slices.Clone(scenario.Runs)
+	for i, run := range saved.Runs {
+		if run.Program == nil || external.IsBuiltin(run.Program.Path) { // An override may have replaced the program.
+			continue
+		}
+		program := *run.Program
+		path, err := filepath.Abs(program.Path)
+		if err != nil {
+			return err
+		}
+		program.Path = path
+		saved.Runs[i].Program = &program
+	}
+	return os.WriteFile(file, []byte(saved.YAML()), 0o666)
 }
 
 // document has only the keys that the options determine. The decoder derives the rest, such as the
 // node of each client, after the overrides have been applied.
-func (o *Options) document(bin string, log bool) spec.Mapping {
+func (o *Options) document(bin string) spec.Mapping {
 	w, names, limit := workloads.ByName(o.Workload), o.nodeNames(), o.TimeLimit
 	timeout, mix := 5*time.Second, spec.Mapping{"read", 1, "write", 1}
 	if w.Name == workloads.Registers {
@@ -50,7 +76,7 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 		spec.Mapping{
 			"program", bin, "workload", w.Name, "topology", o.Topology, "time-limit", limit,
 			"max-txn-length", o.MaxTxnLength, "max-writes-per-key", o.MaxWritesPerKey,
-			"disk", o.Disk, "streams", o.Streams, "no-services", o.NoServices, "log", log,
+			"disk", o.Disk, "streams", o.Streams, "no-services", o.NoServices,
 			"allow", o.Allow, "forbid", o.Forbid,
 		},
 		"cluster",

@@ -138,7 +138,6 @@ func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 		}
 		depth := search(explore.Options{Workers: 1}, nil)
 		search(explore.Options{Workers: 2}, nil)
-		search(explore.Options{Workers: 2, PartialOrder: true}, nil)
 		var kept bytes.Buffer
 		search(explore.Options{Workers: 1, MaxDepth: depth - 1, Checkpoint: &explore.CheckpointOptions{
 			IsDue: func() bool { return false }, Write: func(write func(io.Writer) error) error { return write(&kept) },

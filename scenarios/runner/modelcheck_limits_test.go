@@ -40,9 +40,9 @@ func TestLimitsHideNothing(t *testing.T) {
 		}
 		limited := maps.Clone(test.set)
 		maps.Copy(limited, test.limit)
-		whole, parts := searchAndRecord(t, unlimitedModel(t, test.protocol, "", test.set), nodes, false, false)
+		whole, parts := searchAndRecord(t, unlimitedModel(t, test.protocol, "", test.set), nodes)
 		model := unlimitedModel(t, test.protocol, "", limited)
-		less, fewer := searchAndRecord(t, model, nodes, false, false)
+		less, fewer := searchAndRecord(t, model, nodes)
 		if less.Distinct >= whole.Distinct {
 			t.Errorf("%s %v %v: %d states, without limits %d", test.protocol, test.set, test.limit, less.Distinct, whole.Distinct)
 		}
@@ -189,4 +189,22 @@ func heapBytes() uint64 {
 	var now runtime.MemStats
 	runtime.ReadMemStats(&now)
 	return now.HeapAlloc
+}
+
+// searchAndRecord searches a model, and returns the result and the visited parts of states, each as a node's index, or -1 for
+// the history, and an interned number. In a state the nodes come first, and the history is the third word from the end.
+func searchAndRecord(t *testing.T, m explore.Model, nodes int) (*explore.Result, map[[2]int]bool) {
+	t.Helper()
+	parts := map[[2]int]bool{}
+	record := func(words []uint32) {
+		for i, word := range words[:nodes] {
+			parts[[2]int{i, int(word)}] = true
+		}
+		parts[[2]int{-1, int(words[len(words)-3])}] = true
+	}
+	r, err := explore.Run(t.Context(), m, explore.Options{Workers: 1, Audit: true, Visit: record})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r, parts
 }

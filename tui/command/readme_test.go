@@ -24,40 +24,37 @@ func readme(t *testing.T) string {
 }
 
 // TestReadmePictures runs the command that is the title of each picture in reports/README.md, and with -update
-// stores the result. The animation must be identical. Of a plot only the text is compared, because
+// stores the result. Of a plot only the text is compared, because
 // its curves change with every detail of a protocol.
 func TestReadmePictures(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../reports/README.md")
 	pictures := regexp.MustCompile(`<img src="(\S+)" .* title="quorumlab (.*)">`).FindAllStringSubmatch(string(text), -1)
-	if err != nil || len(pictures) != 2 {
+	if err != nil || len(pictures) == 0 {
 		t.Fatalf("reports/README.md has %d pictures (%v)", len(pictures), err)
 	}
 	words := func(svg string) string {
 		return regexp.MustCompile(`<[^>]*>|#[0-9a-f]{8}|\s`).ReplaceAllString(svg, "")
 	}
 	for _, picture := range pictures {
-		file, args, folder := "../../reports/"+picture[1], strings.Fields(picture[2]), t.TempDir()
-		if args[0] == "report" && !effort.Long() && !*update { // Making the picture of a report takes most of a minute.
+		if !effort.Long() && !*update { // Making the picture of a report takes most of a minute.
 			continue
-		} else if args[0] == "report" {
-			args = append(args, "--out", folder)
 		}
-		made, stderr, code := quorumlab(t, args...)
-		if code != cli.ExitOK {
-			t.Fatalf("%s: exit code %d: %s", picture[2], code, stderr)
+		file, folder := "../../reports/"+picture[1], t.TempDir()
+		_, stderr, code := quorumlab(t, append(strings.Fields(picture[2]), "--out", folder)...)
+		written, err := os.ReadFile(filepath.Join(folder, filepath.Base(file)))
+		if code != cli.ExitOK || err != nil {
+			t.Fatalf("%s: exit code %d, %v: %s", picture[2], code, err, stderr)
 		}
-		if written, err := os.ReadFile(filepath.Join(folder, filepath.Base(file))); err == nil {
-			made = string(written)
-			checkStepCommands(t, folder) // a report takes seconds, so two tests share this one
-		}
+		made := string(written)
+		checkStepCommands(t, folder) // a report takes seconds, so two tests share this one
 		if *update {
 			if err := os.WriteFile(file, []byte(made), 0o666); err != nil {
 				t.Fatal(err)
 			}
 		}
 		kept, err := os.ReadFile(file)
-		if isCurrent := string(kept) == made || args[0] == "report" && words(string(kept)) == words(made); !isCurrent || words(made) == "" {
+		if words(string(kept)) != words(made) || words(made) == "" {
 			t.Errorf("%s is not what `%s` makes (%v): go test ./tui/command -run Readme -update", file, picture[2], err)
 		}
 	}

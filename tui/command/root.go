@@ -32,6 +32,31 @@ func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Comman
 			"A mutant is a protocol with one bug planted on purpose, to show that the checks find it.\n\n" + cli.ExitCodesHelp,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { env.Command = cmd },
 	}
-	simulating := labcmd.Commands(env, clustercmd.NewBenchKV(env))
-	return cli.NewRoot(root, s, slices.Concat(simulating, challengecmd.Commands(env), clustercmd.Commands(env))...), nil
+	commands := slices.Concat(labcmd.Commands(env), challengecmd.Commands(env), clustercmd.Commands(env))
+	cli.NewRoot(root, s, commands...)
+	groupCommands(root)
+	return root, nil
+}
+
+// commandGroups lists the commands by the four uses that the README describes. Help shows the others after them.
+var commandGroups = []struct {
+	title string
+	names []string
+}{
+	{"Step through a protocol:", []string{"step", "run", "ask", "challenge", "site", "export", "course", "grade"}},
+	{"Compare CAP and BASE:", []string{"report", "linearize"}},
+	{"Test a protocol:", []string{"sweep", "check", "shrink", "replay", "test", "build", "torture"}},
+	{"Run a real cluster:", []string{"cluster", "serve", "kv", "recipe", "data", "bench"}},
+}
+
+// groupCommands makes the help of root list its commands by commandGroups.
+func groupCommands(root *cobra.Command) {
+	for _, group := range commandGroups {
+		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
+		for _, cmd := range root.Commands() {
+			if slices.Contains(group.names, cmd.Name()) {
+				cmd.GroupID = group.title
+			}
+		}
+	}
 }

@@ -94,7 +94,7 @@ func (x *expander) expandClockTick() bool {
 	first := max(1, budgetUsed(x.current[len(x.current)-1], usedIdle)) // With round-robin clocks, this field holds the node whose turn it is.
 	for i := range x.nodeCount {
 		id := protocols.NodeID((first-1+i)%x.nodeCount + 1)
-		if len(x.node(id).Timers) == 0 || id == x.frozenNode {
+		if len(x.node(id).Timers) == 0 {
 			continue
 		}
 		s := x.beginStep()

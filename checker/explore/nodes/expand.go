@@ -32,13 +32,8 @@ const (
 type mutableState struct {
 	m     *Model
 	words []uint32
-	// skipChecks leaves the client history and the state of the invariant checkers unchanged.
-	skipChecks bool
 	// instantFsync makes fsyncs complete within the step that starts them.
 	instantFsync bool
-	// isOrderDependent is set if partial-order reduction must not explore this step ahead of those
-	// of other nodes and clients, for example because it sends to a node that is down.
-	isOrderDependent bool
 	// upNodes has bit i set if node i+1 is up.
 	upNodes uint32
 	// timerClasses is a bit set of the timers that fired, were set or were canceled in this step.
@@ -97,10 +92,9 @@ func (s *mutableState) budgets() *uint32 { return &s.words[len(s.words)-1] }
 // recordEntry appends the invocation or the return of a client's operation to the history of
 // operations that this state holds. Requests for membership changes are not recorded.
 func (s *mutableState) recordEntry(e historyEntry) {
-	if s.skipChecks || int(e.client) == s.m.operator {
+	if int(e.client) == s.m.operator {
 		return
 	}
-	s.isOrderDependent = s.isOrderDependent || s.m.config.Limits.InstantCalls && s.m.clientCount() > 1
 	before := *s.history()
 	*s.history() = s.m.historyCache.GetOrCompute(before, s.m.entries.Intern(e), func() uint32 { return s.m.appendEntry(before, e) })
 }
@@ -123,7 +117,6 @@ func (s *mutableState) apply(node protocols.NodeID, o *transition) {
 		}
 		a, b := min(node, to), max(node, to)
 		at := s.m.linkIndex(a, b)
-		s.isOrderDependent = s.isOrderDependent || !s.isUp(to)
 		s.words[at] = s.m.linkAfterSend(s.words[at], linkEvent{
 			kind: sendMessage, direction: direction, message: o.send(i).message(), up: s.upPair(a, b), cut: s.isCut(a, b),
 		})
@@ -139,16 +132,12 @@ func (s *mutableState) apply(node protocols.NodeID, o *transition) {
 	if o.hits&bitPanic != 0 {
 		s.upNodes &^= 1 << (node - 1)
 	}
-	s.isOrderDependent = s.isOrderDependent || o.hits&bitPanic != 0 || o.becameLeader && s.m.checksDurability || o.committed && s.m.isCommitProtocol
 }
 
 // updateMonitor lets the invariant checkers see o, the result of a node handling one input, and
 // stores their new state. It also records any violation that was detected during the handling
 // itself, such as a panic.
 func (s *mutableState) updateMonitor(o *transition) {
-	if s.skipChecks {
-		return
-	}
 	*s.monitor() = s.m.advanceMonitor(*s.monitor(), o.observation)
 	if o.rareEffects != nil && !o.violation.IsZero() {
 		*s.monitor() = s.m.addViolation(*s.monitor(), o.hits, o.violation)
@@ -172,15 +161,6 @@ type expander struct {
 	// upNodes is the set of running nodes, and blockedNodes the set of those that get no input until
 	// their fsync completes. Node i+1 is bit i.
 	upNodes, blockedNodes uint32
-	// testingActor is true while partial-order reduction tests whether it suffices to explore the
-	// steps of just one actor (a node or a client) in the current state.
-	testingActor bool
-	// onlyNode restricts the expansion to the steps of one node, and frozenNode leaves out the steps
-	// of one node. Both are 0 except during partial-order reduction.
-	onlyNode, frozenNode protocols.NodeID
-	// affectsActor is true once partial-order reduction has found that exploring only the steps of
-	// the actor (a node or a client) under test would not suffice.
-	affectsActor bool
 	// inWarmUp is true while the model runs the cluster from boot to the state where the search
 	// starts. The limits on faults and timers (budgets) do not apply then.
 	inWarmUp bool
@@ -235,7 +215,7 @@ func (x *expander) Matches(state []uint32) uint64 {
 // beginStep starts a new successor as a copy of the state that is being expanded. It returns the
 // copy, for the caller to modify.
 func (x *expander) beginStep() *mutableState {
-	x.next = mutableState{m: x.Model, words: x.batch.Reserve(), skipChecks: x.frozenNode != 0, instantFsync: x.fsyncsAreInstant(), upNodes: x.upNodes}
+	x.next = mutableState{m: x.Model, words: x.batch.Reserve(), instantFsync: x.fsyncsAreInstant(), upNodes: x.upNodes}
 	copy(x.next.words, x.current)
 	return &x.next
 }
@@ -245,13 +225,6 @@ func (x *expander) beginStep() *mutableState {
 // the sender, the receiver and the message ID.
 func (x *expander) finishStep(kind, a, b int, c uint32) {
 	x.hasRoutineStep = x.hasRoutineStep || kinds[kind].isRoutine
-	switch {
-	case x.frozenNode != 0:
-		x.checkAffectsFrozen()
-	case x.next.isOrderDependent && x.testingActor:
-		x.affectsActor = true
-	}
-	x.declareActor(kind, a, b)
 	if x.config.CheckLiveness {
 		x.batch.SetDischarged(x.next.timerClasses | x.classOf(kind, a, b))
 	}
@@ -415,9 +388,6 @@ func (x *expander) expandLink(a, b protocols.NodeID) {
 		if word&(linkInFlight<<direction) == 0 {
 			continue
 		}
-		if to == x.frozenNode || x.onlyNode != 0 && to != x.onlyNode {
-			continue // Partial-order reduction does not ask about this receiver.
-		}
 		if x.upNodes>>(to-1)&1 == 0 && !x.dropsForCrashedNodes() {
 			continue // A datagram can wait for the restart, and a stream to a crashed node is empty.
 		}
@@ -431,7 +401,7 @@ func (x *expander) expandLink(a, b protocols.NodeID) {
 			x.expandDatagrams(at, from, to, direction)
 		}
 	}
-	if word&linkEstablished != 0 && x.onlyNode == 0 && x.hasBudget(usedBreaks, x.budgets.Breaks) {
+	if word&linkEstablished != 0 && x.hasBudget(usedBreaks, x.budgets.Breaks) {
 		x.expandBreaks(at, a, b)
 	}
 }
@@ -457,7 +427,6 @@ func (x *expander) expandDatagrams(linkAt int, sender, receiver protocols.NodeID
 // one for each choice of how many packets still arrive in each direction. linkAt is the index of
 // the nodes' link in the state vector.
 func (x *expander) expandBreaks(linkAt int, a, b protocols.NodeID) {
-	x.affectsActor = x.affectsActor || x.frozenNode == a || x.frozenNode == b
 	p := x.linkOf(x.current[linkAt])
 	forward, backward := p.inFlight(0), p.inFlight(1)
 	if (&mutableState{m: x.Model, words: x.current}).isCut(a, b) {

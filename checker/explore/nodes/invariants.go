@@ -340,21 +340,16 @@ func (m *Model) addViolation(monitorID uint32, violatedBits uint64, violation i1
 // observeCrash tells the invariant checkers that a node has crashed, so that they no longer count
 // it as the holder of a distributed lock. It does nothing if no invariant tracks such locks.
 func (s *mutableState) observeCrash(node protocols.NodeID) {
-	if !s.skipChecks && s.m.emptySet.UsesNote(protocols.LockAcquired) {
+	if s.m.emptySet.UsesNote(protocols.LockAcquired) {
 		*s.monitor() = s.m.advanceMonitor(*s.monitor(), s.m.internObservation(&observation{Stopped: node}))
 	}
 }
 
-// observeAcknowledgement tells the invariant checkers that a client's request has succeeded. The
-// durability invariant depends on whether that happens before or after a leader is elected, so
-// partial-order reduction must explore both orders.
+// observeAcknowledgement tells the invariant checkers that a client's request has succeeded.
 func (s *mutableState) observeAcknowledgement(client int, request uint8) {
-	s.isOrderDependent = true
-	if !s.skipChecks {
-		c := &s.m.config.Clients[client]
-		o := newAcknowledgement(c.id, c.requestNumber(int(request)), c.Commands[request-1])
-		*s.monitor() = s.m.advanceMonitor(*s.monitor(), s.m.internObservation(o))
-	}
+	c := &s.m.config.Clients[client]
+	o := newAcknowledgement(c.id, c.requestNumber(int(request)), c.Commands[request-1])
+	*s.monitor() = s.m.advanceMonitor(*s.monitor(), s.m.internObservation(o))
 }
 
 // newAcknowledgement returns the event that tells the invariant checkers that a client's request

@@ -20,8 +20,7 @@ import (
 // same reason, datagrams are dropped only if that lets an idle timer fire.
 //
 // AdvisoryFirst is a bound, because only one arrival order of an election's votes is explored. No
-// safety proof depends on who wins, but the log that the winner has does matter. With this limit
-// partial-order reduction skips nothing, since the messages in flight decide which step is next.
+// safety proof depends on who wins, but the log that the winner has does matter.
 //
 // BlockOnFsync is a bound, because a node gets no input while its disk is busy. Once the crash
 // budget is used up, an fsync completes within the step that starts it. Nothing else could happen
@@ -143,7 +142,7 @@ func (x *expander) expandTimers() {
 		return
 	}
 	for _, id := range x.ids {
-		if !x.isBlocked(id) && id != x.frozenNode {
+		if !x.isBlocked(id) {
 			x.expandNodeTimers(id, field)
 		}
 	}

@@ -248,3 +248,12 @@ func (p *linkState) inFlight(direction int) int {
 	}
 	return len(queue)
 }
+
+// directionTo returns which of a link's two queues holds the packets from peer to node: 0 if peer
+// has the lower ID, and 1 otherwise.
+func directionTo(node, peer protocols.NodeID) int {
+	if node > peer {
+		return 0
+	}
+	return 1
+}

@@ -172,9 +172,7 @@ func (x *expander) expandIdle() {
 	switch {
 	case !x.config.RoundRobinClocks:
 		for _, id := range x.ids {
-			if id != x.frozenNode {
-				x.expandIdleTimers(id)
-			}
+			x.expandIdleTimers(id)
 		}
 	case x.expandClientTimeouts() || x.expandClockTick():
 		return

@@ -85,12 +85,11 @@ type Model struct {
 	linkTransitions intern.Arena[linkTransition]
 	// transitionCache remembers the transition that a node's state and an input lead to. The caches
 	// below are similar. The comment beside each gives its key and, after the arrow, its value.
-	transitionCache  intern.Memo
-	linkCache        intern.Memo // link, link event → link transition
-	sendCache        intern.Memo // link, send event → link
-	monitorCache     intern.Memo // monitor, observation → monitor
-	abstractionCache intern.Memo // link, direction → link with a placeholder for the packets
-	historyCache     intern.Memo // history, entry → history
+	transitionCache intern.Memo
+	linkCache       intern.Memo // link, link event → link transition
+	sendCache       intern.Memo // link, send event → link
+	monitorCache    intern.Memo // monitor, observation → monitor
+	historyCache    intern.Memo // history, entry → history
 	// resourceCache maps a node's state and a query about its part in transactions to the answer.
 	resourceCache intern.Memo
 	tickCache     intern.Memo // node, whether its clock runs slow → node after a tick
@@ -164,7 +163,7 @@ func New(config Config) (*Model, error) {
 		checksDurability: protocol.HasInvariant("durability"), isCommitProtocol: protocol.HasInvariant("ac3"), checksLocks: protocol.HasInvariant("in-doubt-locks"),
 		checksExecution: protocol.HasInvariant("snapshot") || protocol.HasInvariant("exactly-once"), predicates: predicatesOf(&protocol.Lab),
 	}
-	// Without advisory messages the limit has no effect, and partial-order reduction can ignore it.
+	// Without advisory messages the limit has no effect.
 	m.config.Limits.AdvisoryFirst = config.Limits.FixedDeliveryOrder || config.Limits.AdvisoryFirst && slices.ContainsFunc(protocol.Types.Values(), func(value any) bool {
 		_, ok := value.(protocols.Advisory)
 		return ok
@@ -254,7 +253,7 @@ func (m *Model) Bytes() uint64 {
 	for _, part := range []interface{ Bytes() uint64 }{
 		&m.nodeStates, &m.disks, &m.timers, &m.messages, &m.replies, &m.linkStates, &m.clients, &m.histories, &m.observations, &m.monitors,
 		&m.values, &m.entries, &m.transactions, &m.transitions, &m.linkTransitions,
-		&m.transitionCache, &m.linkCache, &m.sendCache, &m.monitorCache, &m.historyCache, &m.abstractionCache, &m.resourceCache, &m.tickCache,
+		&m.transitionCache, &m.linkCache, &m.sendCache, &m.monitorCache, &m.historyCache, &m.resourceCache, &m.tickCache,
 	} {
 		sum += part.Bytes()
 	}

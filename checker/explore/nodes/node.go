@@ -67,9 +67,7 @@ type rareEffects struct {
 	// not fsynced, or deviated from the protocol's specification.
 	violation i18n.Message
 	// hits is a bit set of the properties that this failure violates.
-	hits         uint64
-	becameLeader bool // the node announced that it is the leader
-	committed    bool // the node decided to commit a transaction
+	hits uint64
 	// timers has a bit for each timer that fired, was set or was canceled, for the fairness
 	// constraints of the liveness check.
 	timers uint64
@@ -80,7 +78,7 @@ type rareEffects struct {
 // isEmpty reports whether none of these uncommon results of a node's transition, such as replies
 // and violations, is present.
 func (r *rareEffects) isEmpty() bool {
-	return len(r.sends) == 0 && len(r.replies) == 0 && r.violation.IsZero() && r.hits == 0 && !r.becameLeader && !r.committed && r.timers == 0
+	return len(r.sends) == 0 && len(r.replies) == 0 && r.violation.IsZero() && r.hits == 0 && r.timers == 0
 }
 
 // packedSend is an outgoing message in one uint32. The low input.DetailBits bits hold the ID of
@@ -374,8 +372,6 @@ func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emi
 			o.replies = append(o.replies, reply{e.Client, e.Request, m.internReply(e)})
 		case protocols.Note:
 			emitted = append(emitted, e)
-			o.becameLeader = o.becameLeader || e.Kind == protocols.Leading
-			o.committed = o.committed || e.Kind == protocols.Decided && e.Text == protocols.Commit
 		}
 	}
 	m.checkRefinement(c, event, effects, o)

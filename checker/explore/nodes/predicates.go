@@ -13,7 +13,7 @@ import (
 )
 
 // A predicate sees all nodes at once, so it can tell apart states that no other property can. A model with
-// predicates therefore has no partial-order reduction, and makes a step of every fsync. The other reductions lose no
+// predicates therefore makes a step of every fsync. The other reductions lose no
 // state of the nodes, and the Limits that do are listed among the bounds.
 
 // maxProperties is the number of bits in the result of Expander.Matches.

@@ -41,8 +41,8 @@ func (x reorderedExpander) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// TestOrders checks that no count or verdict depends on the order of successors, the number of
-// workers or the kind of search.
+// TestOrders checks that no count or verdict depends on the order of successors or the number of
+// workers.
 func TestOrders(t *testing.T) {
 	backwards := func(n int) []int {
 		var order []int
@@ -70,14 +70,6 @@ func TestOrders(t *testing.T) {
 			if got := summarize(r); got != want {
 				t.Errorf("%s, order %d: %s, want %s", entry.Name, i, got, want)
 			}
-		}
-		r, err := explore.RunDepthFirst(context.Background(), model, explore.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Depth = mustExplore(t, entry.Name, set, explore.Options{Workers: 2, WideFingerprints: true}).Depth
-		if got := summarize(r); got != want {
-			t.Errorf("%s, depth first: %s, want %s", entry.Name, got, want)
 		}
 	}
 }

@@ -31,11 +31,6 @@ func (s *packedModel) Initial(b *explore.Batch) {
 	b.Add(0)
 }
 
-// Project implements explore.Reducible, and does nothing. In other models, partial-order reduction
-// looks ahead from a state, and first calls Project to simplify that state. Models that embed
-// packedModel need no such look-ahead.
-func (s *packedModel) Project([]uint32, int) {}
-
 // decisionProperties returns the properties of the transaction commit models: no resource manager
 // commits while another aborts (TCConsistent), all can commit, and all can abort.
 func decisionProperties() []explore.Property {

@@ -14,11 +14,6 @@ import (
 // In the state vector, it uses one uint32 for each acceptor's variables and messages, and one for
 // the leaders' messages. This suffices because an acceptor sends one 1b message per ballot, and a
 // ballot has one value.
-//
-// Partial-order reduction treats each acceptor and leader as a process (actor). An acceptor's
-// process number is its index in the state vector. Messages 1a and 2a affect the acceptors that
-// have not promised a later ballot, 1b affects a leader that has not yet proposed, and 2b affects
-// the learners.
 type paxosInstance struct {
 	acceptors, ballots int
 	// values holds the names of the values.
@@ -31,11 +26,6 @@ type paxosInstance struct {
 	instanceCount int
 	// leadersWord is the position in the state vector of the 1a and 2a messages.
 	leadersWord int
-	// leaderActorBase is the process number, for partial-order reduction, of the leader of ballot
-	// 0. The leader of ballot b has the number leaderActorBase+b.
-	leaderActorBase int
-	// learners is a bit mask of the processes that wait for 2b messages from a quorum.
-	learners uint32
 	// isPaxosCommit is true in an instance of Paxos Commit. Ballot 0 then belongs to the resource
 	// manager, and a leader that is free to choose proposes "aborted".
 	isPaxosCommit bool
@@ -91,8 +81,7 @@ func splitPaxosLabel(label explore.Label) (instance, ballot, acceptorOrValue int
 
 // newPaxosInstance returns the model of one instance of single-decree Paxos. The parameters p give
 // its acceptors, ballots and quorums, and the second argument names the values that can be
-// proposed. The caller must still set where the instance's variables lie in the encoded state, and
-// which process numbers it uses.
+// proposed. The caller must still set where the instance's variables lie in the encoded state.
 func newPaxosInstance(p explore.Values, values []string) paxosInstance {
 	acceptors := p.Int("acceptors")
 	return paxosInstance{acceptors: acceptors, ballots: p.Int("ballots"), values: values, quorums: quorums(acceptors, p["quorums"] == "minimal")}
@@ -135,19 +124,6 @@ func (s *paxosInstance) voters(state []uint32, ballot int) (set uint32) {
 // isMajority reports whether the bit mask set contains a majority of the acceptors.
 func (s *paxosInstance) isMajority(set uint32) bool { return bits.OnesCount32(set) > s.acceptors/2 }
 
-// acceptorsBelow returns the set of acceptors that have promised only ballots lower than the given
-// one. Both results are bit masks of that set. In byAcceptor, bit i stands for acceptor i. In
-// byActor, bit i stands for process i of the whole model, as partial-order reduction numbers the
-// processes.
-func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (byAcceptor, byActor uint32) {
-	for a := range s.acceptors {
-		if s.maxBal(state, a) < ballot {
-			byAcceptor, byActor = byAcceptor|1<<a, byActor|1<<s.word(a)
-		}
-	}
-	return byAcceptor, byActor
-}
-
 // addWithWord adds to the buffer b a successor that is a copy of state, with the element at index
 // replaced by newValue. label identifies the transition.
 func addWithWord(b *explore.Batch, state []uint32, index int, newValue uint32, label explore.Label) {
@@ -160,20 +136,12 @@ func addWithWord(b *explore.Batch, state []uint32, index int, newValue uint32, l
 // expandLeader adds to the buffer b the successor states in which the leader of a ballot sends its
 // 1a (prepare) or 2a (accept) message.
 func (s *paxosInstance) expandLeader(state []uint32, ballot int, b *explore.Batch) {
-	var asks, proposes uint32 // the actors that Phase1a and Phase2a affect
-	if b.NeedsActors() {
-		if _, proposes = s.acceptorsBelow(state, ballot+1); !s.hasSent1a(state, ballot) {
-			_, asks = s.acceptorsBelow(state, ballot)
-		}
-	}
-	b.SetActor(s.leaderActorBase+ballot, asks)
 	addWithWord(b, state, s.leadersWord, state[s.leadersWord]|1<<(msg1aShift+ballot), s.label(phase1a, ballot, 0))
 	if s.msg2a(state, ballot) != 0 {
 		return
 	}
 	for value, ways := range s.countPhase2a(state, ballot) {
 		for range ways {
-			b.SetActor(s.leaderActorBase+ballot, proposes)
 			addWithWord(b, state, s.leadersWord, state[s.leadersWord]|uint32(1+value)<<(msg2aShift+3*ballot), s.label(phase2a, ballot, value))
 		}
 	}
@@ -219,9 +187,6 @@ func (s *paxosInstance) expandAcceptor(state []uint32, acceptor int, b *explore.
 		if !s.hasSent1a(state, ballot) {
 			continue
 		}
-		if b.SetActor(at, 0); s.msg2a(state, ballot) == 0 {
-			b.SetActor(at, 1<<(s.leaderActorBase+ballot))
-		}
 		addWithWord(b, state, at, word|uint32(1+ballot)<<maxBalShift|(1+word>>voteShift&31)<<(msg1bShift+5*ballot), s.label(phase1b, ballot, acceptor))
 	}
 	for ballot := max(promised, 0); ballot < s.ballots; ballot++ {
@@ -229,46 +194,9 @@ func (s *paxosInstance) expandAcceptor(state []uint32, acceptor int, b *explore.
 		if value == 0 {
 			continue
 		}
-		if b.SetActor(at, 0); b.NeedsActors() && word>>(msg2bShift+ballot)&1 == 0 && s.isMajority(s.voters(state, ballot)|1<<acceptor) {
-			b.SetActor(at, s.learners)
-		}
 		vote := uint32(ballot*len(s.values)) + value
 		addWithWord(b, state, at, word&^(31<<voteShift)|uint32(1+ballot)<<maxBalShift|vote<<voteShift|1<<(msg2bShift+ballot), s.label(phase2b, ballot, acceptor))
 	}
-}
-
-// canAffectAcceptor reports whether a leader could still enable a new step of the given acceptor,
-// assuming that the acceptor itself does nothing meanwhile. Partial-order reduction needs to know
-// this. Only the leaders of ballots from minBallot up are considered.
-func (s *paxosInstance) canAffectAcceptor(state []uint32, acceptor, minBallot int) bool {
-	promised := s.maxBal(state, acceptor)
-	for ballot := max(promised, minBallot); ballot < s.ballots; ballot++ {
-		if ballot > promised && !s.hasSent1a(state, ballot) || s.msg2a(state, ballot) == 0 && s.canCompletePhase1(state, ballot, acceptor) {
-			return true
-		}
-	}
-	return false
-}
-
-// canAffectLeader reports whether other processes can still influence what the leader of a ballot
-// proposes. That is so if the leader has not proposed yet, and another 1b message (promise) may be
-// sent to it while it waits. Partial-order reduction needs to know this.
-func (s *paxosInstance) canAffectLeader(state []uint32, ballot int) bool {
-	able, _ := s.acceptorsBelow(state, ballot)
-	return s.msg2a(state, ballot) == 0 && s.hasSent1a(state, ballot) && able != 0
-}
-
-// canCompletePhase1 reports whether the leader of a ballot may still get 1b messages from a quorum,
-// even if idleAcceptor does nothing more.
-func (s *paxosInstance) canCompletePhase1(state []uint32, ballot, idleAcceptor int) bool {
-	able, _ := s.acceptorsBelow(state, ballot)
-	able &^= 1 << idleAcceptor
-	for a := range s.acceptors {
-		if s.msg1b(state, a, ballot) != 0 {
-			able |= 1 << a
-		}
-	}
-	return s.isMajority(able)
 }
 
 // describeVote formats an acceptor's encoded vote as "value at ballot", or as "none".

@@ -64,9 +64,9 @@ var paxosCommitKinds = slices.Concat(paxosActions, []string{
 func newPaxosCommit(p explore.Values) (explore.Model, error) {
 	s := newPaxosInstance(p, []string{pcPrepared: "prepared", pcAborted: "aborted"})
 	m := &PaxosCommit{rms: p.Int("rms"), acceptors: s.acceptors, ballots: s.ballots}
-	s.instanceCount, s.learners, s.isPaxosCommit = m.rms, 1<<m.decideActor(), true
+	s.instanceCount, s.isPaxosCommit = m.rms, true
 	for i := range m.rms {
-		s.index, s.leadersWord, s.leaderActorBase = i, m.rmWord(i), m.decisionWord()+i*(m.ballots-1)-1
+		s.index, s.leadersWord = i, m.rmWord(i)
 		m.instances = append(m.instances, s)
 	}
 	m.rmPermutations = permutations(m.rms)
@@ -92,10 +92,6 @@ func (m *PaxosCommit) rmWord(i int) int { return m.rms*m.acceptors + i }
 // decisionWord returns the index in the state vector of the bits that say whether Commit and Abort
 // have been sent.
 func (m *PaxosCommit) decisionWord() int { return m.rms*m.acceptors + m.rms }
-
-// decideActor returns the index of the model's process that announces Commit or Abort.
-// Partial-order reduction needs every step to belong to a process.
-func (m *PaxosCommit) decideActor() int { return m.rms * (m.acceptors + m.ballots) }
 
 // Matches evaluates the model's properties in a state. Bit i of the result is set if property i is
 // an invariant that the state violates, or a reachability goal that it satisfies.
@@ -135,20 +131,18 @@ func (m *PaxosCommit) isWorking(state []uint32, i int) bool {
 // or receives the decision.
 func (m *PaxosCommit) expandRM(state []uint32, i int, b *explore.Batch) {
 	at, decision := m.rmWord(i), state[m.decisionWord()]
-	become := func(kind int, now, affected uint32) {
-		b.SetActor(at, affected)
+	become := func(kind int, now uint32) {
 		addWithWord(b, state, at, state[at]&^(3<<pcRMStateShift)|now, makeLabel(kind, i))
 	}
 	if m.isWorking(state, i) {
-		_, affected := m.instances[i].acceptorsBelow(state, 1)
-		become(pcRMPrepare, prepared<<pcRMStateShift|(1+pcPrepared)<<msg2aShift, affected)
-		become(pcRMChooseToAbort, aborted<<pcRMStateShift|(1+pcAborted)<<msg2aShift, affected)
+		become(pcRMPrepare, prepared<<pcRMStateShift|(1+pcPrepared)<<msg2aShift)
+		become(pcRMChooseToAbort, aborted<<pcRMStateShift|(1+pcAborted)<<msg2aShift)
 	}
 	if decision&pcCommit != 0 {
-		become(pcRMRcvCommit, committed<<pcRMStateShift, 0)
+		become(pcRMRcvCommit, committed<<pcRMStateShift)
 	}
 	if decision&pcAbort != 0 {
-		become(pcRMRcvAbort, aborted<<pcRMStateShift, 0)
+		become(pcRMRcvAbort, aborted<<pcRMStateShift)
 	}
 }
 
@@ -171,93 +165,11 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	}
 	announce := func(kind, times int, decision uint32) {
 		for range times {
-			if b.SetActor(m.decideActor(), 0); state[m.decisionWord()]&decision == 0 {
-				b.SetActor(m.decideActor(), (1<<m.rms-1)<<m.rmWord(0))
-			}
 			addWithWord(b, state, m.decisionWord(), state[m.decisionWord()]|decision, makeLabel(kind, 0))
 		}
 	}
 	announce(pcDecideCommit, commits, pcCommit)
 	announce(pcDecideAbort, aborts, pcAbort)
-}
-
-// ActorCount returns the number of processes among which partial-order reduction divides the steps:
-// the acceptors and ballot leaders of each Paxos instance, the resource managers, and one that
-// announces the decision.
-func (m *PaxosCommit) ActorCount() int { return m.decideActor() + 1 }
-
-// ballotOf returns the Paxos instance and the ballot that a process leads. The argument `actor` is
-// the index of that process; for partial-order reduction, the leader of each ballot is a separate
-// process.
-func (m *PaxosCommit) ballotOf(actor int) (*paxosInstance, int) {
-	s := &m.instances[(actor-m.decisionWord())/(m.ballots-1)]
-	return s, actor - s.leaderActorBase
-}
-
-// ExpandActor adds to the buffer b the successors for the enabled steps of one process (actor), for
-// partial-order reduction. It returns false if none of these steps changes the state, as when a
-// message is sent again.
-func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
-	before := b.Len()
-	switch {
-	case actor < m.rmWord(0):
-		m.instances[actor%m.rms].expandAcceptor(state, actor/m.rms, b)
-	case actor < m.decisionWord():
-		m.expandRM(state, actor-m.rmWord(0), b)
-	case actor < m.decideActor():
-		s, ballot := m.ballotOf(actor)
-		s.expandLeader(state, ballot, b)
-	default:
-		m.decide(state, b)
-	}
-	return b.HasChange(before, state)
-}
-
-// ExpandOthers answers a question of partial-order reduction: if the process with index actor takes
-// no step, can steps of the other processes enable a new step for it? In this model the answer
-// follows from the state alone, so no successor states are generated.
-func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
-	switch {
-	case actor < m.rmWord(0):
-		s, a := &m.instances[actor%m.rms], actor/m.rms
-		return s.maxBal(state, a) <= 0 && m.isWorking(state, s.index) || s.canAffectAcceptor(state, a, 1)
-	case actor < m.decisionWord():
-		return m.canDecisionArrive(state, actor-m.rmWord(0))
-	case actor < m.decideActor():
-		s, ballot := m.ballotOf(actor)
-		return s.canAffectLeader(state, ballot)
-	}
-	return m.canVotesEnableDecide(state)
-}
-
-// canVotesEnableDecide reports whether some acceptor may still send a phase 2b message that
-// completes a new quorum. Such a quorum could newly enable the specification's action Decide, which
-// announces Commit or Abort. Partial-order reduction needs to know this.
-func (m *PaxosCommit) canVotesEnableDecide(state []uint32) bool {
-	for i := range m.instances {
-		for s, ballot := &m.instances[i], 0; ballot < m.ballots; ballot++ {
-			able, _ := s.acceptorsBelow(state, ballot+1)
-			voted, valued := s.voters(state, ballot), ballot > 0 || s.msg2a(state, 0) != 0 || m.isWorking(state, i)
-			if able&^voted != 0 && s.isMajority(able|voted) && valued {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// canDecisionArrive reports whether a new Commit or Abort message can still be sent if the resource
-// manager with index idleRM takes no further step. The answer depends on which values can still be
-// chosen in each manager's Paxos instance. Only the manager itself proposes in ballot 0. Leaders of
-// later ballots can propose "aborted", or a value that some acceptor has voted for.
-func (m *PaxosCommit) canDecisionArrive(state []uint32, idleRM int) bool {
-	commits, aborts := true, m.ballots > 1
-	for i := range m.instances {
-		at0, undecided := m.instances[i].msg2a(state, 0), i != idleRM && m.isWorking(state, i)
-		commits, aborts = commits && (at0 == 1+pcPrepared || undecided), aborts || at0 == 1+pcAborted || undecided
-	}
-	decision := state[m.decisionWord()]
-	return commits && decision&pcCommit == 0 || aborts && decision&pcAbort == 0
 }
 
 // Canonical replaces a state with its representative under symmetry reduction, in which resource

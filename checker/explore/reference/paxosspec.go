@@ -10,8 +10,7 @@ import (
 )
 
 // PaxosSpec is a model of Lamport's TLA+ specification of single-decree Paxos. A state is a vector
-// with one uint32 for each acceptor, and one for the leaders' messages. For partial-order
-// reduction, the processes are the acceptors, followed by the leaders of the ballots.
+// with one uint32 for each acceptor, and one for the leaders' messages.
 type PaxosSpec struct {
 	packedModel
 	paxosInstance
@@ -30,7 +29,7 @@ const (
 // values that p specifies.
 func newPaxosSpec(p explore.Values) (explore.Model, error) {
 	s := newPaxosInstance(p, numberedNames("v", p.Int("values")))
-	s.instanceCount, s.leadersWord, s.leaderActorBase = 1, s.acceptors, s.acceptors
+	s.instanceCount, s.leadersWord = 1, s.acceptors
 	return &PaxosSpec{packedModel{s.acceptors + 1, paxosActions}, s, permutations(len(s.values))}, nil
 }
 
@@ -69,34 +68,6 @@ func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
 	for a := range m.acceptors {
 		m.expandAcceptor(state, a, b)
 	}
-}
-
-// ActorCount returns the number of processes among which partial-order reduction divides the steps:
-// one for each acceptor, and one for each ballot's leader.
-func (m *PaxosSpec) ActorCount() int { return m.acceptors + m.ballots }
-
-// ExpandActor adds to the buffer b the successor states for the enabled steps of one process, for
-// partial-order reduction. actor is the index of that process, an acceptor or a leader. The result
-// is false if none of the steps changes the state, as when a message is merely sent again.
-func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
-	before := b.Len()
-	if actor < m.acceptors {
-		m.expandAcceptor(state, actor, b)
-	} else {
-		m.expandLeader(state, actor-m.acceptors, b)
-	}
-	return b.HasChange(before, state)
-}
-
-// ExpandOthers tells partial-order reduction whether the other processes can still enable a new
-// step of one process, if that process takes no step itself. actor is the index of that process, an
-// acceptor or a leader. The answer follows from the state alone, so no successor states are
-// generated.
-func (m *PaxosSpec) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
-	if actor < m.acceptors {
-		return m.canAffectAcceptor(state, actor, 0)
-	}
-	return m.canAffectLeader(state, actor-m.acceptors)
 }
 
 // Canonical replaces a state with its representative under symmetry reduction, in which acceptors

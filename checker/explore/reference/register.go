@@ -229,9 +229,6 @@ func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 		if m.network == unorderedDuplicating {
 			successor[actors+1] = o.envelope
 		}
-		if b.NeedsActors() {
-			b.SetActor(actor, m.affectedActors(o))
-		}
 		b.Add(explore.Label(o.kind) | explore.Label(o.envelope)<<8)
 	}
 }

@@ -80,9 +80,6 @@ func (m *TCommit) expandRM(state []uint32, i int, counts [4]int, b *explore.Batc
 	now := rmState(state, i)
 	become := func(next uint32, kind int) {
 		b.Reserve()[0] = state[0]&^(3<<(2*i)) | next<<(2*i)
-		if b.NeedsActors() {
-			b.SetActor(i, m.affectedActors(counts, i, int(now), kind))
-		}
 		b.Add(makeLabel(kind, i))
 	}
 	if now == working {
@@ -125,51 +122,6 @@ func describeRMs(state []uint32, managers int) (lines []string) {
 // arguments of the matching action in the TLA+ specification.
 func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", tcommitKinds[label.Kind()], label>>8+1))
-}
-
-// For partial-order reduction, each resource manager is an actor. It depends on the others through
-// the conditions canCommit and notCommitted.
-
-// ActorCount returns the number of processes among which partial-order reduction divides the steps:
-// one for each resource manager.
-func (m *TCommit) ActorCount() int { return m.rms }
-
-// affectedActors returns, for partial-order reduction, a bit mask of the resource managers that a
-// transition of manager i affects. If the transition changes whether the other managers may commit
-// or abort, it affects all of them; otherwise it affects none. counts holds the number of managers
-// in each state, currentState is the state of manager i, and kind says whether it prepares, commits
-// or aborts.
-func (m *TCommit) affectedActors(counts [4]int, i, currentState, kind int) uint32 {
-	var changes bool
-	switch ready := counts[prepared]+counts[committed] == m.rms; kind {
-	case tcPrepare:
-		changes = counts[prepared]+counts[committed]+1 == m.rms
-	case tcCommit:
-		changes = counts[committed] == 0
-	case tcAbort:
-		changes = ready && currentState == prepared
-	}
-	if !changes {
-		return 0
-	}
-	return (1<<m.rms - 1) &^ (1 << i)
-}
-
-// ExpandActor adds to the buffer b the successors for the enabled steps of one resource manager
-// (actor). It always returns true, which lets partial-order reduction take these steps ahead of
-// others.
-func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
-	m.expandRM(state, actor, countRMStates(state, m.rms), b)
-	return true
-}
-
-// ExpandOthers reports, for partial-order reduction, whether steps of the other resource managers
-// can enable or disable a step of the resource manager with the index actor. That is so only if
-// this manager has prepared and no manager has decided yet. ExpandOthers generates no successor
-// states.
-func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
-	counts := countRMStates(state, m.rms)
-	return rmState(state, actor) == prepared && counts[committed] == 0 && counts[aborted] == 0
 }
 
 // Processes returns the names of the resource managers.

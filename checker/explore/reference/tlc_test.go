@@ -256,15 +256,5 @@ func TestTLC(t *testing.T) {
 		if got := fmt.Sprintf("%d / %d / %d", r.Distinct, r.Generated, r.Depth); got != test.want {
 			t.Errorf("%s %s: %s, want %s", test.model, test.set, got, test.want)
 		}
-		o.PartialOrder = true
-		less := mustExplore(t, test.model, set, o)
-		for i, f := range less.Findings {
-			if f.Verdict != r.Findings[i].Verdict {
-				t.Errorf("%s %s, reduced: %s %s, want %s", test.model, test.set, f.Property.Name, f.Verdict, r.Findings[i].Verdict)
-			}
-		}
-		if less.Distinct > r.Distinct || less.Generated > r.Generated || !less.IsComplete() {
-			t.Errorf("%s %s, reduced: %d states of %d, %d steps of %d", test.model, test.set, less.Distinct, r.Distinct, less.Generated, r.Generated)
-		}
 	}
 }

@@ -96,13 +96,10 @@ func makeLabel(kind int, argument int) explore.Label {
 }
 
 // addSuccessor adds the successor state {word0, word1} to the buffer b. The transition has the
-// given kind, and concerns the resource manager numbered rm, if any. For partial-order reduction,
-// actor is the process that takes the transition, and affected is a bit mask of the processes whose
-// transitions it can enable.
-func (m *TwoPhase) addSuccessor(b *explore.Batch, word0, word1 uint32, kind, rm, actor int, affected uint32) {
+// given kind, and concerns the resource manager numbered rm, if any.
+func (m *TwoPhase) addSuccessor(b *explore.Batch, word0, word1 uint32, kind, rm int) {
 	successor := b.Reserve()
 	successor[0], successor[1] = word0, word1
-	b.SetActor(actor, affected)
 	b.Add(makeLabel(kind, rm))
 }
 
@@ -123,12 +120,12 @@ func (m *TwoPhase) expandTM(state []uint32, b *explore.Batch) {
 	}
 	all := uint32(1)<<m.rms - 1
 	if t>>tmPreparedShift&rmSetMask == all {
-		m.addSuccessor(b, s, t|1<<tmStateShift|1<<commitMsgShift, tmCommit, 0, m.rms, all)
+		m.addSuccessor(b, s, t|1<<tmStateShift|1<<commitMsgShift, tmCommit, 0)
 	}
-	m.addSuccessor(b, s, t|2<<tmStateShift|1<<abortMsgShift, tmAbort, 0, m.rms, all)
+	m.addSuccessor(b, s, t|2<<tmStateShift|1<<abortMsgShift, tmAbort, 0)
 	for i := range m.rms {
 		if s>>(preparedMsgShift+i)&1 != 0 {
-			m.addSuccessor(b, s, t|1<<(tmPreparedShift+i), tmRcvPrepared, i, m.rms, 0)
+			m.addSuccessor(b, s, t|1<<(tmPreparedShift+i), tmRcvPrepared, i)
 		}
 	}
 }
@@ -140,14 +137,14 @@ func (m *TwoPhase) expandRM(state []uint32, i int, b *explore.Batch) {
 	at := rmStateShift + 2*i
 	others := s &^ (3 << at)
 	if s>>at&3 == working {
-		m.addSuccessor(b, s|prepared<<at|1<<(preparedMsgShift+i), t, rmPrepare, i, i, 1<<m.rms)
-		m.addSuccessor(b, s|aborted<<at, t, rmChooseToAbort, i, i, 0)
+		m.addSuccessor(b, s|prepared<<at|1<<(preparedMsgShift+i), t, rmPrepare, i)
+		m.addSuccessor(b, s|aborted<<at, t, rmChooseToAbort, i)
 	}
 	if t>>commitMsgShift&1 != 0 {
-		m.addSuccessor(b, others|committed<<at, t, rmRcvCommit, i, i, 0)
+		m.addSuccessor(b, others|committed<<at, t, rmRcvCommit, i)
 	}
 	if t>>abortMsgShift&1 != 0 {
-		m.addSuccessor(b, others|aborted<<at, t, rmRcvAbort, i, i, 0)
+		m.addSuccessor(b, others|aborted<<at, t, rmRcvAbort, i)
 	}
 }
 
@@ -208,45 +205,6 @@ func formatSet(prefix string, mask uint32) string {
 		}
 	}
 	return "{" + strings.Join(names, ", ") + "}"
-}
-
-// The actors are the resource managers and, last, the transaction manager
-// (explore.Reducible). Their steps depend on each other only through messages: Prepared
-// enables the transaction manager, Commit and Abort enable the resource managers.
-
-// ActorCount returns the number of processes among which partial-order reduction divides the steps:
-// the resource managers and the transaction manager.
-func (m *TwoPhase) ActorCount() int { return m.rms + 1 }
-
-// ExpandActor adds to the buffer b the successor states that the steps of a single process lead to,
-// for partial-order reduction. actor is the index of that process, a resource manager or the
-// transaction manager. The result is false if none of these steps changes the state, as when a
-// message is received again.
-func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
-	before := b.Len()
-	if actor == m.rms {
-		m.expandTM(state, b)
-	} else {
-		m.expandRM(state, actor, b)
-	}
-	return b.HasChange(before, state)
-}
-
-// ExpandOthers answers a question of partial-order reduction: if the process with the index `actor`
-// does nothing, can the other processes enable a new step for it? For a resource manager, that is
-// possible until the transaction manager decides. For the transaction manager, it is possible while
-// some resource manager can still prepare. Despite its name, this implementation generates no
-// successor states.
-func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
-	if actor < m.rms {
-		return state[1]>>tmStateShift&3 == 0
-	}
-	for i := range m.rms {
-		if state[0]>>(rmStateShift+2*i)&3 == working {
-			return true
-		}
-	}
-	return false
 }
 
 // Processes returns the names of the transaction manager and the resource

@@ -5,7 +5,6 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/intern"
-	"quorumlab/protocols/i18n"
 )
 
 // ZabSpec is a model of the TLA+ specification of Zab in the ZooKeeper repository
@@ -100,12 +99,6 @@ func (m *ZabSpec) Bytes() uint64 {
 
 // Kinds returns the names of the model's kinds of step, which TLA+ calls actions.
 func (m *ZabSpec) Kinds() []string { return zabActions }
-
-// WhyIrreducible explains why partial-order reduction cannot skip any step of this model: the state
-// records the last action, so no two steps commute.
-func (m *ZabSpec) WhyIrreducible() i18n.Message {
-	return i18n.New("explore.irreducible.recorder")
-}
 
 // Expander returns a new generator of successor states, for the use of one search worker.
 func (m *ZabSpec) Expander() explore.Expander { return &zabExpander{ZabSpec: m} }

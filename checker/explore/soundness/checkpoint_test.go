@@ -22,11 +22,10 @@ func TestResume(t *testing.T) {
 		asyncReplicas, "primarybackup nodes=2", "zab nodes=2 timers=2" + unsimplified, "zab nodes=2 timers=1 crashes=0", "twopc nodes=2 crashes=1" + unsimplified,
 		"paxos nodes=2 timers=1" + unsimplified, "paxos nodes=2 crashes=0 drops=0", "paxos nodes=2 clients=1 crashes=0 start=leader changes=1 alpha=1 ticks=1 skew=2%", "quorumstore" + unsimplified, "threepc nodes=2", "paxoscommit nodes=2 faults=0" + unsimplified,
 	} {
-		for i, o := range []explore.Options{{}, {WideFingerprints: true, Seed: 3}, {PartialOrder: true}, {Symmetry: true}, {PartialOrder: true, NoSleepSets: true}} {
+		for i, o := range []explore.Options{{}, {Seed: 3}, {Symmetry: true}} {
 			m := makeModel(t, modelText)
-			_, reducible := m.Expander().(explore.Reducible)
 			_, symmetric := m.Expander().(explore.Symmetric)
-			if o.PartialOrder && !reducible || o.Symmetry && !symmetric || i >= effort.Of(1, 5, 5) || i > 0 && i != 1+at%4 && !effort.Long() {
+			if o.Symmetry && !symmetric || i >= effort.Of(1, 3, 3) || i > 0 && i != 1+at%2 && !effort.Long() {
 				continue
 			}
 			full, kept := collectCheckpoints(t, modelText, o)
@@ -112,10 +111,9 @@ func TestResumeRejectsMismatch(t *testing.T) {
 		want          string
 	}{
 		{"other parameters", "register-abd clients=3", explore.Options{}, kept, "wanted:     model: register-abd clients=3"},
-		{"other reductions", modelText, explore.Options{PartialOrder: true}, kept, "checkpoint: partial-order reduction: off\n  wanted:     partial-order reduction: on"},
 		{"other seed", modelText, explore.Options{Seed: 1}, kept, "checkpoint: seed: 0\n  wanted:     seed: 1"},
 		{"no checkpoint", modelText, explore.Options{}, []byte("{}"), "the file is not a checkpoint"},
-		{"another version", modelText, explore.Options{}, bytes.Replace(kept, []byte("version: 8"), []byte("version: 9"), 1), "checkpoint: version: 9\n  wanted:     version: 8"},
+		{"another version", modelText, explore.Options{}, bytes.Replace(kept, []byte("version: 9"), []byte("version: 1"), 1), "checkpoint: version: 1\n  wanted:     version: 9"},
 		{"cut short", modelText, explore.Options{}, kept[:len(kept)-40], "it is damaged"},
 		{"one bit wrong", modelText, explore.Options{}, flipBit(kept), "it is damaged"},
 		{"too long", modelText, explore.Options{}, append(slices.Clone(kept), 0), "unexpected data"},

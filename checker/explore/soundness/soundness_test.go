@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -142,57 +141,41 @@ func TestSoundnessCoversAllModels(t *testing.T) {
 
 // forEachSmallModel runs a subtest for each of the soundnessModels that has at most
 // maxSoundnessStates states.
-func forEachSmallModel(t *testing.T, look func(t *testing.T, modelText string, m explore.Model)) {
+func forEachSmallModel(t *testing.T, look func(t *testing.T, m explore.Model)) {
 	for _, modelText := range soundnessModels() {
 		t.Run(strings.ReplaceAll(strings.Replace(modelText, unsimplified, " plain", 1), " ", ","), func(t *testing.T) {
 			m := makeModel(t, modelText)
 			if r := run(t, m, explore.Options{MaxStates: *maxSoundnessStates}); !r.IsComplete() {
 				t.Skipf("more than %d states", *maxSoundnessStates)
 			}
-			look(t, modelText, m)
+			look(t, m)
 		})
 	}
 }
 
-// TestSoundnessOfReductions checks that each reduction preserves the verdicts, local states,
-// histories and terminal states, with one worker and with two.
-func TestSoundnessOfReductions(t *testing.T) {
-	forEachSmallModel(t, func(t *testing.T, modelText string, m explore.Model) {
-		parts := map[string]bool{}
-		full := run(t, m, explore.Options{Audit: true, Visit: collectLocalStates(m, parts)})
-		if again := run(t, m, explore.Options{Workers: 2, WideFingerprints: true, Seed: 1}); counts(again) != counts(full) {
+// TestSoundnessOfSymmetry checks that symmetry reduction preserves the verdicts, and that neither the
+// number of workers nor the fingerprint function changes a count.
+func TestSoundnessOfSymmetry(t *testing.T) {
+	forEachSmallModel(t, func(t *testing.T, m explore.Model) {
+		full := run(t, m, explore.Options{Audit: true})
+		if again := run(t, m, explore.Options{Workers: 2, Seed: 1}); counts(again) != counts(full) {
 			t.Errorf("two workers count %s, one %s", counts(again), counts(full))
 		}
-		_, reducible := m.Expander().(explore.Reducible)
-		_, symmetric := m.Expander().(explore.Symmetric)
-		for name, o := range map[string]explore.Options{
-			"both":       {PartialOrder: true},
-			"persistent": {PartialOrder: true, NoSleepSets: true},
-			"sleep":      {PartialOrder: true, NoPersistentSets: true},
-			"symmetry":   {Symmetry: true},
-			"all":        {PartialOrder: true, Symmetry: true},
-		} {
-			if o.PartialOrder && !reducible || o.Symmetry && !symmetric {
-				continue
-			}
-			reached := map[string]bool{}
-			o.Visit = collectLocalStates(m, reached)
-			reduced := run(t, m, o)
-			if verdicts(reduced) != verdicts(full) || reduced.Distinct > full.Distinct || !reduced.IsComplete() {
-				t.Errorf("%s: %s, without: %s", name, verdicts(reduced), verdicts(full))
-			}
-			if !o.Symmetry && (!maps.Equal(parts, reached) || reduced.Terminal != full.Terminal) {
-				t.Errorf("%s: %d local states and histories, %d final states; without: %d and %d",
-					name, len(reached), reduced.Terminal, len(parts), full.Terminal)
-			}
-			o.Workers, o.Visit = 2, nil
-			if two := run(t, m, o); counts(two) != counts(reduced) {
-				t.Errorf("%s: two workers count %s, one %s", name, counts(two), counts(reduced))
-			}
-			for _, f := range reduced.Findings {
-				checkReplay(t, m, f)
-			}
-			t.Logf("%s: %s; without: %s", name, counts(reduced), counts(full))
+		for _, f := range full.Findings {
+			checkReplay(t, m, f)
+		}
+		if _, ok := m.Expander().(explore.Symmetric); !ok {
+			return
+		}
+		reduced := run(t, m, explore.Options{Symmetry: true})
+		if verdicts(reduced) != verdicts(full) || reduced.Distinct > full.Distinct || !reduced.IsComplete() {
+			t.Errorf("with symmetry: %s, without: %s", verdicts(reduced), verdicts(full))
+		}
+		if two := run(t, m, explore.Options{Symmetry: true, Workers: 2}); counts(two) != counts(reduced) {
+			t.Errorf("with symmetry, two workers count %s, one %s", counts(two), counts(reduced))
+		}
+		for _, f := range reduced.Findings {
+			checkReplay(t, m, f)
 		}
 	})
 }
@@ -216,6 +199,9 @@ func checkReplay(t *testing.T, m explore.Model, f explore.Finding) {
 	if f.Path == nil {
 		return
 	}
+	if f.Verdict == verdict.Reachable && len(explore.NewStepper(m).Initial()) > 1 {
+		return // A trace begins at the first initial state, and is only written for a violation.
+	}
 	path, err := explore.ReplayTrace(m, explore.NewTrace("", m, nil, "", f.Property.Name, f.Path))
 	if err != nil {
 		t.Errorf("%s: %v", f.Property.Name, err)
@@ -227,37 +213,6 @@ func checkReplay(t *testing.T, m explore.Model, f explore.Finding) {
 	if w, ok := m.(*nodes.Model); ok {
 		if err := w.Replay(path); err != nil {
 			t.Errorf("%s: in the simulator: %v", f.Property.Name, err)
-		}
-	}
-}
-
-// collectLocalStates returns a function for Options.Visit that adds the local states and histories
-// of each visited state to parts.
-func collectLocalStates(m explore.Model, parts map[string]bool) func([]uint32) {
-	if m, ok := m.(explore.StateDescriber); ok {
-		return func(state []uint32) {
-			for _, line := range m.DescribeState(state) {
-				if !strings.HasPrefix(line, "in flight") && !strings.HasPrefix(line, "msgs") {
-					parts[line] = true
-				}
-			}
-		}
-	}
-	// A state has a word for each node, link and client, one for the history, and two more.
-	actors := m.Expander().(explore.Reducible).ActorCount()
-	nodes, pairs := 1, m.Width()-3-actors
-	for nodes*(nodes-1)/2 < pairs {
-		nodes++
-	}
-	type part struct{ at, word uint32 }
-	known := map[part]bool{}
-	return func(state []uint32) {
-		for at, word := range state[:len(state)-2] {
-			if at >= nodes && at < nodes+pairs || known[part{uint32(at), word}] {
-				continue
-			}
-			known[part{uint32(at), word}] = true
-			parts[fmt.Sprint(at, " ", word)] = true
 		}
 	}
 }
@@ -274,50 +229,19 @@ type reorderedExpander struct {
 	order   func(n int) []int
 }
 
-// reorderedReducible is a reorderedExpander for a model that supports partial-order reduction.
-type reorderedReducible struct {
-	reorderedExpander
-	explore.Reducible
-}
-
 func (m reorderedModel) IsVacuous(property string) bool {
 	reporter, ok := m.Model.(explore.VacuityReporter)
 	return ok && reporter.IsVacuous(property)
 }
 
 func (m reorderedModel) Expander() explore.Expander {
-	x := reorderedExpander{m.Model.Expander(), explore.NewStepper(m.Model), m.order}
-	if reducible, ok := x.Expander.(explore.Reducible); ok {
-		return reorderedReducible{x, reducible}
-	}
-	return x
-}
-
-func (x reorderedReducible) Initial(b *explore.Batch) { x.reorderedExpander.Initial(b) }
-func (x reorderedReducible) Expand(state []uint32, b *explore.Batch) {
-	x.reorderedExpander.Expand(state, b)
-}
-
-func (x reorderedReducible) Matches(state []uint32) uint64 { return x.reorderedExpander.Matches(state) }
-
-func (x reorderedReducible) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
-	states, labels, ok := x.stepper.ActorSuccessors(state, actor)
-	x.emit(states, labels, b)
-	return ok
+	return reorderedExpander{m.Model.Expander(), explore.NewStepper(m.Model), m.order}
 }
 
 func (x reorderedExpander) Expand(state []uint32, b *explore.Batch) {
 	states, labels := x.stepper.Successors(state)
-	x.emit(states, labels, b)
-}
-
-func (x reorderedExpander) emit(states [][]uint32, labels []explore.Label, b *explore.Batch) {
-	owners := x.stepper.Footprints()
 	for _, i := range x.order(len(states)) {
 		copy(b.Reserve(), states[i])
-		if !owners[i].IsGlobal() {
-			b.SetActor(owners[i].Actor, owners[i].Affected)
-		}
 		b.Add(labels[i])
 	}
 }
@@ -332,117 +256,15 @@ func backwards(n int) []int {
 
 func middle(n int) []int { return append(backwards(n)[n/2:], backwards(n)[:n/2]...) }
 
-// TestSoundnessOfSuccessorOrder checks that the order of successors changes no count, and under
-// partial-order reduction no verdict or local state.
+// TestSoundnessOfSuccessorOrder checks that the order of successors changes no count and no verdict.
 func TestSoundnessOfSuccessorOrder(t *testing.T) {
-	forEachSmallModel(t, func(t *testing.T, modelText string, m explore.Model) {
-		parts := map[string]bool{}
-		full := run(t, m, explore.Options{Visit: collectLocalStates(m, parts)})
+	forEachSmallModel(t, func(t *testing.T, m explore.Model) {
+		full := run(t, m, explore.Options{})
 		for i, order := range []func(int) []int{backwards, middle} {
-			other := reorderedModel{m, order}
-			if r := run(t, other, explore.Options{Workers: 1 + i}); counts(r) != counts(full) || verdicts(r) != verdicts(full) {
+			r := run(t, reorderedModel{m, order}, explore.Options{Workers: 1 + i})
+			if counts(r) != counts(full) || verdicts(r) != verdicts(full) {
 				t.Errorf("order %d: %s, %s; want %s, %s", i, counts(r), verdicts(r), counts(full), verdicts(full))
 			}
-			if !reducible(m) {
-				continue
-			}
-			reached := map[string]bool{}
-			r := run(t, other, explore.Options{PartialOrder: true, Visit: collectLocalStates(m, reached)})
-			if verdicts(r) != verdicts(full) || !maps.Equal(parts, reached) {
-				t.Errorf("order %d, reduced: %s, %d local states; want %s, %d", i, verdicts(r), len(reached), verdicts(full), len(parts))
-			}
 		}
 	})
-}
-
-// reducible reports whether partial-order reduction does anything in a model.
-func reducible(m explore.Model) bool {
-	_, reducible := m.Expander().(explore.Reducible)
-	irreducible, may := m.(explore.Irreducible)
-	return reducible && (!may || irreducible.WhyIrreducible().IsZero())
-}
-
-// TestSoundnessOfIndependence checks that two steps commute whenever the model declares them
-// independent.
-func TestSoundnessOfIndependence(t *testing.T) {
-	forEachSmallModel(t, func(t *testing.T, modelText string, m explore.Model) {
-		if !reducible(m) {
-			t.Skip("the model has no partial-order reduction")
-		}
-		s, diamonds, seen := explore.NewStepper(m), 0, 0
-		run(t, m, explore.Options{MaxStates: 20_000, Visit: func(state []uint32) {
-			if seen++; seen > 20_000 {
-				return
-			}
-			states, labels := s.Successors(state)
-			owners := s.Footprints()
-			for i := range states {
-				for j := range i {
-					a, b := owners[i], owners[j]
-					if a.IsGlobal() || b.IsGlobal() || a.Actor == b.Actor || a.Affected>>b.Actor&1 != 0 || b.Affected>>a.Actor&1 != 0 {
-						continue
-					}
-					diamonds++
-					ab, ba := stateAfter(s, states[i], labels[j]), stateAfter(s, states[j], labels[i])
-					if ab == nil || !slices.Equal(ab, ba) {
-						t.Fatalf("%s and %s do not commute: %v, %v", m.DescribeStep(labels[i]), m.DescribeStep(labels[j]), ab, ba)
-					}
-				}
-			}
-		}})
-		t.Logf("%d diamonds", diamonds)
-	})
-}
-
-// stateAfter returns the successor of a state for the step with the given label, or nil if that
-// step is not enabled.
-func stateAfter(s *explore.Stepper, state []uint32, label explore.Label) []uint32 {
-	states, labels := s.Successors(state)
-	at := slices.Index(labels, label)
-	if at < 0 {
-		return nil
-	}
-	return states[at]
-}
-
-// TestClientsDependOnEachOther checks that every reduction finds a stale read, and that a reduction
-// which treats the steps of different clients as independent misses it.
-func TestClientsDependOnEachOther(t *testing.T) {
-	for _, o := range []explore.Options{
-		{}, {PartialOrder: true}, {PartialOrder: true, NoSleepSets: true}, {PartialOrder: true, NoPersistentSets: true},
-	} {
-		for o.Workers = 1; o.Workers <= 2; o.Workers++ {
-			m := makeModel(t, asyncReplicas)
-			if f := linearizable(run(t, m, o)); f.Verdict != verdict.Violated {
-				t.Errorf("%+v: linearizable %s", o, f.Verdict)
-			} else {
-				checkReplay(t, m, f)
-			}
-		}
-	}
-	m := independentClients{makeModel(t, asyncReplicas)}
-	if f := linearizable(run(t, m, explore.Options{PartialOrder: true, NoSleepSets: true})); f.Verdict != verdict.Holds {
-		t.Errorf("with dependence at one place alone: linearizable %s; want the unsound reduction to miss the violation", f.Verdict)
-	}
-}
-
-func linearizable(r *explore.Result) explore.Finding {
-	at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Property.Name == "linearizable" })
-	return r.Findings[at]
-}
-
-// independentClients wraps a model of two nodes, and wrongly claims that no step affects a client.
-type independentClients struct{ explore.Model }
-
-type independentClientsExpander struct{ explore.Reducible }
-
-const nodesMask = 3 // the nodes
-
-func (m independentClients) Expander() explore.Expander {
-	return independentClientsExpander{m.Model.Expander().(explore.Reducible)}
-}
-
-// ExpandOthers implements explore.Reducible.
-func (x independentClientsExpander) ExpandOthers(state []uint32, actor int, b *explore.Batch) bool {
-	return nodesMask>>actor&1 != 0 && x.Reducible.ExpandOthers(state, actor, b)
 }

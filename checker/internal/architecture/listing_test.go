@@ -21,12 +21,13 @@ var modulePrefix = strings.TrimSuffix(reflect.TypeFor[architecture.Finding]().Pk
 
 // TestAPIListing compares the public API with api.txt, so that a change of it shows in a diff. The API consists
 // of the public packages, and of every type of this module that their signatures mention, directly or not.
+// Such a type brings its constants along.
 func TestAPIListing(t *testing.T) {
 	var patterns []string
 	for _, folder := range architecture.PublicPackages {
 		patterns = append(patterns, modulePrefix+folder)
 	}
-	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes, Dir: moduleRoot}, patterns...)
+	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes | packages.NeedImports | packages.NeedDeps, Dir: moduleRoot}, patterns...)
 	if err != nil || packages.PrintErrors(loaded) > 0 {
 		t.Fatal("the public packages cannot be loaded: ", err)
 	}
@@ -39,6 +40,11 @@ func TestAPIListing(t *testing.T) {
 		}
 	}
 	slices.Sort(l.lines)
+	for _, line := range l.lines {
+		if name, _, _ := strings.Cut(line, " "); strings.Contains(name, "internal/") {
+			t.Errorf("a public signature mentions an internal type: %s", line)
+		}
+	}
 	file := "api.txt"
 	if *update {
 		if err := os.WriteFile(file, []byte(strings.Join(l.lines, "")), 0o666); err != nil {
@@ -79,9 +85,25 @@ func (l *listing) addObject(object types.Object) {
 			l.addLine(name+" =", types.Unalias(object.Type()))
 		} else {
 			l.addType(name, object.Type().(*types.Named))
+			l.addValuesOf(object)
 		}
 	default:
 		l.addLine(name, object.Type())
+	}
+}
+
+// addValuesOf adds the constants of a type, and the functions without parameters that return its values.
+func (l *listing) addValuesOf(typ *types.TypeName) {
+	scope := typ.Pkg().Scope()
+	for _, name := range scope.Names() {
+		object := scope.Lookup(name)
+		t := object.Type()
+		if signature, ok := t.(*types.Signature); ok && signature.Params().Len() == 0 && signature.Results().Len() == 1 {
+			t = signature.Results().At(0).Type()
+		}
+		if object.Exported() && (types.Identical(t, typ.Type()) || types.Identical(t, types.NewSlice(typ.Type()))) {
+			l.addObject(object)
+		}
 	}
 }
 

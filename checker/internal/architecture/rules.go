@@ -20,9 +20,11 @@ var rootEntries = []string{
 // PublicPackages lists the packages whose API is promised to users. Each must document all its
 // exported names and have an example.
 var PublicPackages = []string{
-	"protocols", "protocols/kv", "protocols/mutant", "protocols/external", "sim/simtest", "network/server",
-	"checker", "checker/history", "checker/explore", "scenarios", "scenarios/labtest", "tui/command",
-	"protocols/external/adapter", "checker/history/linearizability", "network/replica", "tui/replicatest",
+	"protocols", "protocols/kv", "protocols/mutant", "protocols/i18n", // to write a protocol
+	"scenarios/labtest", "sim/simtest", "tui/command", // to test it
+	"protocols/external/adapter",         // to adapt a library
+	"checker/history/linearizability",    // to check a history
+	"network/replica", "tui/replicatest", // to embed a replica
 }
 
 // commonImports lists the small, low-level packages of this module that every other package may
@@ -59,12 +61,12 @@ protocols/grayfailure pure:
 protocols/mutant pure:
 protocols/codec pure reflection: sync unsafe
 protocols/codec/codectest pure tests reflection: protocols/codec pgregory.net/rapid testing
-protocols/internal/pages pure:
+protocols/pages pure:
 protocols/internal/ordered pure ranges:
 protocols/internal/queue pure:
 protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
-protocols/kv pure: protocols/codec protocols/internal/pages
+protocols/kv pure: protocols/codec protocols/pages
 protocols/statemachine pure: protocols/codec protocols/kv
 
 # The protocols. None imports another; only the catalog knows them all.
@@ -86,7 +88,7 @@ protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
 protocols/external/... pure: protocols/codec protocols/external/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip crypto/sha256 hash/adler32 hash/crc32 io/fs github.com/golang/snappy
-protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/internal/pages
+protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/pages
 	protocols/zookeeper/... net/netip
 protocols/recipes pure: protocols/commit protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
 	protocols/zookeeper/fuzzer
@@ -168,7 +170,6 @@ scenarios/...: protocols/... network network/version network/server/simulated/re
 
 # What people see.
 reports/internal/charts: gonum.org/v1/plot
-reports/animation: checker/property protocols/display/... scenarios/stepper sim/render
 reports/guides: reports/site github.com/yuin/goldmark
 reports/...: protocols/... network network/version sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site

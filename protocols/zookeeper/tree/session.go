@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"quorumlab/protocols/internal/pages"
+	"quorumlab/protocols/pages"
 )
 
 // Session is the replicated state of one client session.

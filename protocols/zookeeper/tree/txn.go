@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/protocols/internal/pages"
+	"quorumlab/protocols/pages"
 )
 
 // txn holds the state of one operation while it is executed on a Tree. The operation changes only

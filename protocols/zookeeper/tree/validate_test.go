@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"quorumlab/protocols/internal/pages"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/pages"
 )
 
 // A peer's snapshot with any one byte of its pages changed is either refused or safe to use.

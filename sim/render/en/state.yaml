@@ -2,7 +2,6 @@
 state.predicate-panics: "the predicate panics: {{.Value}}"
 state.labelled: "{{.Name}}: {{.Text}}"
 state.not-on-real-nodes: "a predicate needs the state of all nodes at one instant, which a real cluster does not show"
-state.irreducible: "a predicate sees all nodes at once, so the order of any two steps may matter"
 state.bound.whole-ticks: "predicates are not evaluated between two timers that fire in the same tick of a node"
 state.goal-event: "arrivals at the goal {{.Name}}"
 state.goal-reached: "reached at {{.Time}} (step {{.Step}}){{if .Explanation}} — {{.Explanation}}{{end}}"

@@ -1,7 +1,6 @@
 state.predicate-panics: "谓词发生 panic：{{.Value}}"
 state.labelled: "{{.Name}}：{{.Text}}"
 state.not-on-real-nodes: "谓词需要所有节点在同一时刻的状态，而真实集群无法提供"
-state.irreducible: "谓词同时观察所有节点，因此任意两步的顺序都可能有影响"
 state.bound.whole-ticks: "同一节点在同一个 tick 内触发的两个定时器之间不对谓词求值"
 state.goal-event: "达到目标 {{.Name}}"
 state.goal-reached: "在 {{.Time}} 达到（第 {{.Step}} 步）{{if .Explanation}}：{{.Explanation}}{{end}}"

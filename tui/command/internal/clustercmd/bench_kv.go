@@ -16,7 +16,6 @@ import (
 	"quorumlab/scenarios/cluster/load"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
-	"quorumlab/tui/command/internal/labcli"
 	"quorumlab/tui/command/internal/servercmd"
 )
 
@@ -74,10 +73,9 @@ type kvRun struct {
 	Resident int64 `json:"max_resident_bytes"`
 }
 
-// NewBenchKV returns the command `bench kv`, which measures the throughput and latency of a real
+// newBenchKV returns the command `bench kv`, which measures the throughput and latency of a real
 // cluster.
-func NewBenchKV(e *labcli.Env) *cobra.Command {
-	a := newApp(e)
+func newBenchKV(a *app) *cobra.Command {
 	b := kvBench{cluster: a.server.NewClient()}
 	cmd := &cobra.Command{
 		Use:   "kv",

@@ -28,5 +28,6 @@ func Commands(e *labcli.Env) []*cobra.Command {
 	client := a.server.NewClient()
 	kv := servercmd.NewKV(client)
 	kv.AddCommand(cli.NeedsUnix(newKVLock(a, client)))
-	return []*cobra.Command{cli.NeedsUnix(newServe(a)), cli.NeedsUnix(newCluster(a)), a.server.NewData(), kv, cli.NeedsUnix(newRecipe(a))}
+	bench := cli.Group(&cobra.Command{Use: "bench", Short: "Measure the speed of a real cluster"}, "", newBenchKV(a))
+	return []*cobra.Command{cli.NeedsUnix(newServe(a)), cli.NeedsUnix(newCluster(a)), a.server.NewData(), kv, cli.NeedsUnix(newRecipe(a)), bench}
 }

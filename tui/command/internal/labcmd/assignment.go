@@ -223,10 +223,10 @@ func newBuild(l *lab) *cobra.Command {
 			"Build compiles the main package in a folder for WASI, with a pause point at each lock, channel\n" +
 			"operation and `go` statement of the program and of its libraries. It changes none of their files.\n" +
 			"A folder with a Raft for MIT's 6.5840 is compiled as `quorumlab test` does it.\n\n" +
-			"With --bin such a program gets the fault preempt, unless --nemesis is none. A scenario lists\n" +
+			"In `test` such a program gets the fault preempt, unless --nemesis is none. A scenario lists\n" +
 			"preempt in `swarm.faults`. A shrunk failure names the lines at which goroutines had to pause.\n" +
 			"Only quorumlab can run the result. The first build also compiles Go's standard library.\n\n" + cli.ExitCodesHelp,
-		Example: "  quorumlab build -o node.wasm . && quorumlab sweep -w lin-kv --bin node.wasm --keep failures",
+		Example: "  quorumlab build -o node.wasm . && quorumlab test -w lin-kv --bin node.wasm --test-count 20",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return nil

@@ -36,8 +36,6 @@ type checkFlags struct {
 	deep bool // Whether a protocol's larger models follow its small ones.
 	// mutant names a known bug to plant in the protocol.
 	mutant    string
-	por       string // The method of partial-order reduction, or "" for none.
-	dfs       bool
 	memory    string
 	trace     string
 	scheduler string // The scheduler of random walks, or "" for an exhaustive search.
@@ -71,7 +69,7 @@ const checkHelp = "Check explores every state of a model that is reachable withi
 	"A counterexample is summarized; --verbose shows every step.\n\n" +
 	"The search expands up to 3,072 states at a time, and tests --max-states only between these\n" +
 	"batches, so that its result is the same for any number of workers. It therefore exceeds the limit\n" +
-	"by the new successors of at most one batch, usually some thousand states. --dfs stops at the limit.\n" +
+	"by the new successors of at most one batch, usually some thousand states.\n" +
 	"A search that reaches --max-states or --memory without a violation goes on with random walks, unless\n" +
 	"--walks is 0. If they find none either, the result is undecided.\n\n" +
 	"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
@@ -108,11 +106,7 @@ func newCheck(l *lab) *cobra.Command {
 	f.BoolVar(&flags.deep, "deep", false, "after a protocol's small models, check its larger ones, which may take many minutes and gigabytes")
 	f.StringVar(&flags.mutant, "mutant", "", "plant the known bug with this `name`, and without --run use bounds that reveal it; all: each in turn")
 	f.BoolVar(&flags.Symmetry, "symmetry", false, "treat states that differ only by swapping equivalent parts as one (symmetry reduction)")
-	f.StringVar(&flags.por, "por", "", "use partial-order reduction with the `method` persistent, sleep or both; counterexamples may not be the shortest")
-	f.Lookup("por").NoOptDefVal = porBoth
 	f.BoolVar(&flags.StopAtViolation, "stop", false, "stop after the level, or the walk, that has the first violation")
-	f.BoolVar(&flags.dfs, "dfs", false, "search depth first: needs less memory, but uses one worker, and counterexamples are not the shortest")
-	f.BoolVar(&flags.WideFingerprints, "wide", false, "use fingerprints of 128 bits instead of 64")
 	cli.CountFlag(cmd, &flags.Workers, "workers", runtime.GOMAXPROCS(0), 1, maxJobs, "number of cores to use")
 	f.Uint64Var(&flags.MaxStates, "max-states", 0, "stop at about this many states: it may be exceeded by the successors of 3,072 states (see above); 0: unlimited")
 	cli.CountFlag(cmd, &flags.MaxDepth, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
@@ -129,7 +123,6 @@ func newCheck(l *lab) *cobra.Command {
 	f.StringVar(&flags.checkpoint, "checkpoint", "", "save the search to a `file` regularly, and when it stops at a limit or is interrupted")
 	f.DurationVar(&flags.every, "every", time.Minute, "the time between two saves of --checkpoint")
 	f.StringVar(&flags.resume, "continue", "", "continue a search that --checkpoint saved in a `file`")
-	cli.RestrictFlag(cmd, "por", "method", porMethods)
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
 	cli.RestrictFlag(cmd, "walk", "scheduler", explore.Schedulers)
 	return l.WithJSONFlag(cmd)
@@ -269,8 +262,6 @@ func explainCheckError(name, resumed string, err error) error {
 	switch _, inSearch := errors.AsType[*scenarios.SearchError](err); {
 	case !inSearch:
 		return explainParameterError("--set ", err)
-	case errors.Is(err, explore.ErrNotReducible):
-		return cli.UsageError("check it without --por", "--por: %s has no steps to reorder", name)
 	case errors.Is(err, explore.ErrNotSymmetric):
 		return cli.UsageError("possible for tcommit, twophase, paxos-spec, paxoscommit-spec and zab-spec", "--symmetry: %s has no equivalent parts to swap", name)
 	case resumed != "":

@@ -32,8 +32,6 @@ import (
 // any number of protocols may be named.
 func (f *checkFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	switch {
-	case f.por == porBoth && len(args) > 1 && slices.Contains(porMethods(), args[len(args)-1]):
-		return cli.UsageError("write --por="+args[len(args)-1], "--por %s: the method must follow an equals sign", args[len(args)-1])
 	case f.trace != "" && (f.trace == f.checkpoint || f.trace == f.resume):
 		return cli.UsageError("", "--trace %s: that file holds the saved search", f.trace)
 	case f.checkpoint != "" && !cli.IsRegularFile(f.checkpoint):
@@ -46,20 +44,16 @@ func (f *checkFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	others := cli.OneArg("a model")(cmd, args)
 	if f.mutant == allMutants {
 		others = cli.RejectTogether(cmd, "mutant all", ": every mutant has its own bounds",
-			"run", "set", "symmetry", "por", "stop", "dfs", "max-depth", "trace", "walk", "walks", "walk-steps", "walk-depth", "coverage", "checkpoint", "continue")
+			"run", "set", "symmetry", "stop", "max-depth", "trace", "walk", "walks", "walk-steps", "walk-depth", "coverage", "checkpoint", "continue")
 	}
 	return cmp.Or(
 		cli.RequireFlag(cmd, "checkpoint", "every"),
 		cli.RejectTogether(cmd, "deep", ": select one model with --run instead", "run", "set", "mutant", "walk", "coverage", "checkpoint", "continue"),
 		cli.RejectTogether(cmd, "walk", ": limit it with --walks and --walk-steps", "max-states", "max-depth"),
-		cli.RejectTogether(cmd, "walk", "", "symmetry", "wide", "dfs", "por", "checkpoint", "continue"),
-		cli.RejectTogether(cmd, "dfs", "", "por", "checkpoint", "continue"),
+		cli.RejectTogether(cmd, "walk", "", "symmetry", "checkpoint", "continue"),
 		others,
 	)
 }
-
-// porMethods returns the methods of partial-order reduction that the flag --por accepts.
-func porMethods() []string { return []string{porBoth, porPersistent, porSleep} }
 
 // allModels returns the models that the model checker knows by name: one for each protocol
 // implementation, and the built-in transcriptions of published specifications.
@@ -147,23 +141,15 @@ func explainParameterError(prefix string, err error) error {
 	return err
 }
 
-// The methods of partial-order reduction: persistent sets, sleep sets, or both.
-const (
-	porBoth       = "both"
-	porPersistent = "persistent"
-	porSleep      = "sleep"
-)
-
 // options converts the flags of the command `check` into options for the model checker, except that
 // it does not load a saved search to continue. It also sets the process's memory limit. It returns
 // an error if a flag is invalid or an output file cannot be written.
 func (f *checkFlags) options() (scenarios.CheckOptions, error) {
-	f.PartialOrder, f.NoSleepSets, f.NoPersistentSets = f.por != "", f.por == porPersistent, f.por == porSleep
 	f.walk.Scheduler = explore.Scheduler(f.scheduler)
 	settings, err := parseSettings(f.sets)
 	err = cmp.Or(err, f.limitMemory(), cli.CheckWritable(f.trace), cli.CheckWritable(f.checkpoint))
 	options := scenarios.CheckOptions{
-		Run: f.run, Mutant: f.mutant, Settings: settings, Search: f.Options, DepthFirst: f.dfs, Walk: f.walk, CheckpointInterval: f.every,
+		Run: f.run, Mutant: f.mutant, Settings: settings, Search: f.Options, Walk: f.walk, CheckpointInterval: f.every,
 	}
 	if f.checkpoint != "" {
 		options.SaveCheckpoint = func(write func(io.Writer) error) error { return cli.ReplaceFile(f.checkpoint, write) }

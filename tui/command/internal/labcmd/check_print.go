@@ -208,9 +208,6 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 		}
 		l.printParagraph(text)
 	}
-	if !report.PORIneffective.IsZero() {
-		l.printParagraph(i18n.New("command.check.por-ineffective", "Reason", report.PORIneffective))
-	}
 }
 
 // printLaterWalks prints how many random walks followed a search that reached its limit, if any did.
@@ -248,16 +245,12 @@ func (c *checkPrinter) printHigherLimit(r *explore.Result) {
 	c.lab.printParagraph(i18n.New("command.check.raise-limit", "Flag", flag))
 }
 
-// describeReductions lists the state-space reductions that the flags turned on.
+// describeReductions names the state-space reduction that the flags turned on.
 func (c *checkPrinter) describeReductions() i18n.Message {
-	var reductions []i18n.Message
 	if c.flags.Symmetry {
-		reductions = append(reductions, i18n.New("command.reduction.symmetry"))
+		return i18n.New("command.reduction.symmetry")
 	}
-	if c.flags.por != "" {
-		reductions = append(reductions, i18n.New("command.reduction."+c.flags.por))
-	}
-	return i18n.First(i18n.List(reductions...), i18n.New("command.none"))
+	return i18n.New("command.none")
 }
 
 // describeCollisions says how likely it is that the model checker took two states for one because

@@ -29,13 +29,7 @@ type checkReport struct {
 	Workers       int     `json:"workers"`
 	Mutant        string  `json:"mutant,omitempty"`
 	Symmetry      bool    `json:"symmetry"`
-	// POR is true if partial-order reduction was on.
-	POR bool `json:"por"`
-	// PORMethod is "persistent", "sleep" or "both".
-	PORMethod string `json:"por_method,omitempty"`
-	// PORIneffective says why partial-order reduction prunes nothing in this model, if that is so.
-	PORIneffective i18n.Message `json:"por_ineffective,omitzero"`
-	// Search is "breadth", "depth" or "walk".
+	// Search is "breadth" or "walk".
 	Search string `json:"search"`
 	// Walk is the scheduler of the random walks.
 	Walk       string                     `json:"walk,omitempty"`
@@ -82,7 +76,6 @@ func newCheckReport(result *scenarios.CheckResult, flags checkFlags) *checkRepor
 		Schema: 1, Model: result.Name, Parameters: result.Settings, Bounds: result.Bounds, Result: r,
 		Seconds: r.Elapsed.Seconds(), PerSecond: float64(r.Generated) / max(r.Elapsed.Seconds(), 1e-9),
 		Workers: result.Workers, Mutant: result.Mutant, Symmetry: flags.Symmetry,
-		POR: flags.por != "", PORMethod: flags.por, PORIneffective: result.PORIneffective,
 		Search: "breadth", Walk: flags.scheduler, Complete: r.IsComplete(), Seed: flags.Seed,
 		Properties: append([]scenarios.PropertyResult{}, result.Properties...),
 		Simulated:  result.Simulated, OmittedFaults: result.OmittedFaults, Unchecked: result.Unchecked,
@@ -91,11 +84,8 @@ func newCheckReport(result *scenarios.CheckResult, flags checkFlags) *checkRepor
 	if r.Distinct > 0 { // Random walks store no states.
 		report.BytesPerState = float64(r.Bytes) / float64(r.Distinct)
 	}
-	switch {
-	case flags.scheduler != "":
+	if flags.scheduler != "" {
 		report.Search = "walk"
-	case flags.dfs:
-		report.Search = "depth"
 	}
 	report.Unexplored = newCheckGaps(result.Unexplored, result.Settings)
 	report.Coverage, report.Branches, report.NeverTaken = explore.Coverage(r, result.Model)

@@ -20,13 +20,12 @@ type lab struct {
 	hasNativeProgram bool
 }
 
-// Commands returns the commands that work on simulations, models and traces. benchKV, which needs a real cluster, becomes
-// a subcommand of their `bench`.
-func Commands(e *labcli.Env, benchKV *cobra.Command) []*cobra.Command {
+// Commands returns the commands that work on simulations, models and traces.
+func Commands(e *labcli.Env) []*cobra.Command {
 	l := &lab{Env: e, programs: newHost()}
 	e.Lab = e.WithPrograms(l.programs.Open)
 	return []*cobra.Command{
 		newList(l), newRun(l), newTest(l), newBuild(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
-		newBench(l, benchKV), newReport(l), newExport(l), newAnimate(l), newSite(l), cli.NeedsUnix(newTorture(l)), newNew(l),
+		newReport(l), newExport(l), newSite(l), cli.NeedsUnix(newTorture(l)), newNew(l),
 	}
 }

@@ -56,9 +56,7 @@ func (l *lab) openNodeLogs(scenario *spec.Scenario, flags *runFlags, saveFolder 
 	if flags.program.bin == "" {
 		return logs, nil
 	}
-	if logs.folder = filepath.Join(filepath.Dir(saveFolder), "node-logs"); flags.save {
-		logs.folder = filepath.Join(saveFolder, "node-logs")
-	}
+	logs.folder = filepath.Join(flags.testFolder(saveFolder), "node-logs")
 	if err := os.MkdirAll(logs.folder, 0o777); err != nil {
 		return nil, cli.FileError(logs.folder, err)
 	}
@@ -80,6 +78,17 @@ func (l *lab) openNodeLogs(scenario *spec.Scenario, flags *runFlags, saveFolder 
 	logs.messages = &maelstrom.Log{Out: w, BytesMax: messageLogBytesMax}
 	return logs, nil
 }
+
+// testFolder returns the folder for the logs and the scenario of a test. Without --save, the next test overwrites them.
+func (flags *runFlags) testFolder(saveFolder string) string {
+	if flags.save {
+		return saveFolder
+	}
+	return filepath.Dir(saveFolder)
+}
+
+// scenarioFileName is the name of the scenario that a test leaves in its testFolder.
+const scenarioFileName = "scenario.yaml"
 
 // messageFile returns the name of the log of messages.
 func (logs *nodeLogs) messageFile() string {

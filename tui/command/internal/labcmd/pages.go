@@ -19,10 +19,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/reports"
-	"quorumlab/reports/animation"
 	"quorumlab/reports/guides"
 	"quorumlab/reports/site"
-	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
@@ -100,56 +98,6 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 		return cli.InternalError(err)
 	}
 	return cli.FileError(flags.out, os.WriteFile(flags.out, content.Bytes(), 0o666))
-}
-
-// newAnimate returns the command `animate`, which draws a lesson as an animated SVG image.
-func newAnimate(l *lab) *cobra.Command {
-	var flags scenarioFlags
-	cmd := &cobra.Command{
-		Use:   "animate LESSON|FILE.yaml",
-		Short: "Draw a lesson as an animated SVG image, for a README or slides",
-		Long: "Animate prints an SVG image that plays one run of a lesson in a loop: the nodes with their roles\n" +
-			"and logs, the messages between them, and the narration. It leaves out the questions. The image\n" +
-			"has no script, so it plays in an <img> element, also on GitHub. It follows the reader's light or\n" +
-			"dark theme, and is a still picture for readers who prefer reduced motion.\n\n" +
-			"It shows the first eight nodes. Of a long run it shows only the narrated moments and the faults.\n\n" + cli.ExitCodesHelp,
-		Example: "  quorumlab animate paxos-one-value > paxos.svg\n" +
-			"  quorumlab animate cap-partition --lang zh > cap.svg",
-		Args: cli.OneArg("a lesson"),
-		RunE: func(cmd *cobra.Command, args []string) error { return l.animate(cmd.Context(), args[0], &flags) },
-	}
-	flags.registerWithSeed(l, cmd)
-	l.AddLanguageFlag(cmd)
-	return cmd
-}
-
-// animate prints one run of the named lesson or scenario file as an animated SVG image. It is the
-// body of the command `animate`.
-func (l *lab) animate(ctx context.Context, name string, flags *scenarioFlags) error {
-	chapters, err := course.Builtin().Chapters(l.Lab, l.Lang)
-	if err != nil {
-		return err
-	}
-	if lesson, _ := course.FindLesson(chapters, name); lesson != nil {
-		flags.sets = slices.Concat(lesson.Sets, flags.sets)
-	}
-	scenario, err := l.loadScenario(name, flags)
-	if err != nil {
-		return err
-	}
-	opened := &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: flags.seed, Mutant: flags.mutant}
-	first, all, err := opened.SelectRuns(flags.run, 0)
-	if err != nil {
-		return err
-	}
-	if len(all) > 1 {
-		l.Hint("animating the run %q; use --run to choose among %s", scenario.Runs[first].Name, strings.Join(cli.Map(runNames(scenario), strconv.Quote), ", "))
-	}
-	t, err := stepper.NewCheckedTree(ctx, opened, first)
-	if err == nil {
-		err = animation.Write(l.Out, t, l.Lang)
-	}
-	return cmp.Or(ctx.Err(), cli.WithFileName(name, err))
 }
 
 // FormatNames returns the values that the flag --format of the export command accepts.

@@ -2,8 +2,10 @@ package labcmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +21,7 @@ import (
 	"quorumlab/protocols/external"
 	wire "quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/assignment"
 	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
@@ -27,10 +30,8 @@ import (
 )
 
 // programInScenarioHelp is the part of the help of `run` about nodes that are the user's own program.
-const programInScenarioHelp = "With --bin the nodes are your own program, which speaks the protocol of Maelstrom; see\n" +
-	"`quorumlab help test`. Its workloads are echo, unique-ids, broadcast, g-set, g-counter,\n" +
-	"pn-counter, lin-kv, txn-list-append, txn-rw-register and kafka.\n\n" +
-	"In a scenario, write `protocol: {program: node.wasm, workload: broadcast}`. The script may\n" +
+const programInScenarioHelp = "The nodes may be your own program, which speaks the protocol of Maelstrom. `quorumlab test --bin`\n" +
+	"writes such a scenario, or write `protocol: {program: node.wasm, workload: broadcast}`. The script may\n" +
 	"then have any request, such as `{at: 1s, client: c1, request: {type: broadcast, message: 7}}`.\n" +
 	"--set protocol.log=true shows the program's standard error in step and in traces.\n\n"
 
@@ -94,12 +95,11 @@ func (s *seconds) String() string { return maelstrom.FormatSeconds(time.Duration
 // Type implements pflag.Value.
 func (*seconds) Type() string { return "seconds" }
 
-// register adds to cmd the flags for testing a user's own implementation of a node. defaultFaults is
-// the default value of --nemesis.
-func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
+// register adds to cmd the flags for testing a user's own implementation of a node.
+func (f *programFlags) register(cmd *cobra.Command) {
 	set := cmd.Flags()
 	f.TimeLimit, f.NemesisInterval = time.Minute, 10*time.Second
-	set.StringVar(&f.bin, "bin", "", "run a `program` that speaks Maelstrom's protocol as the nodes; see \"help test\"")
+	set.StringVar(&f.bin, "bin", "", "run a `program` that speaks Maelstrom's protocol as the nodes")
 	set.StringVarP(&f.Workload, "workload", "w", workloads.Registers, "with --bin: the `name` of the workload")
 	cli.CountFlag(cmd, &f.NodeCount, "node-count", 5, 1, maxProgramNodes, "with --bin: how many nodes there are, named n0, n1, …")
 	set.StringSliceVar(&f.Nodes, "nodes", nil, "with --bin: the `names` of the nodes, in place of --node-count")
@@ -109,7 +109,7 @@ func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
 	cli.CountFlag(cmd, &f.Latency, "latency", 0, 0, 60_000, "with --bin: the mean delay between nodes in `milliseconds`; 0 stands for 0.5")
 	set.StringVar(&f.LatencyDist, "latency-dist", "constant", "with --bin: the `distribution` of that delay: constant, uniform or exponential")
 	set.StringVar(&f.Topology, "topology", "grid", "with --bin: the `name` of the topology of broadcast: "+strings.Join(wire.Topologies(), ", "))
-	set.StringSliceVar(&f.Nemesis, "nemesis", []string{defaultFaults}, "with --bin: the `kinds` of random fault: "+strings.Join(maelstrom.FaultNames(), ", "))
+	set.StringSliceVar(&f.Nemesis, "nemesis", []string{maelstrom.NoFaults}, "with --bin: the `kinds` of random fault: "+strings.Join(maelstrom.FaultNames(), ", "))
 	set.Var((*seconds)(&f.NemesisInterval), "nemesis-interval", "with --nemesis partition: the mean time until a partition begins or heals")
 	set.StringVar(&f.Availability, "availability", "", "with --bin: the `fraction` of requests that must succeed, from 0 to 1, or total")
 	set.StringSliceVar(&f.ConsistencyModels, "consistency-models", []string{property.StrictestIsolation()}, "with --bin: the isolation `levels` that transactions must satisfy")
@@ -132,25 +132,68 @@ func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
 	}
 }
 
-// validateArgs returns a validator for a command's arguments. If --bin names an external program
-// to run as the nodes, the validator allows no arguments, and checks the flags. Otherwise it rejects
-// the flags that need --bin, and calls withoutBin.
-func (f *programFlags) validateArgs(withoutBin cobra.PositionalArgs) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		switch {
-		case f.bin == "":
-			return cmp.Or(cli.RequireFlag(cmd, "bin", programFlagNames...), withoutBin(cmd, args))
-		case len(args) > 0 && strings.ContainsAny(args[0], "–—"):
-			return cli.UsageError("type two hyphens in its place", "%q has a typographic dash", args[0])
-		case len(args) > 0:
-			return cli.UsageError("a scenario names its program as `protocol: {program: node.wasm}`, and --set protocol.program=FILE replaces it",
-				"--bin takes the place of a scenario, and its program gets no arguments, but found %q", args[0])
-		}
-		if err := f.Validate(cmd.Flags().Changed); err != nil {
-			return cli.UsageError("", "%w", err)
-		}
-		return nil
+// validate checks the flags and the arguments of `test --bin`.
+func (f *programFlags) validate(cmd *cobra.Command, args []string) error {
+	switch {
+	case f.bin == "":
+		return cmp.Or(cli.RequireFlag(cmd, "bin", programFlagNames...), cli.UsageError(cli.HelpHint(cmd), "%s needs one folder, or --bin", cmd.CommandPath()))
+	case len(args) > 0 && strings.ContainsAny(args[0], "–—"):
+		return cli.UsageError("type two hyphens in its place", "%q has a typographic dash", args[0])
+	case len(args) > 0:
+		return cli.UsageError("to test a scenario, use `quorumlab run`", "the program of --bin gets no arguments, but found %q", args[0])
 	}
+	if err := f.Validate(cmd.Flags().Changed); err != nil {
+		return cli.UsageError("", "%w", err)
+	}
+	return cli.RejectTogether(cmd, "bin", ": that flag is for a folder", submissionFlagNames...)
+}
+
+// testProgram tests the program of --bin with one seed, and leaves the scenario in a file for the other commands.
+func (l *lab) testProgram(ctx context.Context, flags runFlags) error {
+	scenario, err := l.programScenario(&flags)
+	if err != nil {
+		return err
+	}
+	folder, seed := saveFolderOf(scenario, flags.seed), fmt.Sprint(flags.seed)
+	file := filepath.Join(flags.testFolder(folder), scenarioFileName)
+	if err := maelstrom.SaveScenario(scenario, file); err != nil {
+		return cli.FileError(file, err)
+	}
+	mode := scenarios.Scripted
+	if scenario.HasSwarm() {
+		mode = scenarios.Swarm // This draws the faults of --nemesis.
+	}
+	if scenario, err = l.Variant(scenario, mode, flags.seed); err != nil {
+		return cli.UsageError("", "%w", err)
+	}
+	return l.simulate(ctx, simulation{
+		scenario: scenario, saveFolder: folder,
+		repeatCommand: l.repeatCommand("test", "", slices.Concat([]string{"--seed", seed}, l.ChangedFlags(programFlagNames...))...),
+		stepArguments: []string{file, "--seed", seed, "--mode", string(mode), "--set", "protocol.log=true"},
+	}, flags)
+}
+
+// programScenario loads the program of --bin, and returns the scenario that the flags describe.
+func (l *lab) programScenario(flags *runFlags) (*spec.Scenario, error) {
+	f, isGiven := &flags.program, l.Command.Flags().Changed
+	if _, err := l.programs.Admit(f.bin); err != nil {
+		return nil, err
+	}
+	program, _ := l.programs.Open(f.bin) // It has just been loaded.
+	hasNoFaults := isGiven("nemesis") && slices.Equal(f.Nemesis, []string{maelstrom.NoFaults})
+	f.IsPreempted = external.HasPausePoints(program) && !hasNoFaults
+	scenario, err := f.Scenario(l.Runner, f.bin, flags.sets...)
+	if err == nil {
+		err = l.openPrograms(scenario)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, remark := range f.Remarks(isGiven) {
+		l.Hint("note: %s", remark)
+	}
+	l.markRequiredExpectations(scenario, &flags.scenarioFlags)
+	return scenario, nil
 }
 
 // remarkOnMissingFaults names the kinds of fault that --nemesis asks for, but that never happened in a
@@ -221,7 +264,7 @@ const testHelp = "With --bin it takes the command line of `maelstrom test` (gith
 	"runs your program as the nodes. That speaks JSON on standard input and output. The workloads are\n" +
 	"echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append,\n" +
 	"txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso are there by default.\n" +
-	"The commands run, step and sweep take the same flags.\n\n" +
+	"The test is kept as runs/WORKLOAD/scenario.yaml, which the commands run, step and sweep take.\n\n" +
 	"Any program or script runs as it is, in real time. A seed does not repeat such a run.\n" + wasiBuildHelp + "\n\n" +
 	"The verdict comes first, and then the messages per operation and the stable latencies. To require\n" +
 	"them, set msgs-per-op, median-latency, p95-latency, p99-latency or max-latency as in the second\n" +
@@ -256,9 +299,7 @@ func newTest(l *lab) *cobra.Command {
 			if flags.program.bin == "" && len(args) == 1 {
 				return validateSubmissionFlags(cmd)
 			}
-			return cmp.Or(flags.program.validateArgs(func(*cobra.Command, []string) error {
-				return cli.UsageError(cli.HelpHint(cmd), "%s needs one folder, or --bin", cmd.CommandPath())
-			})(cmd, args), cli.RejectTogether(cmd, "bin", ": that flag is for a folder", submissionFlagNames...))
+			return flags.program.validate(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.program.bin == "" {
@@ -269,7 +310,7 @@ func newTest(l *lab) *cobra.Command {
 				return l.testSubmission(cmd.Context(), args[0], submission, options)
 			}
 			for range testCount {
-				if err := l.run(cmd.Context(), "", flags); err != nil {
+				if err := l.testProgram(cmd.Context(), flags); err != nil {
 					return err
 				}
 				flags.seed++
@@ -280,6 +321,7 @@ func newTest(l *lab) *cobra.Command {
 	flags.registerSet(cmd)
 	flags.registerSeed(cmd)
 	flags.registerOutputs(l, cmd)
+	flags.program.register(cmd)
 	submission.register(cmd)
 	cli.CountFlag(cmd, &testCount, "test-count", 1, 1, math.MaxInt, "how many seeds to test in a row, unless one fails")
 	return l.WithJSONFlag(cmd)
@@ -312,6 +354,8 @@ func (l *lab) printRunOrTest(scenario *spec.Scenario, report *runner.Report, log
 		l.printParagraph(line)
 	}
 	l.printParagraph(i18n.New("stats.node-logs", "Folder", logs.folder, "Messages", logs.messageFile()))
+	file := filepath.Join(filepath.Dir(logs.folder), scenarioFileName)
+	l.printParagraph(i18n.New("stats.scenario", "Command", cli.CommandLine("sweep", file)))
 	if l.Verbose {
 		l.printEvents(result.Events, result)
 		return

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,7 +15,6 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -31,6 +29,8 @@ type runFlags struct {
 	trace   string
 	history string
 	save    bool
+	// program is set only by `test`.
+	program programFlags
 	echoFlags
 }
 
@@ -49,11 +49,10 @@ func newRun(l *lab) *cobra.Command {
 		Example: "  quorumlab run cap-partition\n" +
 			"  quorumlab run paused-owners --run curator\n" +
 			"  quorumlab run zab-partition --seed 7 --trace zab.trace.jsonl\n" +
-			"  quorumlab run my.yaml --set cluster.nodes=5 --json\n" +
-			"  quorumlab run --bin node.wasm --workload broadcast --nemesis partition",
-		Args: flags.program.validateArgs(cli.OneArg("a scenario")),
+			"  quorumlab run my.yaml --set cluster.nodes=5 --json",
+		Args: cli.OneArg("a scenario"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.run(cmd.Context(), strings.Join(args, ""), flags)
+			return l.run(cmd.Context(), args[0], flags)
 		},
 	}
 	flags.registerWithSeed(l, cmd)
@@ -63,10 +62,9 @@ func newRun(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// registerOutputs adds the flags with which `run` and `test` describe a program, and choose what they print and save.
+// registerOutputs adds the flags with which `run` and `test` choose what they print and save.
 func (flags *runFlags) registerOutputs(l *lab, cmd *cobra.Command) {
 	l.addRunOutputFlags(cmd)
-	flags.program.register(cmd, maelstrom.NoFaults)
 	f := cmd.Flags()
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")
 	f.StringVar(&flags.history, "history", "", "write the client history to a `file`, for linearize")
@@ -83,7 +81,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	if err != nil {
 		return err
 	}
-	last := l.repeatCommand(l.Command.Name(), nameOrPath, "--seed", fmt.Sprint(flags.seed))
+	repeat := l.repeatCommand("run", nameOrPath, "--seed", fmt.Sprint(flags.seed))
 	stepArgs := l.stepArguments(nameOrPath, flags.seed)
 	if flags.run != "" {
 		at, err := runner.RunIndex(scenario, flags.run)
@@ -95,12 +93,38 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		if err := refuseUnplayedExpectations(scenario.Runs, one.Runs); err != nil {
 			return err
 		}
-		scenario, last, stepArgs = &one, last+" --run "+flags.run, append(stepArgs, "--run", flags.run)
+		scenario, repeat, stepArgs = &one, repeat+" --run "+flags.run, append(stepArgs, "--run", flags.run)
 	}
 	if err := l.checkRefineFlag(flags.refine, scenario); err != nil {
 		return err
 	}
-	folder := filepath.Join("runs", scenario.Name, fmt.Sprintf("%s-seed%d", time.Now().UTC().Format("20060102T150405.000Z"), flags.seed))
+	_, isGenerated := l.generatedProtocol(nameOrPath)
+	return l.simulate(ctx, simulation{
+		scenario: scenario, saveFolder: saveFolderOf(scenario, flags.seed), repeatCommand: repeat, stepArguments: stepArgs,
+		acceptsUnknown: isGenerated && !slices.ContainsFunc(flags.sets, runner.OverridesExpectation),
+	}, flags)
+}
+
+// simulation is what `run` or `test` has to simulate with one seed.
+type simulation struct {
+	scenario *spec.Scenario
+	// saveFolder is where --save puts the files.
+	saveFolder string
+	// repeatCommand repeats the simulation, and stepArguments open it in the stepper.
+	repeatCommand string
+	stepArguments []string
+	// acceptsUnknown is true if an undecided check is no failure.
+	acceptsUnknown bool
+}
+
+// saveFolderOf returns a new name for the folder of --save.
+func saveFolderOf(scenario *spec.Scenario, seed uint64) string {
+	return filepath.Join("runs", scenario.Name, fmt.Sprintf("%s-seed%d", time.Now().UTC().Format("20060102T150405.000Z"), seed))
+}
+
+// simulate executes s, writes the files that the flags ask for, and prints the result.
+func (l *lab) simulate(ctx context.Context, s simulation, flags runFlags) error {
+	scenario, folder := s.scenario, s.saveFolder
 	traces, histories := flags.outputFiles(scenario, folder)
 	if flags.save {
 		if err := os.MkdirAll(folder, 0o777); err != nil {
@@ -117,7 +141,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
 	}
-	if _, isGenerated := l.generatedProtocol(nameOrPath); isGenerated && !slices.ContainsFunc(flags.sets, runner.OverridesExpectation) {
+	if s.acceptsUnknown {
 		report.AcceptUnknown()
 	}
 	if len(histories) > 0 && ctx.Err() == nil {
@@ -132,13 +156,13 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		l.Hint("saved in %s", folder)
 	}
 	if len(traces) > 0 && ctx.Err() == nil && !l.hasNativeProgram {
-		last, stepArgs = cli.CommandLine("replay", traces[0]), []string{traces[0]}
+		s.repeatCommand, s.stepArguments = cli.CommandLine("replay", traces[0]), []string{traces[0]}
 	}
 	l.PrintResult(report, func() { l.printRunOrTest(scenario, report, logs) })
 	l.remarkOnMissingFaults(&flags.program, report)
-	l.printFirstStepCommand(report, stepArgs...)
+	l.printFirstStepCommand(report, s.stepArguments...)
 	if !l.JSON || !report.Passed() {
-		l.PrintRepeatCommand(last)
+		l.PrintRepeatCommand(s.repeatCommand)
 	}
 	return cmp.Or(ctx.Err(), cli.ExitWith(labcli.ExitCodeOf(report)))
 }

@@ -12,11 +12,9 @@ import (
 
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
@@ -24,13 +22,12 @@ import (
 
 // scenarioFlags holds the flags that the commands which execute a scenario have in common.
 type scenarioFlags struct {
-	seed    uint64
-	run     string   // The name of the only run to execute, or "" for all runs.
-	sets    []string // The values of --set, each of the form path=value.
-	mutant  string
-	mode    string // The value of --mode in a command with one seed, or "".
-	refine  bool
-	program programFlags
+	seed   uint64
+	run    string   // The name of the only run to execute, or "" for all runs.
+	sets   []string // The values of --set, each of the form path=value.
+	mutant string
+	mode   string // The value of --mode in a command with one seed, or "".
+	refine bool
 }
 
 // register adds two flags to a command: --set, which overrides a value in the scenario, and
@@ -83,8 +80,7 @@ func (l *lab) checkRefineFlag(refine bool, all ...*spec.Scenario) error {
 
 // repeatCommand returns a shell command line with which the user can reproduce a result. The line
 // consists of the given subcommand, scenario name and flags, followed by those flags of the current
-// invocation that affect a run, such as --set. The scenario name is "" if the nodes are an external
-// program given with --bin.
+// invocation that affect a run, such as --set. The scenario name is "" for `test`.
 func (l *lab) repeatCommand(subcommand, scenario string, flags ...string) string {
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)
@@ -97,24 +93,19 @@ var outputFlagNames = []string{"lang", "verbose"}
 
 // runFlags returns the flags of the current invocation that affect a run, with their values.
 func (l *lab) runFlags() []string {
-	return slices.Concat(l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine"))
+	return l.ChangedFlags("set", "mutant", "refine")
 }
 
 // stepArguments returns the arguments with which `step` opens the given scenario and seed, including
-// those flags of the current invocation that affect a run. See repeatCommand for the scenario "".
+// those flags of the current invocation that affect a run.
 func (l *lab) stepArguments(scenario string, seed uint64) []string {
 	if protocol, ok := l.generatedProtocol(scenario); ok { // To `step`, a protocol's name means its model.
 		scenario = generatedPrefix + protocol
 	}
-	args := []string{"--seed", fmt.Sprint(seed)}
-	if scenario != "" {
-		args = append([]string{scenario}, args...)
-	}
-	return slices.Concat(args, l.ChangedFlags(programFlagNames...), l.ChangedFlags("mode", "set", "mutant"))
+	return slices.Concat([]string{scenario, "--seed", fmt.Sprint(seed)}, l.ChangedFlags("mode", "set", "mutant"))
 }
 
-// loadScenario returns the scenario that nameOrPath names or, if --bin gives an external program,
-// a scenario generated from the flags. It loads any external programs that the scenario uses as
+// loadScenario returns the scenario that nameOrPath names. It loads any external programs that it uses as
 // nodes, and translates the scenario's commentary into the language of --lang.
 func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
 	if scenario, err := l.loadLesson(nameOrPath, p); scenario != nil || err != nil {
@@ -127,17 +118,8 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 	if err != nil {
 		return nil, err
 	}
-	if p.program.bin != "" {
-		for _, remark := range p.program.Remarks(l.Command.Flags().Changed) {
-			l.Hint("note: %s", remark)
-		}
-	}
 	l.markRequiredExpectations(scenario, p)
-	mode := scenarios.Scripted
-	if p.program.bin != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
-		mode = scenarios.Swarm // This draws the faults of --nemesis. A sweep does so for each seed.
-	}
-	if scenario, err = l.Variant(scenario, cmp.Or(scenarios.Mode(p.mode), mode), p.seed); err != nil {
+	if scenario, err = l.Variant(scenario, cmp.Or(scenarios.Mode(p.mode), scenarios.Scripted), p.seed); err != nil {
 		return nil, cli.UsageError("", "--mode %s: %w", p.mode, err)
 	}
 	return course.Translate(scenario, l.Lang)
@@ -146,7 +128,7 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 // loadLesson returns the named lesson as its course defines it, if --course is given or the flags repeat the
 // overrides of the built-in course. It returns nil if the scenario is to be read as usual.
 func (l *lab) loadLesson(name string, p *scenarioFlags) (*spec.Scenario, error) {
-	if p.program.bin != "" || l.CourseFolder == "" && (p.sets == nil || p.mode != "" || !course.Builtin().HasLesson(name, p.sets)) {
+	if l.CourseFolder == "" && (p.sets == nil || p.mode != "" || !course.Builtin().HasLesson(name, p.sets)) {
 		return nil, nil
 	}
 	chapters, _, err := l.loadCourse()
@@ -161,18 +143,8 @@ func (l *lab) loadLesson(name string, p *scenarioFlags) (*spec.Scenario, error) 
 }
 
 // readScenario parses the scenario file at nameOrPath or, if nameOrPath does not look like a path,
-// the built-in scenario of that name. If --bin gives an external program to run as the nodes, the
-// scenario is generated from the flags instead. A protocol stands for the run that --seed generates.
+// the built-in scenario of that name. A protocol stands for the run that --seed generates.
 func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
-	if p.program.bin != "" {
-		if _, err := l.programs.Admit(p.program.bin); err != nil {
-			return nil, err
-		}
-		program, _ := l.programs.Open(p.program.bin) // It has just been loaded.
-		hasNoFaults := l.Command.Flags().Changed("nemesis") && slices.Equal(p.program.Nemesis, []string{maelstrom.NoFaults})
-		p.program.IsPreempted = external.HasPausePoints(program) && !hasNoFaults
-		return p.program.Scenario(l.Runner, p.program.bin, l.Command.Name() == "step", p.sets...)
-	}
 	if protocol, ok := l.generatedProtocol(nameOrPath); ok && l.Command.Flag("seed") != nil {
 		return l.Generate(protocol, p.seed, p.sets...)
 	}

@@ -106,7 +106,7 @@ func (l *lab) shrinkTrace(ctx context.Context, name, out string) error {
 	defer file.Close()
 	switch file.kind {
 	case counterexampleTrace:
-		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is a counterexample from check, which cannot be shrunk; `check` without --dfs, --por and --walk finds a shortest one", name)
+		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is a counterexample from check, which cannot be shrunk; `check` without --walk finds a shortest one", name)
 	case nodeTrace:
 		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is the trace of a real node, which cannot be shrunk", name)
 	}

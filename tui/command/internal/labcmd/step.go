@@ -15,7 +15,6 @@ import (
 
 	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -54,9 +53,8 @@ func newStep(l *lab) *cobra.Command {
 			"  quorumlab step playground\n" +
 			"  quorumlab step cap-partition\n" +
 			"  quorumlab step cap-partition --run stale-answer --at violation\n" +
-			"  quorumlab step cap-partition --run stale-answer | grep asks\n" +
-			"  quorumlab step --bin node.wasm --workload broadcast --nemesis partition --at violation",
-		Args: flags.program.validateArgs(cobra.MaximumNArgs(1)),
+			"  quorumlab step cap-partition --run stale-answer | grep asks",
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.step(cmd.Context(), strings.Join(args, ""), &flags)
 		},
@@ -67,7 +65,6 @@ func newStep(l *lab) *cobra.Command {
 	l.AddStudentFlag(cmd)
 	l.AddLanguageFlag(cmd)
 	l.AddVerboseFlag(cmd, "a lesson's ticks, heartbeats and fsyncs, and a program's idle timers, when the steps are printed")
-	flags.program.register(cmd, maelstrom.NoFaults)
 	f := cmd.Flags()
 	f.BoolVar(&flags.refine, "refine", true, refineHelp+"; in a built-in scenario, only if the flag is given")
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
@@ -101,7 +98,7 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 	if l.TakeCourse(target) {
 		target = ""
 	}
-	if target == "" && flags.program.bin == "" {
+	if target == "" {
 		if flags.mode != "" {
 			return cli.UsageError("name a scenario", "the course has no --mode")
 		}

@@ -21,7 +21,6 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/scheduler"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
@@ -106,7 +105,6 @@ func newSweep(l *lab) *cobra.Command {
 			"  quorumlab sweep zab-leader-crash --seeds 1..1000 --mutant zab-ack-before-durable\n" +
 			"  quorumlab sweep raft --for 1h --scheduler slurm --shards 16 --submit\n" +
 			"  quorumlab sweep zab-reconfigure --seeds 1..500\n" +
-			"  quorumlab sweep --bin node.wasm --workload lin-kv --nemesis partition,pause --keep failures\n" +
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if err := cmp.Or(rejectEmptyFlags(cmd), checkSchedulerFlags(cmd)); err != nil {
@@ -118,14 +116,11 @@ func newSweep(l *lab) *cobra.Command {
 				}
 				return cli.RejectTogether(cmd, "mutants", ": every mutant has its own scenario and seeds", "seeds", "shard", "mode", "for", "keep-going", "mutant", "set", "refine")
 			}
-			return flags.program.validateArgs(cli.MinArgs(1, "a protocol or a scenario"))(cmd, args)
+			return cli.MinArgs(1, "a protocol or a scenario")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
 				return l.sweepMutants(cmd.Context(), flags)
-			}
-			if flags.program.bin != "" {
-				args = []string{""}
 			}
 			return l.sweep(cmd.Context(), args, flags)
 		},
@@ -142,7 +137,6 @@ func newSweep(l *lab) *cobra.Command {
 	f.BoolVar(&flags.reachAll, "reach-all", false, "exit with 3 if an event never occurred or a check was never exercised")
 	addSchedulerFlags(cmd, &flags)
 	l.addSweepOutputFlags(cmd)
-	flags.program.register(cmd, string(sim.FaultPartition))
 	flags.register(l, cmd)
 	cmd.ValidArgsFunction = cli.CompleteFrom(func() []string {
 		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.BuiltinNames(), l.Catalog.Names(), []string{realserver.Name}))))
@@ -254,8 +248,6 @@ func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, fla
 		sweep.Mode = scenarios.Swarm
 	case !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).HasSwarm):
 		sweep.Mode = scenarios.Scripted // No scenario allows random faults.
-	case flags.program.bin != "" && !hasMode:
-		sweep.Mode = scenarios.Swarm
 	}
 	return arguments, nil
 }
@@ -287,9 +279,6 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		}
 	}
 	invocation := scenarios.SweepInvocation{Flags: l.runFlags(), Arguments: arguments}
-	if flags.program.bin != "" && l.ChangedFlags("nemesis") == nil { // The default of `run` and `step` is another.
-		invocation.Flags = append(invocation.Flags, "--nemesis", string(sim.FaultPartition))
-	}
 	if l.JSON || flags.results != "" {
 		invocation.Build = buildID() // The executable may be replaced while the sweep runs.
 	}
@@ -392,10 +381,7 @@ func (l *lab) printReproduction(report *scenarios.SweepReport, f *scenarios.Fail
 // with which `step` repeats its seed, or nil if it has a trace. It takes the flags from the report, which may have been
 // merged from those of other invocations.
 func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) (commandLine string, stepArguments []string) {
-	withFlags := func(args ...string) []string {
-		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "" }) // With --bin there is no scenario.
-		return slices.Concat(args, report.Flags)
-	}
+	withFlags := func(args ...string) []string { return slices.Concat(args, report.Flags) }
 	if f.Trace != "" {
 		return cli.CommandLine("replay", f.Trace), nil
 	}
@@ -410,7 +396,7 @@ func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) 
 		arguments = withFlags(generatedPrefix+f.Protocol, "--seed", seed)
 	case f.IsSlow:
 		arguments = withFlags(argument, "--seed", seed, "--mode", string(scenarios.Slow))
-	case f.Mode == scenarios.Scripted && argument != "": // With --bin, the default is the random faults of --nemesis.
+	case f.Mode == scenarios.Scripted:
 		arguments = withFlags(argument, "--seed", seed)
 	default:
 		arguments = withFlags(argument, "--seed", seed, "--mode", string(f.Mode))
@@ -523,9 +509,6 @@ func checkSchedulerFlags(cmd *cobra.Command) error {
 func (l *lab) scheduleSweep(ctx context.Context, names []string, flags *sweepFlags) error {
 	job := flags.job
 	job.Budget, job.Results, job.Keep, job.Build = flags.budget, flags.results, flags.keep, buildID()
-	if flags.program.bin != "" {
-		names = nil
-	}
 	job.Arguments = slices.Concat(names, l.runFlags(), l.ChangedFlags("keep-going"))
 	for _, name := range []string{"seeds", "mode"} { // Giving these flags matters, even with their default values.
 		if f := l.Command.Flag(name); f.Changed {

@@ -1,2 +1,0 @@
-# The animation of a lesson
-animation.more-nodes: "nodes not shown: {{.Count}}"

@@ -1,2 +1,0 @@
-# The animation of a lesson
-animation.more-nodes: "未显示的节点：{{.Count}}"
