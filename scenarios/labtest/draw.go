@@ -34,7 +34,7 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 	if p.space.DrawOverrides != nil {
 		overrides = p.space.DrawOverrides(t, nodes)
 	}
-	scenario, err := p.lab.Parse("drawn.yaml", strings.NewReader(document), overrides...)
+	scenario, err := p.lab.Parse("drawn.yaml", strings.NewReader(document.YAML()), overrides...)
 	if err != nil {
 		return nil, err
 	}
@@ -72,55 +72,95 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 	return p.lab.Parse("drawn.yaml", strings.NewReader(spec.Render(scenario)))
 }
 
-// drawDocument generates the YAML text of a random scenario for a property-based test: its
-// parameters, cluster, disks, clocks, links, clients and workload. s limits what may be generated.
-func (s *Space) drawDocument(t *rapid.T) (document string, nodes int) {
-	var b strings.Builder
-	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	number := func(what string, low, high int) int { return rapid.IntRange(low, high).Draw(t, what) }
-	line("name: drawn\nprotocol: %s\nparameters: {", s.Protocol.Name)
+// drawDocument generates a random scenario for a property-based test: its parameters, cluster, disks, clocks, links,
+// clients and workload. s limits what may be generated.
+func (s *Space) drawDocument(t *rapid.T) (document spec.Mapping, nodes int) {
+	parameters := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(s.Parameters)) {
-		line("  %s: %q,", name, rapid.SampledFrom(s.Parameters[name]).Draw(t, name))
+		parameters[name] = rapid.SampledFrom(s.Parameters[name]).Draw(t, name)
 	}
-	nodes, fsync := rapid.SampledFrom(s.Nodes).Draw(t, "nodes"), number("fsync", 0, 20)
-	line("  }\ncluster:\n  nodes: %d\n  disk: {latency: {uniform: [%dms, %dms]}}\n  clocks:", nodes, fsync, 2*fsync)
-	for i := range nodes {
-		line("    n%d: {skew: %dms, drift: %dppm}", i+1, number("skew", 0, 2000), number("drift", -1000, 1000))
-	}
-	line("links:\n  delay: {uniform: [%dms, %dms]}", number("delay", 1, 20), 20+number("jitter", 0, 100))
-	if s.Protocol.Links == protocols.Datagram { // With more permanent loss, no liveness limit would hold.
-		line("  loss: %d%%\n  duplicate: %d%%\n  reorder: %d%%", number("loss", 0, 10), number("duplicate", 0, 20), number("reorder", 0, 20))
-	}
-	line("clients:")
-	for range number("clients", 1, 4) {
-		line("  - {timeout: 500ms, retry: %s}", rapid.SampledFrom([]string{"[]", "all"}).Draw(t, "retry"))
+	nodes = rapid.SampledFrom(s.Nodes).Draw(t, "nodes")
+	document = spec.Mapping{
+		"name", "drawn", "protocol", s.Protocol.Name, "parameters", parameters,
+		"cluster", drawCluster(t, nodes), "links", s.drawLinks(t), "clients", drawClients(t),
 	}
 	// A node that lost its disk must be able to catch up, even one entry at a time over bad links, so the load is low.
-	work, clientsEnd := "rate: 1/s, keys: 2, mix: {read: 2, write: 2, cas: 1, delete: 1}", faultsEnd+max(s.Liveness, minRecovery)
+	work := spec.Mapping{"rate", "1/s"}
+	clientsEnd := faultsEnd + max(s.Liveness, minRecovery)
 	until := clientsEnd + time.Second
-	if s.Protocol.Lab.Service != nil {
-		work = "rate: 1/s"
+	switch {
+	case s.Bank:
+		document = append(document, "initial", map[string]int{"k1": 20, "k2": 20, "k3": 20, "k4": 20, "k5": 20, "k6": 20, "k7": 20, "k8": 20})
+		work = drawBankWorkload(t)
+		until = 2 * clientsEnd // This leaves time to decide every transaction.
+	case s.Protocol.Lab.Service == nil:
+		work = append(work, "keys", 2, "mix", spec.Mapping{"read", 2, "write", 2, "cas", 1, "delete", 1})
 	}
-	if s.Bank {
-		line("initial: {k1: 20, k2: 20, k3: 20, k4: 20, k5: 20, k6: 20, k7: 20, k8: 20}")
-		work, until = drawBankWorkload(t), 2*clientsEnd // This leaves time to decide every transaction.
-	}
-	line("workload: {random: {from: 1s, until: %v, %s}}", clientsEnd, work)
-	line("until: %v\ndeadline: 500ms", until)
-	line("swarm: {faults: [crash], from: %v, until: %v, last: [10ms, 2s], down: %d}", faultsStart, faultsEnd, nodes)
+	lengths := []time.Duration{10 * time.Millisecond, 2 * time.Second}
+	document = append(document,
+		"workload", spec.Mapping{"random", append(work, "from", time.Second, "until", clientsEnd)},
+		"until", until, "deadline", clientTimeout,
+		"swarm", spec.Mapping{"faults", []string{"crash"}, "from", faultsStart, "until", faultsEnd, "last", lengths, "down", nodes})
 	if s.Liveness > 0 {
-		line("liveness: {within: %v}", s.Liveness)
+		document = append(document, "liveness", spec.Mapping{"within", s.Liveness})
 	}
-	return b.String(), nodes
+	return document, nodes
 }
 
-// drawBankWorkload generates, as YAML, a random rate, set of accounts and mix of operations for
-// clients that transfer money.
-func drawBankWorkload(t *rapid.T) string {
-	keys, look := rapid.IntRange(2, 8).Draw(t, "keys"), 0
-	if keys > 2 {
-		look = 50 * rapid.IntRange(0, 2).Draw(t, "look")
+// clientTimeout is how long a client waits for each answer.
+const clientTimeout = 500 * time.Millisecond
+
+// drawCluster returns the section `cluster`.
+func drawCluster(t *rapid.T, nodes int) spec.Mapping {
+	fsync := drawMilliseconds(t, "fsync", 0, 20)
+	var clocks spec.Mapping
+	for i := range nodes {
+		skew := drawMilliseconds(t, "skew", 0, 2000)
+		drift := fmt.Sprintf("%dppm", rapid.IntRange(-1000, 1000).Draw(t, "drift"))
+		clocks = append(clocks, fmt.Sprintf("n%d", i+1), spec.Mapping{"skew", skew, "drift", drift})
 	}
-	mix := rapid.SampledFrom([]string{"{transfer: 2, read: 1}", "{read: 2, write: 2, cas: 1, delete: 1}", "{transfer: 1}"})
-	return fmt.Sprintf("rate: %d/s, keys: %d, mix: %s, also-read: %d%%", rapid.IntRange(1, 4).Draw(t, "rate"), keys, mix.Draw(t, "mix"), look)
+	latency := spec.Mapping{"uniform", []time.Duration{fsync, 2 * fsync}}
+	return spec.Mapping{"nodes", nodes, "disk", spec.Mapping{"latency", latency}, "clocks", clocks}
+}
+
+// drawLinks returns the section `links`.
+func (s *Space) drawLinks(t *rapid.T) spec.Mapping {
+	shortest := drawMilliseconds(t, "delay", 1, 20)
+	longest := 20*time.Millisecond + drawMilliseconds(t, "jitter", 0, 100)
+	links := spec.Mapping{"delay", spec.Mapping{"uniform", []time.Duration{shortest, longest}}}
+	if s.Protocol.Links != protocols.Datagram {
+		return links
+	}
+	// With more permanent loss, no liveness limit would hold.
+	return append(links, "loss", drawPercent(t, "loss", 10), "duplicate", drawPercent(t, "duplicate", 20), "reorder", drawPercent(t, "reorder", 20))
+}
+
+// drawClients returns the section `clients`.
+func drawClients(t *rapid.T) (clients []spec.Mapping) {
+	for range rapid.IntRange(1, 4).Draw(t, "clients") {
+		retry := rapid.SampledFrom([][]string{{}, {"all"}}).Draw(t, "retry")
+		clients = append(clients, spec.Mapping{"timeout", clientTimeout, "retry", retry})
+	}
+	return clients
+}
+
+// drawBankWorkload generates a random rate, set of accounts and mix of operations for clients that transfer money.
+func drawBankWorkload(t *rapid.T) spec.Mapping {
+	keys := rapid.IntRange(2, 8).Draw(t, "keys")
+	alsoRead := 0
+	if keys > 2 {
+		alsoRead = 50 * rapid.IntRange(0, 2).Draw(t, "look")
+	}
+	rate := rapid.IntRange(1, 4).Draw(t, "rate")
+	mixes := []spec.Mapping{{"transfer", 2, "read", 1}, {"read", 2, "write", 2, "cas", 1, "delete", 1}, {"transfer", 1}}
+	mix := rapid.SampledFrom(mixes).Draw(t, "mix")
+	return spec.Mapping{"rate", fmt.Sprintf("%d/s", rate), "keys", keys, "mix", mix, "also-read", fmt.Sprintf("%d%%", alsoRead)}
+}
+
+func drawMilliseconds(t *rapid.T, label string, low, high int) time.Duration {
+	return time.Duration(rapid.IntRange(low, high).Draw(t, label)) * time.Millisecond
+}
+
+func drawPercent(t *rapid.T, label string, most int) string {
+	return fmt.Sprintf("%d%%", rapid.IntRange(0, most).Draw(t, label))
 }

@@ -27,7 +27,7 @@ func (s *Scenario) YAML() string { return s.toTree().block() }
 
 // Mapping is a YAML mapping for code that builds a scenario document and leaves the defaults to the
 // decoder. Keys and values alternate. A value is a string, a bool, an int, a time.Duration, a Mapping,
-// or a slice of one of these.
+// or a slice or a map of one of these.
 type Mapping []any
 
 // YAML returns m as a document for Parse.

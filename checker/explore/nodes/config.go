@@ -39,6 +39,8 @@ type Config struct {
 	// NewSpec, if not nil, creates the abstract specification against which a node's steps are
 	// checked. It is called whenever a node boots.
 	NewSpec func(protocols.NodeID) Spec
+	// SpecProperty names the property that every step matches that specification.
+	SpecProperty string
 	// CheckStepRules runs the observers that check each step of a node (package steprule).
 	CheckStepRules bool
 	// Codec encodes and copies states. It must know the Go types of the protocol, the state

@@ -296,7 +296,7 @@ func (m *Model) checkedProperties() (all []checkedProperty) {
 	for _, p := range m.config.Suffixes.Properties { // The loop above has added those that are also invariants.
 		add(0, p.Name, p.Statement, explore.Always, protocols.IndexOfInvariant(m.invariants, p.Name) < 0)
 	}
-	add(bitRefinement, "refines-zab-spec", i18n.New("explore.property.refinement"), explore.Always, m.config.NewSpec != nil)
+	add(bitRefinement, m.config.SpecProperty, i18n.New("explore.property.refinement"), explore.Always, m.config.NewSpec != nil)
 	add(bitPanic, noFailure, i18n.New("explore.property.no-failure"), explore.Always, true)
 	add(bitAnswered, "answered", i18n.New("explore.property.answered"), explore.Sometimes, hasRequests)
 	add(bitNoneInDoubt, "ac5", i18n.New("explore.property.ac5"), explore.Eventually, m.config.CheckLiveness && m.isCommitProtocol)

@@ -159,43 +159,42 @@ func (d *draft) drawParameters() {
 
 // writeProtocol writes the protocol, the applications and their parameters.
 func (d *draft) writeProtocol() {
-	d.writeLine("name: generated-%s\nprotocol: %s", d.protocol.Name, d.protocol.Name)
-	var parameters, applications []string
-	for _, name := range slices.Sorted(maps.Keys(d.parameters)) {
-		parameters = append(parameters, name+": "+strconv.Quote(d.parameters[name]))
-	}
-	d.writeLine("parameters: {%s}", strings.Join(parameters, ", "))
-	for _, kind := range slices.Sorted(maps.Keys(d.applications)) {
-		applications = append(applications, kind+": ["+strings.Join(d.applications[kind], ", ")+"]")
-	}
-	if applications != nil {
-		d.writeLine("applications: {%s}", strings.Join(applications, ", "))
+	d.set("name", "generated-"+d.protocol.Name, "protocol", d.protocol.Name, "parameters", d.parameters)
+	if len(d.applications) > 0 {
+		d.set("applications", map[string][]string(d.applications))
 	}
 }
 
 // writeCluster writes the protocol, its parameters, the cluster and the links.
 func (d *draft) writeCluster() {
 	d.writeProtocol()
-	members := ""
+	cluster := spec.Mapping{"nodes", len(d.config.Nodes)}
 	if d.config.Members != nil {
-		members = ", members: " + strconv.Itoa(len(d.config.Members))
+		cluster = append(cluster, "members", len(d.config.Members))
 	}
-	d.writeLine("cluster: {nodes: %d%s, tick: %v, disk: {latency: %s}}", len(d.config.Nodes), members, d.config.Tick, d.drawLatency(d.fsyncMax))
-	d.writeLine("links:\n  delay: %s\n  stream-timeout: %v", d.drawLatency(d.delayMax), pick(d, d.timeout/2, d.timeout, 4*d.timeout))
-	if d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(sim.FaultLinks)) {
-		return
-	}
-	if d.protocol.Links == protocols.Datagram && d.oneIn(2) {
-		d.writeLine("  loss: %d%%\n  duplicate: %d%%\n  reorder: %d%%", pick(d, 0, 0, 1, 5), pick(d, 0, 5, 30), pick(d, 0, 5, 30))
-	}
-	if d.oneIn(4) {
-		d.writeLine("  client-loss: %d%%", pick(d, 1, 5))
-	}
+	d.set("cluster", append(cluster, "tick", d.config.Tick, "disk", spec.Mapping{"latency", d.drawLatency(d.fsyncMax)}))
+	d.set("links", d.drawLinks())
 }
 
-// drawLatency returns a distribution of latencies up to longest, in the scenario language. Most
-// are wide, because that reorders events.
-func (d *draft) drawLatency(longest time.Duration) string {
+// drawLinks returns the section `links`.
+func (d *draft) drawLinks() spec.Mapping {
+	links := spec.Mapping{"delay", d.drawLatency(d.delayMax), "stream-timeout", pick(d, d.timeout/2, d.timeout, 4*d.timeout)}
+	if d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(sim.FaultLinks)) {
+		return links
+	}
+	if d.protocol.Links == protocols.Datagram && d.oneIn(2) {
+		links = append(links, "loss", percent(pick(d, 0, 0, 1, 5)))
+		links = append(links, "duplicate", percent(pick(d, 0, 5, 30)))
+		links = append(links, "reorder", percent(pick(d, 0, 5, 30)))
+	}
+	if d.oneIn(4) {
+		links = append(links, "client-loss", percent(pick(d, 1, 5)))
+	}
+	return links
+}
+
+// drawLatency returns a distribution of latencies up to longest. Most are wide, because that reorders events.
+func (d *draft) drawLatency(longest time.Duration) spec.Mapping {
 	shortest := longest / pick[time.Duration](d, 2, 10, 30, 30)
-	return "{uniform: [" + shortest.Truncate(time.Microsecond).String() + ", " + longest.Truncate(time.Microsecond).String() + "]}"
+	return uniform(shortest.Truncate(time.Microsecond), longest.Truncate(time.Microsecond))
 }

@@ -23,14 +23,21 @@ func (d *draft) writeSwarm() {
 			kinds = append(kinds, string(kind))
 		}
 	}
-	d.writeLine("swarm:\n  faults: [%s]\n  from: %v\n  until: %v", strings.Join(kinds, ", "), d.timeout, d.faultsEnd)
-	gapMax, lengthMax := d.timeout*pick[time.Duration](d, 1, 2, 4, 8), d.timeout*pick[time.Duration](d, 1, 2, 3, 4, 6)
-	d.writeLine("  every: [%v, %v]\n  last: [%v, %v]", max(gapMax/10, time.Millisecond), gapMax, max(d.timeout/10, time.Millisecond), lengthMax)
+	gapMax := d.timeout * pick[time.Duration](d, 1, 2, 4, 8)
+	lengthMax := d.timeout * pick[time.Duration](d, 1, 2, 3, 4, 6)
 	nodes := len(d.config.Nodes)
-	d.writeLine("  down: %d", pick(d, nodes, nodes, max(1, (nodes-1)/2)))
-	if d.hasGrayFailures {
-		d.writeLine("  gray: [%s, %s]", spec.GrayHungDisk, spec.GrayMTU)
+	section := spec.Mapping{
+		"faults", kinds, "from", d.timeout, "until", d.faultsEnd,
+		"every",
+		[]time.Duration{max(gapMax/10, time.Millisecond), gapMax},
+		"last",
+		[]time.Duration{max(d.timeout/10, time.Millisecond), lengthMax},
+		"down", pick(d, nodes, nodes, max(1, (nodes-1)/2)),
 	}
+	if d.hasGrayFailures {
+		section = append(section, "gray", []string{string(spec.GrayHungDisk), string(spec.GrayMTU)})
+	}
+	d.set("swarm", section)
 }
 
 // allows reports whether the nemesis may draw faults of the given kind.

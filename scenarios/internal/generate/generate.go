@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -141,15 +142,15 @@ type draft struct {
 	specialty specialty
 	configuration
 	schedule
-	// text is the run as a scenario file, before its faults and operations are drawn.
-	text strings.Builder
+	// document is the run as a scenario, before its faults and operations are drawn.
+	document spec.Mapping
 }
 
 // drawRun makes all choices of the draft, and returns its run. It returns an error if the run
 // contradicts an override, or if the protocol accepts no configuration.
 func (d *draft) drawRun() (*Run, error) {
 	g := d.Generator
-	if g.protocol.Name == realserver.Name {
+	if g.serverProtocols != nil {
 		return d.drawServerRun()
 	}
 	if run := d.newRecipeRun(); run != nil {
@@ -162,7 +163,7 @@ func (d *draft) drawRun() (*Run, error) {
 	d.writeWorkload()
 	d.writeLength()
 	d.writeSwarm()
-	scenario, err := g.runner.Parse("generated:"+g.protocol.Name, strings.NewReader(d.text.String()), g.overrides...)
+	scenario, err := d.parse(g.overrides)
 	if err != nil {
 		return nil, err // This error has a position and a hint, so it comes first.
 	}
@@ -212,8 +213,21 @@ func (g *Generator) isFixed(paths ...string) bool {
 	return slices.ContainsFunc(g.overrides, func(override string) bool { return setsAny(override, paths...) })
 }
 
-// writeLine appends a line to the text of the scenario.
-func (d *draft) writeLine(format string, args ...any) { fmt.Fprintf(&d.text, format+"\n", args...) }
+// set adds keys and their values to the top level of the scenario.
+func (d *draft) set(pairs ...any) { d.document = append(d.document, pairs...) }
+
+// parse returns the scenario with the given overrides.
+func (d *draft) parse(overrides []string) (*spec.Scenario, error) {
+	return d.runner.Parse("generated:"+d.protocol.Name, strings.NewReader(d.document.YAML()), overrides...)
+}
+
+// percent returns a share in the scenario language.
+func percent(n int) string { return strconv.Itoa(n) + "%" }
+
+// uniform returns a uniform distribution in the scenario language.
+func uniform(low, high time.Duration) spec.Mapping {
+	return spec.Mapping{"uniform", []time.Duration{low, high}}
+}
 
 // below returns a random number from 0 to n-1.
 func (d *draft) below(n int) int { return int(network.Below(&d.random, uint64(n))) }

@@ -110,7 +110,7 @@ func (d *draft) blameOverrides(err error) error {
 	var culprits []string
 	for i, override := range d.overrides {
 		others := slices.Delete(slices.Clone(d.overrides), i, i+1)
-		_, err := d.runner.Parse(problem.File, strings.NewReader(d.text.String()), others...)
+		_, err := d.parse(others)
 		remaining, _ := errors.AsType[spec.Problems](err)
 		if !slices.ContainsFunc(remaining, func(p *spec.Problem) bool { return *p == *problem }) {
 			culprits = append(culprits, override)

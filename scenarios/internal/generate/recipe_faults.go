@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -19,8 +19,8 @@ type recipeFaults struct {
 	faultsStart time.Duration
 	// targets lists the applications that may fail, likewise with repetitions.
 	targets []string
-	// events lists, in the scenario language, the events after which the node concerned may fail.
-	events []string
+	// events lists the events after which the node concerned may fail.
+	events []spec.Mapping
 	// drifting lists the applications whose clocks are slow and fast in turn.
 	drifting []string
 	// crashed lists the applications that crash for good when the other faults end.
@@ -33,31 +33,30 @@ const leaseDriftPercent = 15
 
 // writeFaults writes the timeline. All faults are over by faultsEnd.
 func (r *recipeRun) writeFaults() {
-	var entries []string
-	add := func(at time.Duration, action string) {
-		entries = append(entries, fmt.Sprintf("{at: %v, %s}", at, action))
-	}
+	var entries []spec.Mapping
 	for i, name := range r.drifting {
-		add(0, fmt.Sprintf("clock: %s, drift: %d%%", name, leaseDriftPercent*(2*(i%2)-1)))
+		entries = append(entries, spec.Mapping{"at", time.Duration(0), "clock", name, "drift", percent(leaseDriftPercent * (2*(i%2) - 1))})
 	}
 	gapMax := r.timeout * pick[time.Duration](r.draft, 1, 2, 2)
 	for at := r.faultsStart; len(r.kinds) > 0 && at < r.faultsEnd; at += r.between(gapMax/10, gapMax) {
 		length := r.between(r.timeout/4, r.timeout*pick[time.Duration](r.draft, 1, 3, 3))
-		node, trigger := pick(r.draft, r.targets...), ""
+		node := pick(r.draft, r.targets...)
+		entry := spec.Mapping{"at", at}
 		switch place := r.below(6); {
 		case at+r.timeout+length >= r.faultsEnd:
 			continue
 		case place < 3:
-			node, trigger = "that-node", fmt.Sprintf("on: {%s}, within: %v, ", pick(r.draft, r.events...), r.timeout)
+			node = "that-node"
+			entry = append(entry, "on", pick(r.draft, r.events...), "within", r.timeout)
 		case place == 3:
 			node = r.serverNames()[r.below(r.servers)]
 		}
-		add(at, fmt.Sprintf("%s%s, for: %v", trigger, r.drawFault(node, length), length))
+		entries = append(entries, slices.Concat(entry, r.drawFault(node, length), spec.Mapping{"for", length}))
 	}
 	for _, name := range r.crashed {
-		add(r.faultsEnd, fmt.Sprintf("crash: %s, power: %t", name, r.oneIn(2)))
+		entries = append(entries, spec.Mapping{"at", r.faultsEnd, "crash", name, "power", r.oneIn(2)})
 	}
-	r.writeLine("timeline: [%s]", strings.Join(entries, ",\n  "))
+	r.set("timeline", entries)
 }
 
 // serverNames returns the names of the servers.
@@ -68,17 +67,17 @@ func (r *recipeRun) serverNames() (names []string) {
 	return names
 }
 
-// drawFault returns a fault of the named node that will last for length, in the scenario language.
-func (r *recipeRun) drawFault(node string, length time.Duration) string {
+// drawFault returns a fault of the named node that will last for length.
+func (r *recipeRun) drawFault(node string, length time.Duration) spec.Mapping {
 	switch pick(r.draft, r.kinds...) {
 	case sim.FaultCrash:
-		return fmt.Sprintf("crash: %s, keep: %s, power: %t", node, pick(r.draft, "none", "1", "1", "all"), r.oneIn(2))
+		return spec.Mapping{"crash", node, "keep", pick[any](r.draft, "none", 1, 1, "all"), "power", r.oneIn(2)}
 	case sim.FaultPause:
-		return "pause: " + node
+		return spec.Mapping{"pause", node}
 	case sim.FaultPartition:
-		return "partition: {isolate: " + node + "}"
+		return spec.Mapping{"partition", spec.Mapping{"isolate", node}}
 	case sim.FaultLinks: // Some messages are overtaken by those sent after a timeout.
-		return fmt.Sprintf("links: {delay: {uniform: [1ms, %v]}}", length)
+		return spec.Mapping{"links", spec.Mapping{"delay", uniform(time.Millisecond, length)}}
 	}
 	// The node's requests are late, or the responses to them.
 	format, peers := pick(r.draft, "%s -> %s", "%[2]s -> %[1]s"), slices.Concat(r.serverNames(), r.targets)
@@ -89,5 +88,5 @@ func (r *recipeRun) drawFault(node string, length time.Duration) string {
 			links = append(links, fmt.Sprintf(format, node, peer))
 		}
 	}
-	return "hold: {cut: [" + strings.Join(links, ", ") + "]}"
+	return spec.Mapping{"hold", spec.Mapping{"cut", links}}
 }

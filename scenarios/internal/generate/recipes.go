@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"quorumlab/checker/expect"
@@ -95,7 +94,7 @@ func (r *recipeRun) draw() (*Run, error) {
 	}
 	r.writeNodes()
 	r.writeFaults()
-	scenario, err := r.runner.Parse("generated:"+r.protocol.Name, strings.NewReader(r.text.String()))
+	scenario, err := r.parse(nil)
 	if err != nil {
 		return nil, err
 	}
@@ -107,10 +106,10 @@ func (r *recipeRun) draw() (*Run, error) {
 
 // writeNodes writes the servers, the applications, their parameters and the links.
 func (r *recipeRun) writeNodes() {
-	r.writeLine("until: %v", r.faultsEnd+recipeRecoveryTicks*recipeTick)
+	r.set("until", r.faultsEnd+recipeRecoveryTicks*recipeTick)
 	r.writeProtocol()
-	r.writeLine("cluster: {nodes: %d, tick: %v, disk: {latency: %s}}", r.servers, recipeTick, r.drawLatency(r.fsyncMax))
-	r.writeLine("links:\n  delay: %s", r.drawLatency(r.delayMax))
+	r.set("cluster", spec.Mapping{"nodes", r.servers, "tick", recipeTick, "disk", spec.Mapping{"latency", r.drawLatency(r.fsyncMax)}})
+	r.set("links", spec.Mapping{"delay", r.drawLatency(r.delayMax)})
 }
 
 // add adds count nodes that run an application of the given kind, and returns their names.
@@ -136,7 +135,7 @@ func (r *recipeRun) drawLock() {
 	r.timeout = r.drawTicks("ttl", 10, 10, 20)
 	r.drawTicks("hold", 0, 2, 5, 25, 25)
 	r.drawTicks("rest", 1, 3, 3, 8)
-	r.events = []string{"note: acquired", "send: Write", "note: released"}
+	r.events = []spec.Mapping{{"note", "acquired"}, {"send", "Write"}, {"note", "released"}}
 	r.faultsEnd = 25 * r.timeout
 	r.expected[property.LockAvailable] = expect.Holds
 	switch {
@@ -165,7 +164,7 @@ func (r *recipeRun) drawJob() {
 	interval := r.drawTicks("every", 10*shards, 15*shards) // This leaves time to catch up.
 	r.drawTicks("takes", 1, 2, 3)
 	r.timeout = r.drawTicks("job_timeout", 10, 20)
-	r.events = []string{"send: RunRequest", "receive: RunResult"}
+	r.events = []spec.Mapping{{"send", "RunRequest"}, {"receive", "RunResult"}}
 	r.faultsStart += 2 * interval // Until the job has a row, a worker that restarts cannot know what was due.
 	if r.oneIn(4) {
 		r.kinds, r.faultsEnd = nil, r.faultsStart
@@ -178,7 +177,7 @@ func (r *recipeRun) drawJob() {
 func (r *recipeRun) drawSubscribers() {
 	subscribers := r.add("subscriber", 1+r.below(3))
 	r.targets = slices.Concat(subscribers, subscribers, r.add("publisher", 1+r.below(2)))
-	r.timeout, r.events = 20*recipeTick, []string{"note: published", "note: learned"}
+	r.timeout, r.events = 20*recipeTick, []spec.Mapping{{"note", "published"}, {"note", "learned"}}
 	r.parameters["changes"] = strconv.Itoa(int(r.faultsEnd / r.drawTicks("publish", 2, 5, 20) / pick[time.Duration](r.draft, 1, 2)))
 	r.drawTicks("poll", 2, 5)
 	r.expected["versions-all"] = expect.Any
@@ -199,14 +198,14 @@ func (r *recipeRun) drawSubscribers() {
 func (r *recipeRun) drawRegistry() {
 	r.targets = slices.Concat(r.add("web", 2+r.below(2)), r.add("balancer", 1+r.below(2)))
 	r.parameters["sessions"], r.parameters["registry"] = "sticky", pick(r.draft, "on", "keep-last")
-	r.timeout, r.events = 20*recipeTick, []string{"note: published", "note: learned"}
+	r.timeout, r.events = 20*recipeTick, []spec.Mapping{{"note", "published"}, {"note", "learned"}}
 }
 
 // drawTransfers draws banks, and a teller that moves money between them without the service.
 func (r *recipeRun) drawTransfers() {
 	r.servers, r.faultsEnd = 1, 100*recipeTick
 	r.targets = slices.Concat(r.add("teller", 1), r.add("bank", 2+r.below(2)))
-	r.timeout, r.events = 3*recipeTick, []string{"receive: PostingRequest", "receive: PostingRequest", "send: PostingRequest", "send: PostingResponse"}
+	r.timeout, r.events = 3*recipeTick, []spec.Mapping{{"receive", "PostingRequest"}, {"receive", "PostingRequest"}, {"send", "PostingRequest"}, {"send", "PostingResponse"}}
 	r.kinds = append(r.kinds, sim.FaultCrash, sim.FaultCrash, sim.FaultCrash, sim.FaultLinks)
 	r.expected[property.Linearizable] = expect.Any
 	strategy := pick(r.draft, "tcc", "tcc", "tcc", "outbox", "outbox", "outbox", "saga", "steps")
@@ -222,9 +221,10 @@ func (r *recipeRun) drawTransfers() {
 	if strategy == "outbox" && r.oneIn(2) {
 		r.targets = append(r.targets, r.add("broker", 1)...)
 	}
-	r.writeLine("initial: {k1: %d, k2: %[1]d, k3: %[1]d}", pick(r.draft, 20, 100))
-	r.writeLine("clients: [{name: c, count: %d, at: teller1, timeout: %v}]", 1+r.below(3), 2*r.timeout)
-	r.writeLine("workload: {random: {from: 0s, until: %v, rate: 3/s, keys: 3, mix: {transfer: 1}}}", r.faultsEnd)
+	r.set("initial", numberedKeys("k", 3, pick(r.draft, 20, 100)))
+	r.set("clients", []spec.Mapping{{"name", "c", "count", 1 + r.below(3), "at", "teller1", "timeout", 2 * r.timeout}})
+	transfers := spec.Mapping{"from", time.Duration(0), "until", r.faultsEnd, "rate", "3/s", "keys", 3, "mix", spec.Mapping{"transfer", 1}}
+	r.set("workload", spec.Mapping{"random", transfers})
 }
 
 // drawMassExpiry draws many users of a lock, most of which crash at once. Nothing else fails, so their

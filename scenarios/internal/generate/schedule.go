@@ -116,7 +116,7 @@ func (d *draft) allowForBacklog(entries int) {
 
 // writeLength writes the length of the run, and the deadline for a client's operation.
 func (d *draft) writeLength() {
-	d.writeLine("until: %v\ndeadline: %v", d.faultsEnd+d.liveness*3/2, d.timeout)
+	d.set("until", d.faultsEnd+d.liveness*3/2, "deadline", d.timeout)
 }
 
 // drawLongerTick may lengthen the tick of a run in which a disk hangs or a leader cannot commit for

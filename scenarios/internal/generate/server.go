@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"quorumlab/network/server/simulated/realserver"
@@ -81,13 +80,20 @@ func (d *draft) drawServerRun() (*Run, error) {
 	d.writeServerCluster(shape)
 	d.writeServerWorkload(shape.nodes)
 	if shape.hasQuietEnd && d.SafetyOnlyOverride() == "" {
-		d.writeLine("until: %v\nliveness: {within: %v}", d.faultsEnd+serverQuiet, serverLiveness)
+		d.set("until", d.faultsEnd+serverQuiet, "liveness", spec.Mapping{"within", serverLiveness})
 	} else {
-		d.writeLine("until: %v", d.faultsEnd+time.Second)
+		d.set("until", d.faultsEnd+time.Second)
 	}
-	d.writeLine("swarm:\n  faults: [partition, crash, pause, slow, clock, disk, links]\n  from: 700ms\n  until: %v", d.faultsEnd)
-	d.writeLine("  every: [500ms, 4s]\n  last: [50ms, 1200ms]")
-	scenario, err := d.runner.Parse("generated:"+realserver.Name, strings.NewReader(d.text.String()), d.overrides...)
+	d.set("swarm", spec.Mapping{
+		"faults",
+		[]string{"partition", "crash", "pause", "slow", "clock", "disk", "links"},
+		"from", 700 * time.Millisecond, "until", d.faultsEnd,
+		"every",
+		[]time.Duration{500 * time.Millisecond, 4 * time.Second},
+		"last",
+		[]time.Duration{50 * time.Millisecond, 1200 * time.Millisecond},
+	})
+	scenario, err := d.parse(d.overrides)
 	if err != nil {
 		return nil, err
 	}
@@ -136,24 +142,35 @@ func maxServerSteps(run *spec.Run) int {
 
 // writeServerCluster writes the nodes, their settings and the latencies of links and disks.
 func (d *draft) writeServerCluster(shape serverShape) {
-	settings := fmt.Sprintf("protocol: %s, segmentBytes: %d, snapshotEvery: %d, valueBytes: %d, separateLog: %t, tightLimits: %t, restarts: %t",
-		pick(d, d.serverProtocols...), pick(d, 500, 2000, 2000, 8000, 100_000), pick(d, 4, 10, 10, 30, 200),
-		serverValueBytes[d.seed%uint64(len(serverValueBytes))], d.oneIn(2), d.oneIn(3), d.oneIn(2) && !shape.replacesDisk)
-	settings += fmt.Sprintf(", changesMembers: %t, fuzzes: %t, busySeconds: %d", shape.changesMembers, !d.oneIn(3), max(1, d.faultsEnd/time.Second))
-	d.writeLine("name: generated-%s", realserver.Name)
-	d.writeLine("protocol: {program: %q, disk: true, streams: true, settings: {%s}}", realserver.Program, settings)
-	latency := func() string { return d.drawLatency(time.Millisecond * pick[time.Duration](d, 1, 4, 10)) }
-	d.writeLine("cluster: {nodes: %d, tick: %v, disk: {latency: %s}}", shape.nodes, serverTick, latency())
-	d.writeLine("links: {delay: %s, stream-timeout: %v}", latency(), time.Millisecond*pick[time.Duration](d, 30, 30, 300, 10_000))
+	settings := spec.Mapping{
+		"protocol", pick(d, d.serverProtocols...),
+		"segmentBytes", pick(d, 500, 2000, 2000, 8000, 100_000),
+		"snapshotEvery", pick(d, 4, 10, 10, 30, 200),
+		"valueBytes", serverValueBytes[d.seed%uint64(len(serverValueBytes))],
+		"separateLog", d.oneIn(2),
+		"tightLimits", d.oneIn(3),
+		"restarts", d.oneIn(2) && !shape.replacesDisk,
+		"changesMembers", shape.changesMembers,
+		"fuzzes", !d.oneIn(3),
+		"busySeconds", int(max(1, d.faultsEnd/time.Second)),
+	}
+	d.set("name", "generated-"+realserver.Name)
+	d.set("protocol", spec.Mapping{"program", realserver.Program, "disk", true, "streams", true, "settings", settings})
+	latency := func() spec.Mapping { return d.drawLatency(time.Millisecond * pick[time.Duration](d, 1, 4, 10)) }
+	d.set("cluster", spec.Mapping{"nodes", shape.nodes, "tick", serverTick, "disk", spec.Mapping{"latency", latency()}})
+	d.set("links", spec.Mapping{"delay", latency(), "stream-timeout", time.Millisecond * pick[time.Duration](d, 30, 30, 300, 10_000)})
 }
 
 // writeServerWorkload writes the clients. They are busy while the faults last, and afterwards only
 // show that the cluster serves, and that it has kept their writes.
 func (d *draft) writeServerWorkload(nodes int) {
 	keys := pick(d, 2, 4)
-	d.writeLine("clients: [{count: 3, timeout: 1s}]\nworkload:\n  random:")
-	d.writeLine("    - {until: %v, rate: %d/s, keys: %d, mix: {read: 1, write: 3, cas: 1}}", d.faultsEnd, pick(d, 6, 12)/min(nodes, 2), keys)
-	d.writeLine("    - {from: %v, rate: 40/m, keys: %d, mix: {read: 2, write: 1}}", d.faultsEnd, keys)
+	rate := fmt.Sprintf("%d/s", pick(d, 6, 12)/min(nodes, 2))
+	d.set("clients", []spec.Mapping{{"count", 3, "timeout", time.Second}})
+	d.set("workload", spec.Mapping{"random", []spec.Mapping{
+		{"until", d.faultsEnd, "rate", rate, "keys", keys, "mix", spec.Mapping{"read", 1, "write", 3, "cas", 1}},
+		{"from", d.faultsEnd, "rate", "40/m", "keys", keys, "mix", spec.Mapping{"read", 2, "write", 1}},
+	}})
 }
 
 // drawIsolations adds partitions to a run that cut one node off, all before the given time. A short

@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
+	"quorumlab/scenarios/spec"
 )
 
 // clientApplication is the kind of application that passes on the requests of clients, in a run that
@@ -46,22 +47,23 @@ func (d *draft) writeWorkload() {
 	if d.applications != nil {
 		clientTimeout *= 4 // An application retries by itself.
 	}
-	d.writeLine("clients:")
+	var clients []spec.Mapping
 	var loaders, probes []string
 	first := d.below(len(places))
 	for i := range d.drawLoaderCount() {
 		loaders = append(loaders, "c"+strconv.Itoa(i+1))
 		place := places[(first+i)%len(places)]
 		if i >= 2 && d.mayRetry() && !d.isFixed("cluster.nodes") && d.oneIn(insistentClients) {
-			d.writeInsistentClient(loaders[i], place)
+			clients = append(clients, d.insistentClient(loaders[i], place))
 			continue
 		}
-		d.writeClient(loaders[i], place, clientTimeout*pick[time.Duration](d, 1, 2, 2, 4, 12)/4)
+		clients = append(clients, d.drawClient(loaders[i], place, clientTimeout*pick[time.Duration](d, 1, 2, 2, 4, 12)/4))
 	}
 	for i, place := range places {
 		probes = append(probes, "probe"+strconv.Itoa(i+1))
-		d.writeClient(probes[i], place, 2*clientTimeout)
+		clients = append(clients, d.drawClient(probes[i], place, 2*clientTimeout))
 	}
+	d.set("clients", clients)
 	if d.isFixed("clients") {
 		loaders, probes = nil, nil
 	}
@@ -76,18 +78,17 @@ func (d *draft) drawLoaderCount() int {
 	return pick(d, 2, 3, 3, 4, 5, 6, 8)
 }
 
-// writeClient writes a client that is located at the given node. It may retry at the other nodes or
+// drawClient returns a client that is located at the given node. It may retry at the other nodes or
 // at the same one, if the protocol recognizes a request that it has executed before.
-func (d *draft) writeClient(name, place string, timeout time.Duration) {
-	retry := ""
+func (d *draft) drawClient(name, place string, timeout time.Duration) spec.Mapping {
+	client := spec.Mapping{"name", name, "timeout", timeout}
+	if !d.isFixed("cluster.nodes") || d.applications != nil { // Otherwise the nodes may have other names.
+		client = append(client, "at", place)
+	}
 	if d.mayRetry() && d.oneIn(2) {
-		retry = ", retry: " + d.drawRetries(place)
+		client = append(client, "retry", d.drawRetries(place))
 	}
-	if d.isFixed("cluster.nodes") && d.applications == nil { // The nodes may have other names.
-		d.writeLine("  - {name: %s, timeout: %v%s}", name, timeout, retry)
-		return
-	}
-	d.writeLine("  - {name: %s, at: %s, timeout: %v%s}", name, place, timeout, retry)
+	return client
 }
 
 // mayRetry reports whether clients may repeat their requests.
@@ -97,21 +98,21 @@ func (d *draft) mayRetry() bool { return d.executesOnce() && d.applications == n
 // so that the load goes on.
 const insistentClients, insistentRetries = 4, 30
 
-// writeInsistentClient writes a client whose retries outlast the faults. A client that gives up hides a request that
+// insistentClient returns a client whose retries outlast the faults. A client that gives up hides a request that
 // a node will never serve.
-func (d *draft) writeInsistentClient(name, place string) {
-	retries := strings.Join(slices.Repeat([]string{place}, insistentRetries), ", ")
-	d.writeLine("  - {name: %s, at: %s, timeout: %v, retry: [%s]}", name, place, 3*d.timeout/2, retries)
+func (d *draft) insistentClient(name, place string) spec.Mapping {
+	return spec.Mapping{"name", name, "at", place, "timeout", 3 * d.timeout / 2, "retry", slices.Repeat([]string{place}, insistentRetries)}
 }
 
-// drawRetries returns the nodes at which a client retries a request after its home node, in the
-// scenario language. A retry at the same node may find the first attempt still waiting there.
-func (d *draft) drawRetries(home string) string {
+// drawRetries returns the nodes at which a client retries a request after its home node. A retry at the same node may
+// find the first attempt still waiting there.
+func (d *draft) drawRetries(home string) []string {
+	all := []string{"all"}
 	if d.isFixed("cluster.nodes") { // The nodes may have other names.
-		return "all"
+		return all
 	}
 	other := "n" + strconv.Itoa(int(pick(d, d.config.Nodes...)))
-	return pick(d, "all", "all", "all", "["+home+"]", "["+home+", "+home+", "+other+"]", "["+other+", "+home+"]")
+	return pick(d, all, all, all, []string{home}, []string{home, home, other}, []string{other, home})
 }
 
 // executesOnce reports whether the protocol executes whole commands of the key-value store, each
@@ -121,69 +122,114 @@ func (d *draft) executesOnce() bool {
 	return hasSessions || d.protocol.Sharded
 }
 
+// operations says which requests some clients draw.
+type operations struct {
+	// keys is the number of keys, or a list of their names.
+	keys any
+	// These are the weights of the kinds of operation.
+	read, write, cas, delete, transfer, transaction int
+	// size is the length of a written value in bytes, or 0 for the default.
+	size int
+	// alsoRead is the percentage of transfers that also read a third key.
+	alsoRead int
+}
+
+// writesTo returns operations that only write values of the given size to the named keys.
+func writesTo(size int, keys ...string) operations {
+	return operations{keys: keys, write: 1, size: size}
+}
+
+// stream returns an element of the section `workload.random`. An empty list stands for all clients.
+func (d *draft) stream(clients []string, from, until, interval time.Duration, o operations) spec.Mapping {
+	stream := spec.Mapping{"clients", clients, "from", from, "until", until, "rate", fmt.Sprintf("%d/m", max(1, time.Minute/interval))}
+	if d.protocol.Lab.Service != nil { // It draws its own requests.
+		return stream
+	}
+	var mix spec.Mapping
+	weights := spec.Mapping{"transaction", o.transaction, "transfer", o.transfer, "read", o.read, "write", o.write, "cas", o.cas, "delete", o.delete}
+	for pair := range slices.Chunk(weights, 2) {
+		if pair[1] != 0 {
+			mix = append(mix, pair...)
+		}
+	}
+	stream = append(stream, "keys", o.keys, "mix", mix)
+	if o.size > 0 {
+		stream = append(stream, "size", o.size)
+	}
+	if o.alsoRead > 0 {
+		stream = append(stream, "also-read", percent(o.alsoRead))
+	}
+	return stream
+}
+
 // writeOperations writes the random operations of the clients that load the cluster (loaders) and of
 // those that test its recovery (probes). An empty list stands for all clients.
 func (d *draft) writeOperations(loaders, probes []string) {
-	keys, mix := d.drawMix()
-	d.writeLine("workload:\n  random:")
-	write := func(clients []string, from, until, interval time.Duration, keys, mix string) {
-		operations := ", keys: " + keys + ", mix: " + mix
-		if d.protocol.Lab.Service != nil { // It draws its own requests.
-			operations = ""
-		}
-		d.writeLine("    - {clients: [%s], from: %v, until: %v, rate: %d/m%s}",
-			strings.Join(clients, ", "), from, until, max(1, time.Minute/interval), operations)
+	usual := d.drawOperations()
+	var streams []spec.Mapping
+	write := func(clients []string, from, until, interval time.Duration, o operations) {
+		streams = append(streams, d.stream(clients, from, until, interval, o))
 	}
 	// The interval gives the cluster from 2 to 24 operations in each timeout, if its latency allows.
 	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/pick[time.Duration](d, 2, 4, 8, 8, 16, 24), d.commitLatency())
 	if d.isLong() { // A leak needs time more than load.
 		interval = max(interval, d.steadyInterval(len(loaders)))
 	}
-	write(loaders, 0, d.faultsEnd-d.timeout, interval, keys, mix)
+	write(loaders, 0, d.faultsEnd-d.timeout, interval, usual)
 	d.allowForBacklog(len(loaders) * int(d.faultsEnd/interval))
 	for range pick(d, 0, 0, 1, 3) { // In a burst all clients have a request in flight, which fills batches and pipelines.
 		from := d.faultsEnd * time.Duration(d.below(90)) / 100
-		write(loaders, from, from+interval/2, interval/8, keys, mix)
+		write(loaders, from, from+interval/2, interval/8, usual)
 	}
 	if d.isSteady {
-		write(loaders, d.faultsEnd-d.timeout, d.faultsEnd+d.liveness*3/2, d.steadyInterval(len(loaders)), keys, mix)
+		write(loaders, d.faultsEnd-d.timeout, d.faultsEnd+d.liveness*3/2, d.steadyInterval(len(loaders)), usual)
 	}
 	hasLargeProbes := d.hasGrayFailures
 	switch writers := time.Duration(len(loaders)); {
 	case d.applications != nil || writers == 0:
 	case d.specialty == hugeValues:
-		write(loaders, 0, d.faultsEnd-d.timeout, d.faultsEnd*writers/hugeValueCount, "[huge1, huge2]", fmt.Sprintf("{write: 1}, size: %d", hugeValueBytes))
+		write(loaders, 0, d.faultsEnd-d.timeout, d.faultsEnd*writers/hugeValueCount, writesTo(hugeValueBytes, "huge1", "huge2"))
 	case d.ownFaults == catchUp:
 		from, length := swarm.DepartureTimeouts*d.timeout, catchUpLoadTimeouts*d.timeout
 		for _, client := range loaders { // Writes to different keys are cheap to check.
-			write([]string{client}, from, from+length, length*writers/catchUpWrites, "[of-"+client+"]", "{write: 1}")
+			write([]string{client}, from, from+length, length*writers/catchUpWrites, writesTo(0, "of-"+client))
 		}
 	case d.ownFaults == grayNode && d.oneIn(2): // If this client is at the leader, no follower notices that large writes get lost.
-		write(loaders[:1], 0, d.faultsEnd-d.timeout, d.timeout, "[large]", fmt.Sprintf("{write: 1}, size: %d", largeValueBytes))
+		write(loaders[:1], 0, d.faultsEnd-d.timeout, d.timeout, writesTo(largeValueBytes, "large"))
 		hasLargeProbes = false
 	case d.specialty == grayFailures && d.hasGrayFailures:
-		write(loaders, 0, d.faultsEnd-d.timeout, writers*d.timeout, "[large]", fmt.Sprintf("{write: 1}, size: %d", largeValueBytes))
+		write(loaders, 0, d.faultsEnd-d.timeout, writers*d.timeout, writesTo(largeValueBytes, "large"))
 	}
+	d.set("workload", spec.Mapping{"random", append(streams, d.drawProbes(probes, usual, hasLargeProbes)...)})
+}
+
+// drawProbes returns the streams of the clients that test the cluster's recovery. usual is what the other clients do.
+func (d *draft) drawProbes(probes []string, usual operations, areLarge bool) []spec.Mapping {
 	// The probes are of one kind, so that a few of them show whether a node serves it.
-	probeKeys, probeMix := "[probe]", pick(d, "{write: 1}", "{write: 1}", "{write: 1}", "{read: 1}", "{read: 1}")
-	if hasLargeProbes {
-		probeMix = fmt.Sprintf("{write: 1}, size: %d", largeValueBytes)
-	} else if d.hasGrayFailures || d.ownFaults == rollback { // Reads need no disk, and nodes compare their logs only as these grow.
-		probeMix = "{write: 1}"
-	} else if d.protocol.Sharded && !d.oneIn(4) { // These span nodes, and need the locks that the faults may have left behind.
-		probeKeys, probeMix = keys, mix
-	} else if probeMix == "{read: 1}" && !strings.Contains(mix, "transaction") {
-		probeKeys = keys
+	writes := writesTo(0, "probe")
+	reads := operations{keys: writes.keys, read: 1}
+	o := pick(d, writes, writes, writes, reads, reads)
+	switch {
+	case areLarge:
+		o = writesTo(largeValueBytes, "probe")
+	case d.hasGrayFailures || d.ownFaults == rollback: // Reads need no disk, and nodes compare their logs only as these grow.
+		o = writes
+	case d.protocol.Sharded && !d.oneIn(4): // These span nodes, and need the locks that the faults may have left behind.
+		o = usual
+	case o.write == 0 && usual.transaction == 0:
+		o.keys = usual.keys
 	}
-	write(probes, d.faultsEnd, d.probesEnd, d.timeout*3/2, probeKeys, probeMix)
 	lateInterval := 4 * d.timeout
 	if !d.hasGrayFailures { // Only late probes show that a gray failure was overcome, also if the run ends early.
 		lateInterval = max(lateInterval, d.liveness/lateProbesMax)
 	}
-	write(probes, d.quietEnd, d.faultsEnd+d.liveness, lateInterval, probeKeys, probeMix)
-	if probeMix == "{read: 1}" && d.protocol.Lab.Service == nil { // Otherwise the last writes may be those that a slow recovery has failed.
-		write(probes, max(d.quietEnd, d.faultsEnd+d.liveness*3/4), d.faultsEnd+d.liveness, lateInterval, "[probe]", "{write: 1}")
+	end := d.faultsEnd + d.liveness
+	streams := []spec.Mapping{d.stream(probes, d.faultsEnd, d.probesEnd, d.timeout*3/2, o), d.stream(probes, d.quietEnd, end, lateInterval, o)}
+	onlyReads := o.write+o.transfer+o.transaction == 0
+	if onlyReads && d.protocol.Lab.Service == nil { // Otherwise the last writes may be those that a slow recovery has failed.
+		streams = append(streams, d.stream(probes, max(d.quietEnd, d.faultsEnd+d.liveness*3/4), end, lateInterval, writes))
 	}
+	return streams
 }
 
 // steadyInterval returns the time between two operations of each of so many clients, at which a node that
@@ -192,12 +238,11 @@ func (d *draft) steadyInterval(clients int) time.Duration {
 	return time.Duration(max(1, clients)) * max(d.timeout/6, 2*d.commitLatency())
 }
 
-// drawMix returns the keys of the workload and the weights of its kinds of operation, in the scenario
-// language. There are few keys, so that operations conflict. It writes the keys' initial values, if
-// they need any.
-func (d *draft) drawMix() (keys, mix string) {
+// drawOperations returns the usual operations of the clients. There are few keys, so that operations conflict. It writes
+// the keys' initial values, if they need any.
+func (d *draft) drawOperations() operations {
 	if d.protocol.Lab.Service != nil {
-		return "", ""
+		return operations{}
 	}
 	// Only an operation on several keys involves several nodes of a sharded protocol. To a replicated
 	// log it is a command like any other.
@@ -205,39 +250,43 @@ func (d *draft) drawMix() (keys, mix string) {
 	hasTransactions := d.executesOnce() && d.applications == nil
 	switch {
 	case isMultiKey && hasTransactions && !d.oneIn(3):
-		return pick(d, "2", "3", "6"), "{transaction: 1}"
+		return operations{keys: pick(d, 2, 3, 6), transaction: 1}
 	case isMultiKey && (hasTransactions || d.applications != nil):
 		count := pick(d, 2, 3, 4, 6)
-		var balances []string
-		for i := range count {
-			balances = append(balances, fmt.Sprintf("k%d: 20", i+1))
+		d.set("initial", numberedKeys("k", count, 20))
+		o := operations{keys: count, transfer: 2, read: 1}
+		if count > 2 && d.oneIn(2) {
+			o.alsoRead = 50
 		}
-		d.writeLine("initial: {%s}", strings.Join(balances, ", "))
-		if mix = "{transfer: 2, read: 1}"; count > 2 && d.oneIn(2) {
-			mix += ", also-read: 50%"
-		}
-		return strconv.Itoa(count), mix
+		return o
 	}
 	if d.hasManyKeys() && d.applications == nil && d.mayHaveInitialValues() {
-		var entries []string
 		count, value := manyKeyCount, strings.Repeat("x", 100)
 		if d.ownFaults == catchUp { // The transfer of a snapshot must outlast the heavy load.
 			value = strings.Repeat(value, 3)
 		} else if d.ownFaults == distantNode { // The transfer must end well within the time for recovery.
 			count /= 2
 		}
-		for i := range count {
-			entries = append(entries, fmt.Sprintf("old%d: %s", i+1, value))
-		}
-		d.writeLine("initial: {%s}", strings.Join(entries, ", "))
+		d.set("initial", numberedKeys("old", count, value))
 	} else if d.oneIn(4) && d.mayHaveInitialValues() {
-		d.writeLine("initial: {k1: first}")
+		d.set("initial", spec.Mapping{"k1", "first"})
 	}
 	if d.ownFaults == distantNode { // Only writes make the others compact their logs.
-		return "12", "{write: 1}"
+		return operations{keys: 12, write: 1}
 	}
-	return pick(d, "1", "1", "1", "2", "3", "12"), pick(d,
-		"{read: 1, write: 1}", "{read: 1, write: 1}", "{read: 3, write: 1}", "{read: 1, write: 3}", "{read: 3, write: 2, cas: 2, delete: 1}")
+	keys := pick(d, 1, 1, 1, 2, 3, 12)
+	even := operations{read: 1, write: 1}
+	o := pick(d, even, even, operations{read: 3, write: 1}, operations{read: 1, write: 3}, operations{read: 3, write: 2, cas: 2, delete: 1})
+	o.keys = keys
+	return o
+}
+
+// numberedKeys returns the section `initial` for count keys with the same value. Each name is the prefix and a number from 1.
+func numberedKeys(prefix string, count int, value any) (section spec.Mapping) {
+	for i := range count {
+		section = append(section, prefix+strconv.Itoa(i+1), value)
+	}
+	return section
 }
 
 // mayHaveInitialValues reports whether the nodes are known to start from Config.Machine. A new protocol may keep its values itself.

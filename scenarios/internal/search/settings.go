@@ -78,6 +78,12 @@ func scenarioSettings(from time.Duration) []explore.Parameter {
 // boundSettings returns the settings that bound every model check of a protocol: how many faults of
 // each kind may occur, and which orders of events are left out.
 func boundSettings(protocol protocols.Protocol) []explore.Parameter {
+	isService := protocol.NewMachine != nil // Its models explore the service, not the protocol below it.
+	return boundSettingsWith(protocol.SupportsReconfigure, refine.HasSpec(protocol.Name) && !isService)
+}
+
+// boundSettingsWith is boundSettings for a protocol that can change its members or not, and has a specification or not.
+func boundSettingsWith(canReconfigure, hasSpec bool) []explore.Parameter {
 	budget := func(name, help string) explore.Parameter {
 		return explore.IntParameter(name, 0, 0, nodes.MaxBudget, help)
 	}
@@ -105,10 +111,10 @@ func boundSettings(protocol protocols.Protocol) []explore.Parameter {
 		budget("duplicates", "how many datagrams may be duplicated"),
 		{Name: "rules", Default: "off", Choices: []string{"off", "on"}, Help: "on: also check the protocol's step rules; what they remember adds states"},
 	}
-	if protocol.SupportsReconfigure {
+	if canReconfigure {
 		settings = append(settings, budget("changes", "how many times an operator may add or remove one member"))
 	}
-	if protocol.Name == "zab" { // The models of zookeeper explore the service, not Zab.
+	if hasSpec {
 		settings = append(settings, explore.Parameter{
 			Name: "refine", Default: "on", Choices: []string{"on", "off"},
 			Help: "on: check every step of a node against the specification zab-spec; off by default for mutants, so that the counterexample shows the effect of the bug rather than its first deviation",
@@ -145,7 +151,7 @@ func AllSettings(protocol protocols.Protocol) []explore.Parameter {
 // ScenarioSettings returns all settings that the `check` section of a scenario may have with any
 // protocol, apart from the protocol's own parameters.
 func ScenarioSettings() []explore.Parameter {
-	return append(scenarioSettings(0), boundSettings(protocols.Protocol{Name: "zab", SupportsReconfigure: true})...)
+	return append(scenarioSettings(0), boundSettingsWith(true, true)...)
 }
 
 // hasSetting reports whether settings contains a model-checker setting called name.
@@ -206,6 +212,7 @@ func newBoundedModel(config nodes.Config, values explore.Values) (explore.Model,
 	config.CheckStepRules = values["rules"] == "on"
 	if values["refine"] == "on" {
 		config.NewSpec = func(id protocols.NodeID) nodes.Spec { return refine.NewServer(id, len(config.Names), config.Members) }
+		config.SpecProperty = refine.Property
 	}
 	config.Limits = nodes.Limits{
 		TimerNames:   strings.FieldsFunc(values["fires"], func(r rune) bool { return r == ',' }),
