@@ -14,7 +14,8 @@ import (
 // Unwrap() Node, As tries the wrapped node, as errors.As does.
 func As[T Node](node Node) (t T, ok bool) {
 	for node != nil {
-		if t, ok = node.(T); ok {
+		t, ok = node.(T)
+		if ok {
 			return t, true
 		}
 		wrapper, wraps := node.(interface{ Unwrap() Node })

@@ -199,7 +199,9 @@ func (r *ParameterReader) Percent(name string) float64 {
 	text, unit := strings.CutSuffix(r.Parameters[name], "%")
 	per := 1.0
 	if number, ppm := strings.CutSuffix(r.Parameters[name], "ppm"); ppm {
-		text, unit, per = number, true, 10_000
+		text = number
+		unit = true
+		per = 10_000
 	}
 	share, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !unit || !(share >= 0 && share < 100*per) {

@@ -190,7 +190,9 @@ func (g *GroupCommit) Due() bool { return !g.Writing && len(g.Waiting) > 0 }
 func (g *GroupCommit) Flush(out *Effects) {
 	g.Mark++
 	out.Persist(g.Mark, g.Waiting...)
-	g.Writing, g.Submitted, g.Waiting = true, g.Queued, nil
+	g.Writing = true
+	g.Submitted = g.Queued
+	g.Waiting = nil
 }
 
 // Done records that the disk has fsynced a batch of writes. The parameter mark is the batch's

@@ -89,7 +89,8 @@ func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) bo
 	if !n.acceptConfiguration(nodesOf(disks), out) {
 		return false
 	}
-	n.Label.InitialDisks, n.Label.Complete = disks, true
+	n.Label.InitialDisks = disks
+	n.Label.Complete = true
 	n.AwaitsData = n.AwaitsData || n.peersAwaitData()
 	out.Note(protocols.Note{Kind: Bootstrapped, Value: disks})
 	for i := range n.Peers {

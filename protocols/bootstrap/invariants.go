@@ -150,7 +150,8 @@ func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool
 		delete(w.Holders, event.Node)
 		if len(w.Holders) == 0 {
 			// If the disk is the same, the node crashed before its decision was durable or revealed.
-			w.InitialDisks, w.Forgotten = nil, value.Entropy != entropy
+			w.InitialDisks = nil
+			w.Forgotten = value.Entropy != entropy
 		}
 	case []InitialDisk:
 		if w.Forgotten {
@@ -321,7 +322,8 @@ func (h *NodeHistory) wasReplaced() bool {
 // saw. o describes that state by one of the node's boots and the number of disk writes made by
 // then. The state is lost if the disk no longer records that boot, or records fewer writes for it.
 func (h *NodeHistory) hasLost(o Observation) bool {
-	ancestor, writesAtEnd := h.Boots[len(h.Boots)-1].Incarnation, uint64(math.MaxUint64)
+	ancestor := h.Boots[len(h.Boots)-1].Incarnation
+	writesAtEnd := uint64(math.MaxUint64)
 	for _, boot := range slices.Backward(h.Boots) {
 		if boot.Incarnation != ancestor {
 			continue
@@ -329,7 +331,8 @@ func (h *NodeHistory) hasLost(o Observation) bool {
 		if ancestor == o.Incarnation {
 			return o.Writes > writesAtEnd
 		}
-		ancestor, writesAtEnd = boot.Previous, boot.Writes
+		ancestor = boot.Previous
+		writesAtEnd = boot.Writes
 	}
 	return true
 }

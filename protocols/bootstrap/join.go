@@ -42,7 +42,8 @@ func (n *Node) chooseCluster() []InitialDisk {
 		return nil
 	}
 	var disks []InitialDisk
-	witnesses, isReplacement := 0, false
+	witnesses := 0
+	isReplacement := false
 	for i := range n.configuredPeers() {
 		if hello := &n.Peers[i].Hello; hello.Identity() == cluster {
 			disks = hello.InitialDisks
@@ -62,7 +63,9 @@ func (n *Node) askSilentPeersAgain() {
 	for i := range n.configuredPeers() {
 		if p := &n.Peers[i]; p.Hello.Round == 0 {
 			// The Hello is sent again, because a peer that has lost power leaves its connections half open.
-			p.NeedsContact, p.WasUnreachable, p.SentRound = true, false, 0
+			p.NeedsContact = true
+			p.WasUnreachable = false
+			p.SentRound = 0
 		}
 	}
 }

@@ -96,7 +96,8 @@ func nodesOf(disks []InitialDisk) []protocols.NodeID {
 // clone returns a copy of the Label that can be changed without affecting the original. The slices
 // InitialDisks and Nodes are shared, because they are only ever replaced as a whole.
 func (l Label) clone() Label {
-	l.Incarnations, l.Observations = slices.Clone(l.Incarnations), slices.Clone(l.Observations)
+	l.Incarnations = slices.Clone(l.Incarnations)
+	l.Observations = slices.Clone(l.Observations)
 	return l
 }
 

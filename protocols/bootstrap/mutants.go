@@ -86,12 +86,15 @@ func ignoreCompletedBootstrap(n *Node, event protocols.Event) protocols.Event {
 	}
 	for i := range n.Peers {
 		if hello := &n.Peers[i].Hello; hello.Running {
-			hello.InitialDisks, hello.Echo = n.Label.InitialDisks, n.Round
+			hello.InitialDisks = n.Label.InitialDisks
+			hello.Echo = n.Round
 		}
 	}
 	return mutant.ForgeReceived(event, func(m *Hello) {
 		if m.Running {
-			m.Complete, m.InitialDisks, m.Echo = false, n.Label.InitialDisks, n.Round
+			m.Complete = false
+			m.InitialDisks = n.Label.InitialDisks
+			m.Echo = n.Round
 		}
 	})
 }

@@ -223,8 +223,13 @@ func (n *Node) hasStopped() bool { return n.Phase == Halted || n.Phase == Refuse
 // durable, so that no peer learns an ID that a crash could make the node forget.
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	label, _ := disk.Label.(Label)
-	n.Label, n.Entropy, n.Writes, n.BootTime = label.clone(), disk.Serial, disk.Writes, now
-	disk.Label, disk.Serial, disk.Writes = nil, 0, 0
+	n.Label = label.clone()
+	n.Entropy = disk.Serial
+	n.Writes = disk.Writes
+	n.BootTime = now
+	disk.Label = nil
+	disk.Serial = 0
+	disk.Writes = 0
 	n.Recovered = disk
 
 	var peers []protocols.NodeID
@@ -329,9 +334,13 @@ func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	if !slices.Contains(n.Label.InitialDisks, InitialDisk{n.Self, n.Label.Serial}) {
 		disk.Serial = n.Label.Serial
 	}
-	n.Phase, n.Recovered, n.StartDelayOver, n.MissingMembers = Running, protocols.Disk{}, true, nil
+	n.Phase = Running
+	n.Recovered = protocols.Disk{}
+	n.StartDelayOver = true
+	n.MissingMembers = nil
 	for i := range n.Peers {
-		n.Peers[i].HasAnswered, n.Peers[i].WasUnreachable = false, false
+		n.Peers[i].HasAnswered = false
+		n.Peers[i].WasUnreachable = false
 	}
 	out.CancelTimer(startTimer)
 	out.CancelTimer(retryTimer)
@@ -348,7 +357,8 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 	if n.Phase != Running {
 		return
 	}
-	first, heldAny := len(*out), false
+	first := len(*out)
+	heldAny := false
 	n.Inner.Step(now, event, out)
 	for i := first; i < len(*out); i++ {
 		switch e := (*out)[i].(type) {
@@ -397,7 +407,8 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	if n.hasCheckedAllPeers() {
 		n.Label.trim(n.KeptIncarnations, n.Writes)
 	}
-	n.Label.Writes, n.LabelDirty = n.Writes, false
+	n.Label.Writes = n.Writes
+	n.LabelDirty = false
 	label := n.Label.clone()
 	n.LastMark++
 	n.Pending = append(n.Pending, PendingPersist{IsLabel: true, Observations: label.Observations})
@@ -436,7 +447,8 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	for _, p := range n.Pending[:completed] {
 		n.Writes += p.Writes
 		if !p.IsLabel {
-			innerMark, hasInner = p.InnerMark, true
+			innerMark = p.InnerMark
+			hasInner = true
 		} else if len(p.Observations) > 0 {
 			out.Note(protocols.Note{Kind: Observed, Value: p.Observations})
 		}

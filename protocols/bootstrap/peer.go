@@ -110,7 +110,8 @@ func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protoco
 // rolled back to an earlier state. It also records the state of the peer's disk.
 func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effects) {
 	namesCluster := m.Complete && !p.Hello.Complete
-	p.Hello, p.NeedsContact = m, true
+	p.Hello = m
+	p.NeedsContact = true
 	if namesCluster && !n.Label.Complete {
 		n.askSilentPeersAgain()
 		n.reportDispute(out)
@@ -170,7 +171,8 @@ func (n *Node) isOtherCluster(m Hello) bool {
 func (n *Node) onRollback(out *protocols.Effects) {
 	when := BeforeStart
 	if n.Phase == Running {
-		when, n.Phase = WhileRunning, Halted
+		when = WhileRunning
+		n.Phase = Halted
 	}
 	out.Note(protocols.Note{Kind: RolledBack, Text: when})
 	n.changeSerial()
@@ -224,7 +226,10 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	// a proposal.
 	needsEcho := p.SentEcho != p.Hello.Round && (p.SentEcho == 0 || !p.Hello.Complete && !n.Label.Complete)
 	if needsEcho || p.SentRound != n.Round || p.SentRunning != running {
-		p.SentRound, p.SentEcho, p.SentRunning, p.ReportedWrites = n.Round, p.Hello.Round, running, n.Writes
+		p.SentRound = n.Round
+		p.SentEcho = p.Hello.Round
+		p.SentRunning = running
+		p.ReportedWrites = n.Writes
 		start, end := n.Label.observationsOf(p.ID)
 		hello := Hello{
 			Round: n.Round, Echo: p.Hello.Round,

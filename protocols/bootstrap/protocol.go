@@ -61,7 +61,10 @@ func wrap(name string, inner protocols.Protocol) protocols.Protocol {
 	}
 	p.Lab.NeverGenerated = neverGenerated()
 	maps.Copy(p.Lab.NeverGenerated, inner.Lab.NeverGenerated)
-	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios, p.Lab.DeepCheckModels = nil, nil, nil, nil
+	p.Lab.Mutants = nil
+	p.Lab.Variants = nil
+	p.Lab.Scenarios = nil
+	p.Lab.DeepCheckModels = nil
 	p.Lab.CheckModels = nil
 	p.Lab.Blackboard = nil
 	// A node that stays down from the beginning prevents the bootstrap, so a majority is not enough.

@@ -142,7 +142,8 @@ func (d *decoder) load(n uint64) {
 		if err == nil && (len(piece) == 0 || uint64(len(piece)) > d.left) {
 			err = fmt.Errorf("codec: a piece of %d bytes, where %d are left", len(piece), d.left)
 		}
-		if d.failed = err; err != nil {
+		d.failed = err
+		if err != nil {
 			fail("%w", err)
 		}
 		d.bytes, d.left = append(d.bytes, piece...), d.left-uint64(len(piece))
@@ -181,7 +182,8 @@ func (d *decoder) raw(n uint64) []byte {
 func (d *decoder) head() (major byte, n uint64) {
 	b := d.peek()
 	d.at++
-	switch major, n = b>>5, uint64(b&31); {
+	major, n = b>>5, uint64(b&31)
+	switch {
 	case major == majorSimple:
 		fail("found simple value or float 0x%02x out of place", b)
 	case n < 24:
@@ -230,7 +232,8 @@ func (d *decoder) skip() {
 		if d.simple(cborNull) || d.simple(cborTrue) || d.simple(cborFalse) {
 			continue
 		}
-		switch major, n := d.head(); major {
+		major, n := d.head()
+		switch major {
 		case majorBytes, majorText:
 			d.raw(n)
 		case majorArray:
@@ -268,7 +271,8 @@ func (d *decoder) interfaceValue(target *shape, depth int) any {
 // tag and tagged is true. A value without a tag is a bool, an int, a string or a []byte. depth is
 // the current nesting level.
 func (d *decoder) shape(depth int) (s *shape, tagged bool) {
-	switch first := d.peek(); {
+	first := d.peek()
+	switch {
 	case first == cborTrue, first == cborFalse:
 		return d.codec.lookup(boolType), false
 	case first>>5 == majorUnsigned, first>>5 == majorNegative:
@@ -279,7 +283,8 @@ func (d *decoder) shape(depth int) (s *shape, tagged bool) {
 		return d.codec.lookup(stringType), false
 	}
 	tag := d.headOf(majorTag)
-	if s = d.codec.byTag[tag]; s != nil {
+	s = d.codec.byTag[tag]
+	if s != nil {
 		return s, true
 	}
 	if depth == 0 { // Malformed bytes must not be mistaken for a message from a newer version.
@@ -294,12 +299,14 @@ func (d *decoder) shape(depth int) (s *shape, tagged bool) {
 func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 	switch s.kind {
 	case boolKind:
-		if v.SetBool(d.simple(cborTrue)); !v.Bool() && !d.simple(cborFalse) {
+		v.SetBool(d.simple(cborTrue))
+		if !v.Bool() && !d.simple(cborFalse) {
 			fail("want a boolean, found 0x%02x", d.peek())
 		}
 	case uintKind:
 		n := d.headOf(majorUnsigned)
-		if v.SetUint(n); v.Uint() != n {
+		v.SetUint(n)
+		if v.Uint() != n {
 			fail("integer overflows %s", s.typ)
 		}
 	case intKind:
@@ -310,7 +317,8 @@ func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 		} else if major != majorUnsigned {
 			fail("want an integer for %s, found major type %d", s.typ, major)
 		}
-		if v.SetInt(i); v.Int() != i || n > math.MaxInt64 {
+		v.SetInt(i)
+		if v.Int() != i || n > math.MaxInt64 {
 			fail("integer overflows %s", s.typ)
 		}
 	case stringKind:
@@ -318,7 +326,8 @@ func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 		if major != majorText && major != majorBytes {
 			fail("want a string for %s, found major type %d", s.typ, major)
 		}
-		if v.SetString(string(d.raw(n))); utf8.ValidString(v.String()) != (major == majorText) {
+		v.SetString(string(d.raw(n)))
+		if utf8.ValidString(v.String()) != (major == majorText) {
 			fail("string of major type %d for %s: text is for UTF-8, bytes for the rest", major, s.typ)
 		}
 	case handleKind:
@@ -367,7 +376,8 @@ func (d *decoder) list(s *shape, v reflect.Value, depth int) {
 // increasing order.
 func (d *decoder) mapping(s *shape, v reflect.Value, depth int) {
 	n := d.countOf(d.headOf(majorMap), s.key.minSize+s.elem.minSize)
-	if v.Set(reflect.MakeMapWithSize(s.typ, n)); n == 0 {
+	v.Set(reflect.MakeMapWithSize(s.typ, n))
+	if n == 0 {
 		return
 	}
 	m := s.getScratch()
@@ -386,7 +396,8 @@ func (d *decoder) mapping(s *shape, v reflect.Value, depth int) {
 		d.value(s.elem, m.elem, deeper(depth))
 		v.SetMapIndex(m.key, m.elem)
 	}
-	if s.putScratch(m); v.Len() != n {
+	s.putScratch(m)
+	if v.Len() != n {
 		fail("keys of %s differ only in fields that this version does not know", s.typ)
 	}
 }

@@ -63,7 +63,8 @@ type differ struct {
 // walk records the differences between before and after, which have the same type. The zero Value
 // stands for a missing element. depth is the current nesting level.
 func (d *differ) walk(before, after reflect.Value, depth int) {
-	switch kind := before.Kind(); {
+	kind := before.Kind()
+	switch {
 	case !after.IsValid():
 		d.note(Removed, before, after)
 	case !before.IsValid():
@@ -102,7 +103,8 @@ func (d *differ) walk(before, after reflect.Value, depth int) {
 // is a callback so that equal parts cost no string formatting.
 func (d *differ) within(before, after reflect.Value, depth int, name func() string) {
 	known := len(d.changes)
-	if d.walk(before, after, depth); len(d.changes) > known {
+	d.walk(before, after, depth)
+	if len(d.changes) > known {
 		prefix := name()
 		for i := known; i < len(d.changes); i++ {
 			d.changes[i].Path = prefix + d.changes[i].Path
@@ -120,7 +122,8 @@ func element(list reflect.Value, i int) reflect.Value {
 
 // indirect compares the values that two interfaces or pointers refer to.
 func (d *differ) indirect(before, after reflect.Value, depth int) {
-	switch was, is := before.Interface(), after.Interface(); {
+	was, is := before.Interface(), after.Interface()
+	switch {
 	case *(*ifaceHeader)(unsafe.Pointer(&was)) == *(*ifaceHeader)(unsafe.Pointer(&is)): // Clones share immutable values, which are then equal.
 	case after.IsNil():
 		d.note(Removed, before, reflect.Value{})

@@ -205,7 +205,8 @@ func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieceWr
 		first, n := s.elements(p)
 		dst = appendHead(dst, majorArray, uint64(n))
 		for i := range uintptr(n) {
-			if dst = s.elem.appendCBOR(dst, unsafe.Add(first, i*s.elem.size), depth, out); out != nil && len(dst) >= out.size {
+			dst = s.elem.appendCBOR(dst, unsafe.Add(first, i*s.elem.size), depth, out)
+			if out != nil && len(dst) >= out.size {
 				dst = out.flush(dst)
 			}
 		}

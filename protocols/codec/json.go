@@ -192,7 +192,8 @@ func compareKeys(a, b reflect.Value) (order int) {
 // appendKey appends a map key as a JSON string.
 func (s *shape) appendKey(dst []byte, v reflect.Value) []byte {
 	start := len(dst)
-	if dst = s.appendKeyText(dst, v, false); s.kind <= stringKind && dst[start] == '"' {
+	dst = s.appendKeyText(dst, v, false)
+	if s.kind <= stringKind && dst[start] == '"' {
 		return dst
 	}
 	return appendQuoted(dst[:start], string(dst[start:]))

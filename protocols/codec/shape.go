@@ -109,7 +109,8 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 	case reflect.String:
 		s.kind, s.flat = stringKind, true
 	case reflect.Slice:
-		if s.kind = sliceKind; t.Elem().Kind() == reflect.Uint8 {
+		s.kind = sliceKind
+		if t.Elem().Kind() == reflect.Uint8 {
 			s.kind = bytesKind
 		}
 		c.shapes[typeAddress(t)] = s // The shape is stored first, because the element type may refer to it.
@@ -122,7 +123,8 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 		s.kind, c.shapes[typeAddress(t)] = mapKind, s // The shape is stored first, as for a slice.
 		s.key, s.elem = c.shape(t.Key(), path+"[key]"), c.shape(t.Elem(), path+"[]")
 	case reflect.Struct:
-		if s.kind, s.flat = handleKind, true; t != handleType {
+		s.kind, s.flat = handleKind, true
+		if t != handleType {
 			s.addFields(path)
 		}
 	case reflect.Interface:
@@ -158,7 +160,8 @@ func (s *shape) addFields(path string) {
 		}
 		names[name] = f.Name
 		own := field{s.codec.shape(f.Type, path+"."+f.Name), f.Offset, append(appendQuoted(make([]byte, 0, len(name)+3), name), ':')}
-		if s.fields = append(s.fields, own); !own.flat {
+		s.fields = append(s.fields, own)
+		if !own.flat {
 			s.deep = append(s.deep, own)
 		}
 		s.minSize += own.minSize
@@ -198,7 +201,8 @@ func (c *Codec) register(name string, t reflect.Type) *shape {
 	}
 	named := t
 	if t.Kind() == reflect.Pointer {
-		if named = t.Elem(); t.Name() != "" || named.Kind() != reflect.Struct {
+		named = t.Elem()
+		if t.Name() != "" || named.Kind() != reflect.Struct {
 			refuse("%s: only pointers to structs can be registered", t)
 		} else if named == handleType {
 			refuse("%s: use the handle itself", t)
@@ -216,14 +220,17 @@ func (c *Codec) register(name string, t reflect.Type) *shape {
 	if builtin := t.PkgPath() == "" && t.Name() != "" || t == bytesType; !builtin {
 		s.label = appendQuoted([]byte(`{"type":`), strings.TrimPrefix(name, "*"))
 	}
-	switch other := c.byTag[s.tag]; {
+	other := c.byTag[s.tag]
+	switch {
 	case other == nil || c.open: // An open codec never decodes.
 	case other.name == name:
 		refuse("types %s and %s are both named %q: rename one", other.typ, t, name)
 	default:
 		refuse("the names %q and %q have the same tag %d: rename one", other.name, name, s.tag)
 	}
-	c.registered[typeAddress(t)], c.byTag[s.tag], *c.cacheSlot(t) = s, s, s
+	c.registered[typeAddress(t)] = s
+	c.byTag[s.tag] = s
+	*c.cacheSlot(t) = s
 	return s
 }
 
@@ -282,7 +289,8 @@ func (s *shape) getScratch() *scratch {
 
 // putScratch zeroes the temporary values that getScratch returned, and puts them back in the pool.
 func (s *shape) putScratch(used *scratch) {
-	if used.value.SetZero(); s.kind == mapKind {
+	used.value.SetZero()
+	if s.kind == mapKind {
 		used.key.SetZero()
 		used.elem.SetZero()
 		used.walk.Reset(reflect.Value{})

@@ -44,7 +44,8 @@ func (f *regionFinder) walk(v reflect.Value, path string, depth int) {
 	add := func(size uintptr) {
 		f.regions = append(f.regions, region{path, v.Pointer(), v.Pointer() + size})
 	}
-	switch kind := v.Kind(); {
+	kind := v.Kind()
+	switch {
 	case !v.IsValid(), v.IsZero(), v.Type() == handleType:
 	case kind == reflect.Struct:
 		for i := range v.NumField() {

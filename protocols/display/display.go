@@ -25,7 +25,8 @@ func Term(term uint64) string {
 // and counter). In Paxos Commit, the consensus instance for n2's vote on that transaction appears
 // as "3.17 of n2".
 func Slot(slot uint64) string {
-	switch manager := slot >> 40 & 0xff; {
+	manager := slot >> 40 & 0xff
+	switch {
 	case slot>>48 != 0 && manager != 0:
 		return fmt.Sprintf("%d.%d of n%d", slot>>52, slot&(1<<40-1), manager)
 	case slot>>48 != 0:

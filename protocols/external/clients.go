@@ -114,7 +114,8 @@ func (n *programNode) onClientMessage(client protocols.ClientID, m maelstrom.Mes
 		return
 	}
 	delete(n.Pending, client)
-	switch request := maelstrom.ParseHeader(open.Body); {
+	request := maelstrom.ParseHeader(open.Body)
+	switch {
 	case reply.Type == "error" && maelstrom.Refusal(request, reply) != "":
 		out.Refuse(client, open.Number, maelstrom.Refusal(request, reply))
 		return

@@ -130,7 +130,9 @@ func (t *inputTree) replay(target *recordedStep, nextInput Input) {
 	if t.cluster.Streams {
 		t.machine.Streams = streams.NewStack(t.self, t.cluster.Names, newRandom(t.machine.Seed))
 	}
-	t.process, t.at, t.lastSync = t.cluster.Program.Start(t.machine), target, 0
+	t.process = t.cluster.Program.Start(t.machine)
+	t.at = target
+	t.lastSync = 0
 	for _, m := range slices.Backward(path) {
 		if output, _ := t.execute(m); output.Failure != "" {
 			t.stop()
@@ -170,7 +172,8 @@ const (
 func excerpt(log string) []string {
 	var lines []string
 	for line := range strings.Lines(log) {
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			lines = append(lines, line)
 		}
 	}

@@ -185,7 +185,8 @@ func (n *programNode) name() string { return n.cluster().Names[n.Self-1] }
 // this node's clients, it is treated as a reply to that client. Otherwise it is input for the
 // external program that this node runs.
 func (n *programNode) onMessage(m maelstrom.Message, out *protocols.Effects) {
-	switch client := maelstrom.ClientNumber(m.Dest); {
+	client := maelstrom.ClientNumber(m.Dest)
+	switch {
 	case client >= 0:
 		n.onClientMessage(protocols.ClientID(client), m, out)
 	case n.Phase == starting || n.holdsMessage(m):
@@ -259,13 +260,18 @@ func (n *programNode) run(event machineEvent, message *maelstrom.Message, out *p
 		return
 	}
 	p := n.Position.Value().(treePosition)
-	line, previous, known := "", p.at, len(p.at.children)
+	line := ""
+	previous := p.at
+	known := len(p.at.children)
 	if message != nil {
 		line = message.Line(n.Inputs)
 	}
 	p.at = p.cluster.trees[n.Self-1].step(p.at, event, Input{Clock: n.Clock + p.cluster.wallClockOffset(), Uptime: n.Uptime, Stdin: line, Preemption: n.Preemption})
 	n.Digest = hashAfter(n.Digest, int64(n.Clock), int64(n.Uptime), line, event.key())
-	n.Inputs, n.Position, n.Log, n.Unsynced = n.Inputs+1, codec.HandleOf(p), p.at.log, p.at.requests.unsynced
+	n.Inputs = n.Inputs + 1
+	n.Position = codec.HandleOf(p)
+	n.Log = p.at.log
+	n.Unsynced = p.at.requests.unsynced
 	for i := 0; p.cluster.Logs && i < len(n.Log); i++ {
 		out.Note(protocols.Note{Kind: logNote, Text: n.Log[i]})
 	}
@@ -317,7 +323,8 @@ func hashAfter(earlier protocols.Nonce, values ...any) protocols.Nonce {
 // sleep sets the timer that wakes the external program at wakeAt, which is measured from the
 // program's start. If wakeAt is 0, it cancels the timer.
 func (n *programNode) sleep(wakeAt time.Duration, out *protocols.Effects) {
-	switch wait := max(wakeAt-n.Uptime, minSleep); {
+	wait := max(wakeAt-n.Uptime, minSleep)
+	switch {
 	case wakeAt == n.Wake:
 	case wakeAt == 0:
 		out.CancelTimer(sleepTimer)
@@ -362,7 +369,9 @@ func (n *programNode) enforceLimits(output *Output, out *protocols.Effects) {
 	if n.Uptime-s.From >= time.Second {
 		*s = usageWindow{From: n.Uptime}
 	}
-	s.Inputs, s.Lines, s.Work = s.Inputs+1, s.Lines+strings.Count(output.Stdout, "\n"), s.Work+output.Work
+	s.Inputs = s.Inputs + 1
+	s.Lines = s.Lines + strings.Count(output.Stdout, "\n")
+	s.Work = s.Work + output.Work
 	n.BytesWritten += len(output.Stdout)
 	switch {
 	case s.Lines > maxLinesPerSecond:
@@ -434,7 +443,8 @@ func (n *programNode) isOwnClient(name string) bool {
 // sender's or the receiver's name is unknown.
 func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 	n.Sent++
-	switch to := n.route(m.Dest); {
+	to := n.route(m.Dest)
+	switch {
 	case m.Dest == maelstrom.LabName:
 		n.onReport(m.Body, out)
 	case n.cluster().NoServices && maelstrom.IsService(m.Dest):
@@ -454,7 +464,8 @@ func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 		n.onClientMessage(protocols.ClientID(maelstrom.ClientNumber(m.Dest)), m, out)
 	default:
 		n.SentToSelf++
-		if n.Loopback = append(n.Loopback, m); len(n.Loopback) == 1 {
+		n.Loopback = append(n.Loopback, m)
+		if len(n.Loopback) == 1 {
 			out.SetTimer(loopbackTimer, minSleep, minSleep)
 		}
 	}
@@ -465,7 +476,8 @@ func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 // service.
 func (n *programNode) route(name string) protocols.NodeID {
 	c := n.cluster()
-	switch client := maelstrom.ClientNumber(name); {
+	client := maelstrom.ClientNumber(name)
+	switch {
 	case maelstrom.IsService(name):
 		return protocols.NodeID(len(c.Names) + 1)
 	case client == 0:
@@ -480,7 +492,10 @@ func (n *programNode) route(name string) protocols.NodeID {
 // gives the reason, and completes the sentence "the program …".
 func (n *programNode) halt(out *protocols.Effects, format string, args ...any) {
 	n.cluster().trees[n.Self-1].stop()
-	n.Phase, n.PartialLine, n.Queued, n.Loopback = halted, "", nil, nil
+	n.Phase = halted
+	n.PartialLine = ""
+	n.Queued = nil
+	n.Loopback = nil
 	for _, timer := range []protocols.Timer{initTimer, sleepTimer, loopbackTimer} {
 		out.CancelTimer(timer)
 	}

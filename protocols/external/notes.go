@@ -58,7 +58,8 @@ func (n *programNode) onReport(body string, out *protocols.Effects) {
 // reportNote passes one note of the program to the checkers.
 func (n *programNode) reportNote(note *reportedNote, out *protocols.Effects) {
 	value := valueOf(note.Value)
-	switch membership, ok := n.cluster().parseMembers(note.Members); {
+	membership, ok := n.cluster().parseMembers(note.Members)
+	switch {
 	case !ok:
 		n.halt(out, "reports the members %s, but the nodes are %s", maelstrom.Abridge(strings.Join(note.Members, ", "), 120), strings.Join(n.cluster().Names, ", "))
 		return

@@ -54,7 +54,8 @@ func (n *programNode) repeatPoll(client protocols.ClientID, open pendingRequest,
 	n.Pending[client] = open
 	body := maelstrom.WithField(n.fillInOffsets(client, open.Poll.Request), "msg_id", strconv.FormatUint(open.messageID(), 10))
 	// The program's output is still being processed, so the poll is delivered in a later step.
-	if n.Loopback = append(n.Loopback, maelstrom.Message{Src: fmt.Sprint("c", uint32(client)), Dest: n.name(), Body: body}); len(n.Loopback) == 1 {
+	n.Loopback = append(n.Loopback, maelstrom.Message{Src: fmt.Sprint("c", uint32(client)), Dest: n.name(), Body: body})
+	if len(n.Loopback) == 1 {
 		out.SetTimer(loopbackTimer, minSleep, minSleep)
 	}
 	return true

@@ -85,7 +85,8 @@ func (s *servicesNode) Step(_ time.Duration, event protocols.Event, out *protoco
 	var a serviceRequest
 	_ = json.Unmarshal([]byte(m.Body), &a) // A field of the wrong type counts as missing.
 	var reply string
-	switch key := maelstrom.CanonicalJSON(a.Key); {
+	key := maelstrom.CanonicalJSON(a.Key)
+	switch {
 	case m.Dest == "lin-tso" && a.Type == "ts":
 		reply = fmt.Sprintf(`{"type":"ts_ok","ts":%d}`, s.Timestamp)
 		s.Timestamp++
@@ -130,9 +131,12 @@ func (s *servicesNode) serveSequential(client, key string, request *serviceReque
 	oldest := s.Latest - min(s.Latest, pastStates-1)
 	from := max(s.LastUsed[client], oldest)
 	chosen := from + s.randomBelow(s.Latest-from+1)
-	versions, then, now := s.Sequential[key], "", ""
+	versions := s.Sequential[key]
+	then := ""
+	now := ""
 	for _, v := range versions {
-		if now = v.Value; v.Since <= chosen {
+		now = v.Value
+		if v.Since <= chosen {
 			then = v.Value
 		}
 	}
@@ -153,7 +157,9 @@ func (s *servicesNode) serveSequential(client, key string, request *serviceReque
 // replica, after merging one random replica into another. The higher timestamp wins a merge, so an
 // earlier write can overwrite a later one.
 func (s *servicesNode) serveEventual(key string, request *serviceRequest) string {
-	from, to, at := s.randomBelow(replicas), s.randomBelow(replicas), s.randomBelow(replicas)
+	from := s.randomBelow(replicas)
+	to := s.randomBelow(replicas)
+	at := s.randomBelow(replicas)
 	s.Clocks[to] = max(s.Clocks[to], s.Clocks[from])
 	for i := range s.Eventual {
 		theirs, ours := &s.Eventual[i][from], &s.Eventual[i][to]

@@ -108,7 +108,8 @@ func (s *startup) runWhile(phase string) {
 		}
 		e := s.pending[0]
 		s.pending, s.now = s.pending[1:], max(s.now, e.at) // An event may have become due while processes were started.
-		switch to := e.send.To; {
+		to := e.send.To
+		switch {
 		case to == 0:
 			s.step(e.node, func(n *programNode, out *protocols.Effects) { n.onTimer(e.timer, out) })
 		case int(to) > len(s.nodes) || s.isAsking[e.node-1] || s.isAsking[to-1] || s.now >= releaseAt:
@@ -194,7 +195,9 @@ func (s *startup) finish() {
 	for i := range s.nodes {
 		s.nodes[i].Uptime += s.now - s.nodes[i].Clock
 	}
-	s.held, s.pending, s.isOver = nil, nil, true
+	s.held = nil
+	s.pending = nil
+	s.isOver = true
 }
 
 // isStarting reports whether the startup of the whole cluster is being simulated.
@@ -234,7 +237,10 @@ func (n *programNode) adoptStartup(disk protocols.Disk) {
 	}
 	*n = c.startup.nodes[n.Self-1]
 	n.ReportedLog.Entries = slices.Clone(n.ReportedLog.Entries)
-	n.Phase, n.Clock, n.IsPrepared, n.Loopback = starting, now, true, slices.Clone(n.Loopback)
+	n.Phase = starting
+	n.Clock = now
+	n.IsPrepared = true
+	n.Loopback = slices.Clone(n.Loopback)
 }
 
 // joinRun emits the effects that the node's startup has left, once all nodes have booted.

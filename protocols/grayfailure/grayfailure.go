@@ -90,7 +90,8 @@ func (d *DiskHealth) Check(now time.Duration, isWriting bool, timeout time.Durat
 // OnPersisted records that an fsync has returned. It reports whether the disk had been considered
 // stalled until now.
 func (d *DiskHealth) OnPersisted(out *protocols.Effects) (recovered bool) {
-	if recovered = d.Stalled; recovered {
+	recovered = d.Stalled
+	if recovered {
 		out.Note(protocols.Note{Kind: DiskRecovered})
 	}
 	*d = DiskHealth{}

@@ -102,7 +102,8 @@ func newArg(name string, value any) Arg {
 	case fmt.Stringer:
 		return Arg{Name: name, Message: Plain(v.String())}
 	}
-	switch v := reflect.ValueOf(value); {
+	v := reflect.ValueOf(value)
+	switch {
 	case v.CanInt():
 		return Arg{Name: name, Kind: NumberArg, Number: v.Int()}
 	case v.CanUint() && int64(v.Uint()) >= 0:

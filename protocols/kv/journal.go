@@ -160,7 +160,8 @@ func (j *Journal) JoinSnapshot(parts []protocols.Record) (protocols.Record, erro
 		if !ok {
 			return nil, fmt.Errorf("kv: a part of a Journal's snapshot is a %T", record)
 		}
-		whole.Revision, whole.Values.Count = part.Revision, part.Count
+		whole.Revision = part.Revision
+		whole.Values.Count = part.Count
 		pieces[i] = part.Values
 	}
 	var err error

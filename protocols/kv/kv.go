@@ -252,7 +252,8 @@ func (m *KV) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Reco
 		length := entryOverhead + len(entry.Key) + len(entry.Value)
 		if length > room && len(part.Entries) > 0 {
 			parts = append(parts, part)
-			part, room = kvPart{}, size-partOverhead
+			part = kvPart{}
+			room = size - partOverhead
 		}
 		part.Entries = append(part.Entries, entry)
 		room -= length
@@ -358,7 +359,8 @@ func executeTransaction(s store, t Transaction) TransactionResult {
 	for i, c := range t.Commands {
 		undo = append(undo, s.get(c.Key))
 		result := execute(s, c)
-		if bytes += result.Size(); bytes > maxResultBytes {
+		bytes += result.Size()
+		if bytes > maxResultBytes {
 			result = Result{Error: fmt.Sprintf("the results have more than %d bytes; ask for fewer keys at once", maxResultBytes)}
 		}
 		done.Results = append(done.Results, result)

@@ -65,7 +65,8 @@ func NewSessions(machine protocols.StateMachine) *Sessions {
 // configuration has no state machine or an invalid list of members, an error is recorded in r.
 func SessionsFromConfig(r *protocols.ParameterReader) Sessions {
 	r.Require(protocols.ValidMembers(r.Voters(), r.Nodes), "the members %v are not some of the nodes %v in increasing order", r.Voters(), r.Nodes)
-	if r.Require(r.Machine != nil, "a state machine is needed"); r.Err != nil {
+	r.Require(r.Machine != nil, "a state machine is needed")
+	if r.Err != nil {
 		return Sessions{}
 	}
 	return *NewSessions(r.Machine)
@@ -236,7 +237,9 @@ func (s *Sessions) Restore(snapshot protocols.Record) {
 	if snapshot != nil {
 		kept = snapshot.(sessionsSnapshot)
 	}
-	s.Open, s.Ended, s.Forgotten = nil, slices.Clone(kept.Ended), kept.Forgotten
+	s.Open = nil
+	s.Ended = slices.Clone(kept.Ended)
+	s.Forgotten = kept.Forgotten
 	for _, k := range kept.Open {
 		s.storeResult(k.Client, k.Request, k.Result)
 	}

@@ -47,7 +47,8 @@ func Around[N protocols.Node](handler func(n N, s Step)) protocols.MutantRule {
 // alter. The node receives the event that alter returns; if that is nil, the event is dropped.
 func Before[N protocols.Node](alter func(n N, event protocols.Event) protocols.Event) protocols.MutantRule {
 	return Around(func(n N, s Step) {
-		if s.Event = alter(n, s.Event); s.Event != nil {
+		s.Event = alter(n, s.Event)
+		if s.Event != nil {
 			s.Run()
 		}
 	})
@@ -195,7 +196,10 @@ func SkipFsync(shouldSkip func(m *protocols.MutantNode, writes []protocols.Write
 	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		switch e := event.(type) {
 		case protocols.Recovered:
-			m.Following, m.Forged, m.Honest, m.Done = false, 0, 0, 0
+			m.Following = false
+			m.Forged = 0
+			m.Honest = 0
+			m.Done = 0
 		case protocols.Persisted:
 			m.Done = e.Mark
 			if e.Mark <= m.Forged {

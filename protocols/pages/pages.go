@@ -250,7 +250,8 @@ func (p *Map) at(ref pageRef) string { return p.Groups[ref.group][ref.index] }
 // next returns the location of the page of map entries that follows ref in key order, and reports
 // whether there is one.
 func (p *Map) next(ref pageRef) (pageRef, bool) {
-	if ref.index++; ref.index == len(p.Groups[ref.group]) {
+	ref.index++
+	if ref.index == len(p.Groups[ref.group]) {
 		ref = pageRef{ref.group + 1, 0}
 	}
 	return ref, ref.group < len(p.Groups)
@@ -293,7 +294,9 @@ func find(page, key string) entryPosition {
 			wanted := key[shared:]
 			n := commonPrefix(rest, wanted)
 			if n == len(rest) && n == len(wanted) {
-				p.found, p.value, p.to = true, value, next
+				p.found = true
+				p.value = value
+				p.to = next
 				return p
 			}
 			if n == len(wanted) || n < len(rest) && rest[n] > wanted[n] {

@@ -58,7 +58,8 @@ func (p *Map) Split(maxBytes int) []Part {
 				last := len(part.Groups) - 1
 				part.Groups[last] = append(part.Groups[last], piece)
 				room -= len(piece) + pageOverhead
-				if page = page[len(piece):]; page == "" {
+				page = page[len(piece):]
+				if page == "" {
 					break
 				}
 				end(true, true)

@@ -20,11 +20,14 @@ func (p *Map) Validate(isValid func(key []byte, value string) bool) error {
 		}
 		for _, page := range group {
 			for scanner := (Scanner{Rest: page}); scanner.Rest != ""; isFirst = false {
-				shared, rest, value := scanner.Number(), scanner.Text(), scanner.Text()
+				shared := scanner.Number()
+				rest := scanner.Text()
+				value := scanner.Text()
 				if scanner.Failed || shared > uint64(len(key)) || !isFirst && rest <= string(key[shared:]) {
 					return errMalformed
 				}
-				if key = append(key[:shared], rest...); !isValid(key, value) {
+				key = append(key[:shared], rest...)
+				if !isValid(key, value) {
 					return errMalformed
 				}
 			}

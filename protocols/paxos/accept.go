@@ -88,7 +88,8 @@ func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 // proposalReason returns the text that explains in the trace why value is proposed: it is a no-op,
 // or an earlier leader left its slot undecided. The text is empty for a client's new command.
 func (proposer *Proposer) proposalReason(value protocols.Record) string {
-	switch _, noop := value.(Noop); {
+	_, noop := value.(Noop)
+	switch {
 	case noop:
 		return textNoop
 	case proposer.Stage == Recovering:

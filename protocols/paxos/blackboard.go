@@ -61,7 +61,9 @@ func resume(node protocols.Node, all []protocols.Sketch, _ *protocols.Effects) {
 		return
 	}
 	n.Proposer = n.newProposer(0, n.Promised)
-	n.Proposer.Stage, n.Proposer.Next, n.Proposer.Responders = Established, 1, bit(len(n.Nodes))-1
+	n.Proposer.Stage = Established
+	n.Proposer.Next = 1
+	n.Proposer.Responders = bit(len(n.Nodes)) - 1
 	n.Proposer.Peers = slices.Repeat([]Peer{{Next: 1}}, len(n.Nodes))
 	n.Leader = n.Self
 }

@@ -152,7 +152,8 @@ func (n *Node) submit(now time.Duration, w *PendingWrite, out *protocols.Effects
 
 // admitWrite reports whether flow control lets w go to the leader now, and records that if so.
 func (n *Node) admitWrite(now time.Duration, w *PendingWrite) bool {
-	window, timeout := &n.WriteWindow, n.Options.electionTimeout()
+	window := &n.WriteWindow
+	timeout := n.Options.electionTimeout()
 	if n.WriteLeader != n.Leader || window.IsStuck(now, timeout) {
 		n.resetWriteWindow()
 	}
@@ -305,7 +306,8 @@ func (n *Node) finishWrites(out *protocols.Effects) {
 // show that it was not executed. If they cannot tell, the client gets no answer.
 func (n *Node) finishWriteInFullLog(w *PendingWrite, out *protocols.Effects) {
 	_, change := w.Command.(protocols.Reconfigure)
-	switch result, answered, obsolete := n.Sessions.CachedResult(w.Client, w.Request); {
+	result, answered, obsolete := n.Sessions.CachedResult(w.Client, w.Request)
+	switch {
 	case answered && !change:
 		out.Reply(w.Client, w.Request, result)
 	case !answered && !obsolete && (w.Client != 0 || !w.Submitted):

@@ -136,7 +136,8 @@ func (LearnRequest) IsRoutine() bool { return true }
 
 // ReportStatus returns the node's acceptors and what it waits for. It implements display.StatusReporter.
 func (n *Node) ReportStatus() display.Status {
-	current, latest := configurationOf(n.Configurations, n.Chosen+1), n.latestConfiguration()
+	current := configurationOf(n.Configurations, n.Chosen+1)
+	latest := n.latestConfiguration()
 	nodesIn := func(set uint64) (ids []protocols.NodeID) {
 		for position, id := range n.Nodes {
 			if set>>position&1 != 0 {
@@ -145,7 +146,8 @@ func (n *Node) ReportStatus() display.Status {
 		}
 		return ids
 	}
-	s, p := display.Status{Voters: nodesIn(current.Voters)}, &n.Proposer
+	s := display.Status{Voters: nodesIn(current.Voters)}
+	p := &n.Proposer
 	if latest.From != current.From {
 		s.NextVoters = nodesIn(latest.Voters)
 	}

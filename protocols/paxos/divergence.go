@@ -20,7 +20,8 @@ import (
 // lineageAt returns a checksum of the applied log up to slot, which nodes compare to detect that
 // their logs conflict. It returns 0 if slot is compacted or not yet applied.
 func (n *Node) lineageAt(slot uint64) protocols.Nonce {
-	switch e := n.Log.entryAt(slot); {
+	e := n.Log.entryAt(slot)
+	switch {
 	case slot == n.Chosen:
 		return n.Lineage
 	case slot < n.Chosen && e != nil:
@@ -40,7 +41,9 @@ func (n *Node) detectDivergence(from int, slot uint64, peerChecksum protocols.No
 	n.stepDown("its log diverges from the others'", out)
 	n.resetElectionTimer(out)
 	out.Note(protocols.Note{Kind: protocols.Diverged, Slot: slot})
-	n.Leader, n.DivergedFrom, n.Incoming = 0, n.Nodes[from], IncomingSnapshot{From: from, ConflictSlot: slot}
+	n.Leader = 0
+	n.DivergedFrom = n.Nodes[from]
+	n.Incoming = IncomingSnapshot{From: from, ConflictSlot: slot}
 	out.Send(n.DivergedFrom, LearnRequest{Last: slot})
 	return true
 }
@@ -57,7 +60,8 @@ func (n *Node) shouldHandle(e protocols.Received) bool {
 // other peer addresses it, since that peer may need its vote, or may be a new leader.
 func (n *Node) abandonSlowRepair(sender protocols.NodeID) {
 	if n.DivergedFrom != 0 && sender != n.DivergedFrom && n.Incoming.Age > n.transferTimeout() {
-		n.DivergedFrom, n.Incoming = 0, IncomingSnapshot{}
+		n.DivergedFrom = 0
+		n.Incoming = IncomingSnapshot{}
 	}
 }
 
@@ -69,7 +73,8 @@ func (n *Node) divergedOnTick(out *protocols.Effects) {
 	r.Age++
 	switch {
 	case r.Age > n.transferTimeout()+n.Options.intervals(flow.MaxTransmission(n.Options.SnapshotPartBytes)):
-		n.DivergedFrom, n.Incoming = 0, IncomingSnapshot{}
+		n.DivergedFrom = 0
+		n.Incoming = IncomingSnapshot{}
 	case r.Age > 1 && r.Slot == 0:
 		out.Send(n.DivergedFrom, LearnRequest{Last: r.ConflictSlot})
 	case r.Age > 1:
@@ -82,12 +87,16 @@ func (n *Node) divergedOnTick(out *protocols.Effects) {
 // the slots after the snapshot. It writes them to disk anew, because their old records may wrongly
 // mark some of those slots as chosen.
 func (n *Node) rejoin() {
-	first, entries := n.Log.First, n.Log.Entries
+	first := n.Log.First
+	entries := n.Log.Entries
 	if first > n.Chosen+1 {
 		n.LostVotes = n.LostVotes.union(VoteBound{first - 1, n.VoteLimit.Ballot})
 	}
-	n.Log.Entries, n.Log.First = nil, n.Chosen+1
-	n.DivergedFrom, n.DurableChosen, n.LastDamagedSlot = 0, 0, 0
+	n.Log.Entries = nil
+	n.Log.First = n.Chosen + 1
+	n.DivergedFrom = 0
+	n.DurableChosen = 0
+	n.LastDamagedSlot = 0
 	for i, e := range entries {
 		if slot := first + uint64(i); slot > n.Chosen && e.Ballot != 0 {
 			n.appendVote(slot, e.Ballot, e.Value)

@@ -34,7 +34,9 @@ func (n *Node) follow(from int, ballot Ballot, out *protocols.Effects) {
 		n.stepDown("heard another leader", out)
 	}
 	n.Leader = n.Nodes[from]
-	n.FailedAttempts, n.QuorumLossReported, n.IgnoredPromisers = 0, false, 0
+	n.FailedAttempts = 0
+	n.QuorumLossReported = false
+	n.IgnoredPromisers = 0
 	n.Candidacy.OnLeaderWorks()
 	n.resetElectionTimer(out)
 }
@@ -95,7 +97,8 @@ func (n *Node) transferLeadership(e protocols.Requested, successor protocols.Nod
 // such member is responsive. The successor runs phase 1 like any candidate. If the message is lost,
 // the other nodes hold an election.
 func (n *Node) handOver(successor protocols.NodeID, out *protocols.Effects) bool {
-	proposer, best := &n.Proposer, -1
+	proposer := &n.Proposer
+	best := -1
 	for p, id := range n.Nodes {
 		if p != n.Position && proposer.AckedRound[p] > 0 && proposer.Silence[p] <= n.Options.ElectionTimeout && n.configurationAt(n.Chosen+1).hasAcceptor(id, proposer.AckedDisk[p]) &&
 			(successor == 0 || successor == id) && (best < 0 || proposer.Silence[p] < proposer.Silence[best]) {
@@ -156,7 +159,8 @@ func (n *Node) retryElection(now time.Duration, out *protocols.Effects) {
 func (n *Node) electionOnTick(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage != 0 && proposer.Stage != Established {
-		if proposer.Age++; proposer.Age > n.stageTimeout() {
+		proposer.Age++
+		if proposer.Age > n.stageTimeout() {
 			n.reportQuorumLoss(out)
 			n.stepDownWithoutQuorum("no quorum answered in time", out)
 			n.Silence = n.silenceTimeout()
@@ -168,7 +172,8 @@ func (n *Node) electionOnTick(now time.Duration, out *protocols.Effects) {
 	if proposer.Stage != 0 {
 		return
 	}
-	if n.Silence = min(n.Silence+1, n.silenceTimeout()); n.Silence < n.silenceTimeout() {
+	n.Silence = min(n.Silence+1, n.silenceTimeout())
+	if n.Silence < n.silenceTimeout() {
 		return
 	}
 	n.Leader = 0

@@ -198,7 +198,8 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 	if flow.MaxTransmission(bytes) == 0 {
 		return true
 	}
-	r, proposer := n.largeReplyTo(to, subject.isPromise()), &n.Proposer
+	r := n.largeReplyTo(to, subject.isPromise())
+	proposer := &n.Proposer
 	if r == nil {
 		n.LargeReplies = append(n.LargeReplies, LargeReply{To: to})
 		r = &n.LargeReplies[len(n.LargeReplies)-1]
@@ -231,7 +232,8 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 // admitLearn is admitReply for chosen values. A peer that gets a few of them in another way asks for the rest again.
 // That request does not show that the last reply has arrived, so it counts as a repetition.
 func (n *Node) admitLearn(now time.Duration, to int, reply *Learn, out *protocols.Effects) bool {
-	subject, bytes := Subject{Slot: reply.First}, wireSize(reply.Values)
+	subject := Subject{Slot: reply.First}
+	bytes := wireSize(reply.Values)
 	if r := n.largeReplyTo(to, false); r != nil && reply.First <= r.LastSlot {
 		subject = r.Subject
 	}

@@ -146,13 +146,15 @@ func (n *Node) starvedBytes() int {
 // reply from n.Nodes[from]. If m reports that forwarded writes were lost, the leader begins to pad
 // its heartbeats to the size of those writes. It stops once a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
-	switch proposer := &n.Proposer; {
+	proposer := &n.Proposer
+	switch {
 	case proposer.Padding == "" && m.StarvedBytes > 0 && !proposer.Peers[from].Window.IsBusy(): // A busy link explains the wait.
 		proposer.Padding, proposer.PaddingEchoes = grayfailure.NewPadding(m.StarvedBytes), bit(n.Position)
 	case proposer.Padding != "" && m.Padding == proposer.Padding:
 		proposer.PaddingEchoes |= bit(from)
 		if c := n.configurationAt(n.Chosen + 1); bits.OnesCount64(c.Voters&proposer.PaddingEchoes) >= n.phase2Quorum(c) {
-			proposer.Padding, proposer.PaddingEchoes = "", 0
+			proposer.Padding = ""
+			proposer.PaddingEchoes = 0
 		}
 	}
 }

@@ -8,7 +8,8 @@ import "quorumlab/protocols"
 // recordPromiser records with which disk n.Nodes[from] has promised, and a bound on the votes that it
 // has lost to disk damage.
 func (proposer *Proposer) recordPromiser(from int, disk uint64, lostVotes VoteBound) {
-	proposer.Disks[from], proposer.LostVotes[from] = disk, lostVotes
+	proposer.Disks[from] = disk
+	proposer.LostVotes[from] = lostVotes
 }
 
 // hasForgotten reports whether the promise or pre-vote of member, which is n.Nodes[position], does not

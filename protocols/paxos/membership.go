@@ -208,7 +208,8 @@ func (n *Node) knowsDisksOfQuorum(members []protocols.NodeID) bool {
 // quorumProblem explains why the configured quorum sizes do not work for the given number of
 // members. It returns "" if they do.
 func (o *Options) quorumProblem(memberCount int) string {
-	first, second := quorumSize(o.Q1, memberCount), quorumSize(o.Q2, memberCount)
+	first := quorumSize(o.Q1, memberCount)
+	second := quorumSize(o.Q2, memberCount)
 	switch {
 	case first > memberCount || second > memberCount:
 		return "a quorum is larger than the number of members"

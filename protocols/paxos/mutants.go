@@ -191,7 +191,9 @@ var mutants = []protocols.Mutant{
 		Scenario: "paxos-gray-failures", Seeds: 20,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
-			n.Candidacy, n.Starvation, n.Proposer.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
+			n.Candidacy = grayfailure.Candidacy{}
+			n.Starvation = grayfailure.Starvation{}
+			n.Proposer.Progress = grayfailure.Watchdog{}
 		}),
 	},
 	{

@@ -37,7 +37,9 @@ const (
 // node's reactions to out. Timeouts are counted in timer ticks. The current time is used only for
 // leases and flow control, to give each ballot a unique nonce, and to detect a stalled disk or leader.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	promised, chosen, hadDiverged := n.Promised, n.Chosen, n.DivergedFrom != 0
+	promised := n.Promised
+	chosen := n.Chosen
+	hadDiverged := n.DivergedFrom != 0
 	wasFull := n.WriteWindow.IsFull()
 	awaitedReadIndex := n.RequestedRead != 0
 	switch e := event.(type) {

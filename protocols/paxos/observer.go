@@ -83,7 +83,8 @@ func (*Node) NewObserver() steprule.Observer { return &observer{} }
 // Observe checks one step of the node.
 func (o *observer) Observe(s *steprule.Step) {
 	n := s.Node.(*Node)
-	o.n, o.s = n, s
+	o.n = n
+	o.s = s
 	p := &n.Proposer
 	after := observedState{
 		promised: n.Promised, ballot: p.Ballot, stage: p.Stage, chosen: n.Chosen, next: p.Next, silence: n.Silence, leader: n.Leader,
@@ -111,7 +112,9 @@ func (o *observer) Observe(s *steprule.Step) {
 
 // checkStep checks any step but the first. after is the node's state after the step.
 func (o *observer) checkStep(after *observedState) {
-	n, s, b := o.n, o.s, &o.before
+	n := o.n
+	s := o.s
+	b := &o.before
 	if after.stage >= Preparing && after.ballot != o.current.ballot {
 		o.current = ballotRecord{ballot: after.ballot, votes: o.current.votes[:0]}
 		o.replies.Reset()
@@ -200,7 +203,8 @@ func haveSameDisks(a, b *Node) bool {
 
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
 func (o *observer) checkRecovery(boot *steprule.Boot) {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	meta, hasMeta := boot.Disk.Meta.(Meta)
 	snapshot, _ := boot.Disk.Snapshot.(Snapshot)
 	o.requireRecovered(meta.Promised, meta.Boots, meta.LostVotes)
@@ -234,7 +238,8 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 			}
 		}
 		if n.Chosen == previous.Chosen {
-			found, c := n.latestConfiguration(), previous.latestConfiguration()
+			found := n.latestConfiguration()
+			c := previous.latestConfiguration()
 			steprule.RequireRecovered(s, found.From == c.From && haveSameDisks(n, previous), "Configuration.From", found.From, c.From)
 		}
 	}
@@ -246,7 +251,8 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 // requireRecovered checks that a node that has just started still knows the given promise, number
 // of starts and bound on lost votes.
 func (o *observer) requireRecovered(promised Ballot, boots uint32, lost VoteBound) {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	steprule.RequireRecovered(s, n.Promised >= promised, "Promised", n.Promised, promised)
 	steprule.RequireRecovered(s, n.Incarnation.Boots > boots, "Incarnation.Boots", uint64(n.Incarnation.Boots), uint64(boots+1))
 	if lost.Slot > n.Chosen {
@@ -274,7 +280,8 @@ func (o *observer) ballotAt(slot uint64) Ballot {
 
 // checkWritten checks that the disk has what the node has in memory, now that no write is in flight.
 func (o *observer) checkWritten() {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	meta, _ := s.Durable().Meta.(Meta)
 	steprule.RequireWritten(s, "Promised", n.Promised, meta.Promised)
 	steprule.RequireWritten(s, "Incarnation.Boots", uint64(n.Incarnation.Boots), uint64(meta.Boots))
@@ -318,7 +325,8 @@ func (o *observer) isStale(message protocols.Message) bool {
 
 // checkStale checks that a message of an earlier ballot has changed nothing, and got no positive reply.
 func (o *observer) checkStale(message protocols.Message, after *observedState) {
-	s, b := o.s, &o.before
+	s := o.s
+	b := &o.before
 	if after.stalled || after.stage == 0 && b.stage >= Preparing {
 		return // A timeout has ended the node's attempt to lead, whatever the event was.
 	}
@@ -342,7 +350,8 @@ func (o *observer) checkStale(message protocols.Message, after *observedState) {
 func findReply[M any](o *observer, matches func(M) bool, includeDeferred bool) (reply M, found bool) {
 	for _, effect := range o.s.Effects {
 		if send, ok := effect.(protocols.Send); ok {
-			if reply, found = send.Message.(M); found && matches(reply) {
+			reply, found = send.Message.(M)
+			if found && matches(reply) {
 				return reply, true
 			}
 		}
@@ -356,7 +365,8 @@ func findReply[M any](o *observer, matches func(M) bool, includeDeferred bool) (
 
 // recordMessage records a message that is not stale, and checks the node's reply to it.
 func (o *observer) recordMessage(from protocols.NodeID, message protocols.Message) {
-	n, c := o.n, &o.current
+	n := o.n
+	c := &o.current
 	switch m := message.(type) {
 	case Prepare:
 		o.checkPromise(m)
@@ -391,13 +401,15 @@ func (o *observer) recordMessage(from protocols.NodeID, message protocols.Messag
 // recordPromise records a complete promise, which reports the slots up to `chosen` as chosen.
 func (r *replyRecord) recordPromise(chosen uint64) {
 	if !r.promised || chosen < r.chosen {
-		r.promised, r.chosen = true, chosen
+		r.promised = true
+		r.chosen = chosen
 	}
 }
 
 // checkPromise checks that the promise with which the node answers m, if any, reports all its votes.
 func (o *observer) checkPromise(m Prepare) {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	promise, found := findReply(o, func(p Promise) bool { return p.Ballot == m.Ballot }, true)
 	if !found || o.before.promised == m.Ballot { // The promise that was found may answer an earlier copy of m.
 		return
@@ -432,7 +444,8 @@ func (o *observer) checkAccept(m *Accept) {
 
 // checkNewPromise checks a step in which the node's promise has changed. message is its event, if any.
 func (o *observer) checkNewPromise(message protocols.Message) {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	steprule.RequireMonotonic(s, n.Promised > o.before.promised, "Promised", n.Promised, o.before.promised)
 	switch message.(type) {
 	case Accept, Learn: // The ballot already has its quorum of promises.
@@ -460,7 +473,8 @@ func (o *observer) boundUntil(candidate protocols.NodeID) time.Duration {
 // checkGrant records that the node grants leader a lease, and checks that its running leases to others
 // still bind it.
 func (o *observer) checkGrant(leader protocols.NodeID) {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	if n.Options.Reads != ReadLease {
 		return
 	}
@@ -472,7 +486,9 @@ func (o *observer) checkGrant(leader protocols.NodeID) {
 
 // checkChosen checks a step in which the node's last chosen slot has changed.
 func (o *observer) checkChosen(message protocols.Message) {
-	n, s, b := o.n, o.s, &o.before
+	n := o.n
+	s := o.s
+	b := &o.before
 	steprule.RequireMonotonic(s, n.Chosen > b.chosen || b.diverged, "Chosen", n.Chosen, b.chosen)
 	switch m := message.(type) {
 	case Accept:
@@ -509,7 +525,8 @@ func (o *observer) countVotes(offset uint64) int {
 // checkLearned checks the slots that a follower has applied because the leader of the given ballot
 // reported the log as chosen up to `chosen`. Only its votes in that ballot are known to be chosen.
 func (o *observer) checkLearned(ballot Ballot, chosen uint64) {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	steprule.Require(s, steprule.CommitQuorum, n.Chosen <= chosen, "steprule.commit.follower", n.Chosen, chosen)
 	for slot := max(o.before.chosen+1, n.Log.First); slot <= n.Chosen; slot++ {
 		steprule.Require(s, steprule.CommitQuorum, o.ballotAt(slot) == ballot, "steprule.commit.other-ballot", slot, ballot)
@@ -519,7 +536,9 @@ func (o *observer) checkLearned(ballot Ballot, chosen uint64) {
 // checkLeader checks a node that has completed phase 1: that it had the promises for it, and that
 // its first open slot lacks a quorum of votes.
 func (o *observer) checkLeader() {
-	n, s, p := o.n, o.s, &o.n.Proposer
+	n := o.n
+	s := o.s
+	p := &o.n.Proposer
 	c := configurationOf(n.Configurations, n.Chosen+1)
 	if o.before.stage < Recovering {
 		o.checkPrepared(c)
@@ -631,7 +650,9 @@ func (o *observer) checkEffects() {
 
 // checkSend checks a message that the node sends.
 func (o *observer) checkSend(to protocols.NodeID, message protocols.Message) {
-	n, s, c := o.n, o.s, &o.current
+	n := o.n
+	s := o.s
+	c := &o.current
 	var announced uint64
 	switch m := message.(type) {
 	case Accept:
@@ -644,7 +665,8 @@ func (o *observer) checkSend(to protocols.NodeID, message protocols.Message) {
 		announced = m.Chosen
 		o.checkGrant(n.Self)
 		if m.Ballot == c.ballot && m.Round > c.sentRound {
-			c.sentRound, c.sentAt[m.Round%observedRounds] = m.Round, s.Clock
+			c.sentRound = m.Round
+			c.sentAt[m.Round%observedRounds] = s.Clock
 		}
 	case HeartbeatReply:
 		o.checkGrant(to)

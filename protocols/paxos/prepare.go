@@ -234,8 +234,11 @@ func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 		if !n.hasPhase1Quorum(n.configurationAt(n.Chosen + 1)) {
 			return
 		}
-		proposer.Stage, proposer.Age, proposer.OpenBytes = Recovering, 0, 0
-		proposer.Next, proposer.Progress = n.Chosen+1, grayfailure.Watchdog{}
+		proposer.Stage = Recovering
+		proposer.Age = 0
+		proposer.OpenBytes = 0
+		proposer.Next = n.Chosen + 1
+		proposer.Progress = grayfailure.Watchdog{}
 		proposer.Inherited = slices.DeleteFunc(proposer.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
 		proposer.Peers = slices.Repeat([]Peer{{Next: proposer.Next}}, len(n.Nodes))
 		n.Leader = n.Self
@@ -262,7 +265,9 @@ func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 	}
 	protocols.Assert(len(proposer.Open) == 0, "a leader serves clients only after it has applied all inherited values")
 	proposer.Stage = Established
-	n.FailedAttempts, n.QuorumLossReported, n.IgnoredPromisers = 0, false, 0
+	n.FailedAttempts = 0
+	n.QuorumLossReported = false
+	n.IgnoredPromisers = 0
 	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(proposer.Ballot)})
 	n.serveWaitingClients(now, out)
 }

@@ -114,7 +114,9 @@ func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols
 		n.countPromise(now, from, out)
 	case m.Next > partial.Next:
 		// The attempt does not time out as long as parts keep arriving.
-		partial.Next, partial.Age, proposer.Age = m.Next, 0, 0
+		partial.Next = m.Next
+		partial.Age = 0
+		proposer.Age = 0
 		out.Send(n.Nodes[from], ContinuePrepare{Ballot: proposer.Ballot, From: m.Next})
 	}
 }
@@ -128,7 +130,8 @@ func (n *Node) requestNextPart(position int, out *protocols.Effects) bool {
 		return false
 	}
 	partial := &proposer.PartialPromises[position]
-	if partial.Age++; partial.Age > 1 {
+	partial.Age++
+	if partial.Age > 1 {
 		partial.Age = 0
 		out.Send(n.Nodes[position], ContinuePrepare{Ballot: proposer.Ballot, From: max(partial.Next, n.Chosen+1)})
 	}

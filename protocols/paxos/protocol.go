@@ -193,7 +193,8 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 		Disks: make([]uint64, len(r.Nodes)), Sessions: kv.SessionsFromConfig(r),
 	}
 	if problem := n.Options.quorumProblem(len(r.Voters())); problem != "" {
-		name, other := "q1", "q2"
+		name := "q1"
+		other := "q2"
 		if n.Options.Q1 == 0 { // a majority alone fits
 			name, other = other, name
 		}

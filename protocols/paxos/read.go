@@ -153,7 +153,8 @@ func (n *Node) isConfirmed(r *UnconfirmedRead) bool {
 	if r.Index+1 < c.From {
 		// The members of that slot have been replaced and may never answer. The read starts again, as if
 		// it had arrived only now.
-		r.Index, r.Round = n.Chosen, proposer.Round+1
+		r.Index = n.Chosen
+		r.Round = proposer.Round + 1
 		return false
 	}
 	count := 0
@@ -197,7 +198,8 @@ func (m ReadIndexReply) handle(n *Node, _ time.Duration, _ int, out *protocols.E
 func (n *Node) assignReadIndex(m ReadIndexReply, out *protocols.Effects) {
 	for i := range n.Reads {
 		if r := &n.Reads[i]; r.Number <= m.Number && !r.HasIndex {
-			r.Index, r.HasIndex = m.Index, true
+			r.Index = m.Index
+			r.HasIndex = true
 		}
 	}
 	if m.Number >= n.RequestedRead {

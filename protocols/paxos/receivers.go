@@ -57,7 +57,8 @@ func (n *Node) recordSlotsSent(peer int, first uint64) {
 	} else if first == r.FirstMissing {
 		return
 	}
-	r.FirstMissing, r.Stalled = first, 0
+	r.FirstMissing = first
+	r.Stalled = 0
 }
 
 // firstSlotOfReceivers returns the first slot that compaction must keep for the receivers of a snapshot.

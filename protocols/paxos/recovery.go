@@ -51,7 +51,9 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.Storage.Next = disk.NextIndex()
 	n.Log.First = 1
 	meta, known := disk.Meta.(Meta)
-	n.Promised, n.VoteLimit, n.LostVotes = meta.Promised, meta.VoteLimit, meta.LostVotes
+	n.Promised = meta.Promised
+	n.VoteLimit = meta.VoteLimit
+	n.LostVotes = meta.LostVotes
 	n.Incarnation = Incarnation{Disk: disk.Serial, Boots: meta.Boots + 1}
 	lost := disk.Serial != meta.Disk
 	if lost {
@@ -95,15 +97,19 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 // record is damaged.
 func (n *Node) loadVotes(disk protocols.Disk) (lastIntact uint64) {
 	lastIntact = math.MaxUint64
-	damaged, lostVotes := disk.SnapshotDamaged, VoteBound{} // A damaged snapshot has lost the votes before the log.
+	// A damaged snapshot has lost the votes before the log.
+	damaged := disk.SnapshotDamaged
+	lostVotes := VoteBound{}
 	for i, record := range disk.Log {
 		vote, readable := record.(Vote)
 		if !readable {
-			lastIntact, damaged = min(lastIntact, n.DurableChosen), true
+			lastIntact = min(lastIntact, n.DurableChosen)
+			damaged = true
 			continue
 		}
 		if damaged {
-			lostVotes, damaged = lostVotes.union(vote.EarlierVotes), false
+			lostVotes = lostVotes.union(vote.EarlierVotes)
+			damaged = false
 		}
 		n.VoteLimit = n.VoteLimit.union(VoteBound{vote.Slot, vote.Ballot})
 		n.DurableChosen = max(n.DurableChosen, vote.Chosen)

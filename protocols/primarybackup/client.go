@@ -95,7 +95,8 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 	switch {
 	case read.HasIndex:
 	case n.Role == RolePrimary:
-		read.HasIndex, read.Index = true, n.Commit
+		read.HasIndex = true
+		read.Index = n.Commit
 		n.Reads[client] = read
 		n.serveReads(out)
 	case n.Following:
@@ -229,11 +230,13 @@ func (m ReadIndexReply) handle(n *Node, _ protocols.NodeID, out *protocols.Effec
 	}
 	for i := range n.EarlierReads { // The primary has read its index after all earlier reads began, too.
 		if earlier := &n.EarlierReads[i]; m.Client == 0 && earlier.Request <= m.Request && !earlier.HasIndex {
-			earlier.HasIndex, earlier.Index = true, m.Index
+			earlier.HasIndex = true
+			earlier.Index = m.Index
 		}
 	}
 	if read, open := n.Reads[m.Client]; open && read.Request == m.Request && !read.HasIndex {
-		read.HasIndex, read.Index = true, m.Index
+		read.HasIndex = true
+		read.Index = m.Index
 		n.Reads[m.Client] = read
 	}
 	n.serveReads(out)

@@ -36,7 +36,8 @@ func (n *Node) offsetOf(index uint64) int { return int(index - n.Snapshot.Last.I
 // entriesBetween returns the log entries with after < index <= to. The slice shares memory with the
 // log. It is still safe to put in a message, because those elements are never overwritten.
 func (n *Node) entriesBetween(after, to uint64) []Entry {
-	from, end := n.offsetOf(after+1), n.offsetOf(to+1)
+	from := n.offsetOf(after + 1)
+	end := n.offsetOf(to + 1)
 	return n.Log[from:end:end]
 }
 
@@ -59,7 +60,8 @@ func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 func (n *Node) markDurable(mark uint64) {
 	done := 0
 	for done < len(n.DiskWrites) && n.DiskWrites[done].Mark <= mark {
-		n.Durable, n.DurableTerm = n.DiskWrites[done].Last, n.DiskWrites[done].Term
+		n.Durable = n.DiskWrites[done].Last
+		n.DurableTerm = n.DiskWrites[done].Term
 		done++
 	}
 	n.DiskWrites = slices.Delete(n.DiskWrites, 0, done)
@@ -135,10 +137,12 @@ func (n *Node) noteRestored(cause string, out *protocols.Effects) {
 
 // installSnapshot replaces the whole log and the state machine with a snapshot from the primary.
 func (n *Node) installSnapshot(snapshot Snapshot, out *protocols.Effects) {
-	n.Log, n.Snapshot = nil, snapshot
+	n.Log = nil
+	n.Snapshot = snapshot
 	n.lowerDurable(0)
 	n.persist(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: n.DiskNext})
-	n.Commit, n.Applied = snapshot.Last.Index, snapshot.Last.Index
+	n.Commit = snapshot.Last.Index
+	n.Applied = snapshot.Last.Index
 	n.Sessions.Restore(snapshot.Machine)
 	n.noteRestored("snapshot received", out)
 }

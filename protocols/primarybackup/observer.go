@@ -48,12 +48,14 @@ func (o *observer) Observe(s *steprule.Step) {
 
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
 func checkRecovery(s *steprule.Step, n *Node) {
-	disk, last := &s.Boot.Disk, n.lastEntry()
+	disk := &s.Boot.Disk
+	last := n.lastEntry()
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	end := snapshot.Last.Index + uint64(len(disk.Log))
 	if previous, ok := steprule.PreviousNode[*Node](s); ok {
-		meta, end = Meta{Term: previous.Term, LostUpTo: previous.LostUpTo}, previous.lastEntry().Index
+		meta = Meta{Term: previous.Term, LostUpTo: previous.LostUpTo}
+		end = previous.lastEntry().Index
 	}
 	steprule.RequireRecovered(s, n.Term >= meta.Term, "Term", n.Term, meta.Term)
 	steprule.RequireRecovered(s, n.LostUpTo >= meta.LostUpTo, "LostUpTo", n.LostUpTo, meta.LostUpTo)
@@ -121,10 +123,12 @@ func (o *observer) checkLog(s *steprule.Step, n *Node, after *observedState) {
 		}
 		return
 	}
-	acknowledged, counted := after.last.Index, n.Durable
+	acknowledged := after.last.Index
+	counted := n.Durable
 	for _, backup := range n.Backups {
 		if n.Settings.Replication == replicationSync && (!backup.Silent || n.Settings.Wait != waitAlive) {
-			acknowledged, counted = min(acknowledged, o.acked[backup.Node]), min(counted, backup.Acked)
+			acknowledged = min(acknowledged, o.acked[backup.Node])
+			counted = min(counted, backup.Acked)
 		}
 	}
 	if after.commit > b.commit {

@@ -52,7 +52,11 @@ func (n *Node) onPrimarySilent(out *protocols.Effects) {
 func (n *Node) claimTerm(term uint64, out *protocols.Effects) {
 	out.CancelTimer(protocols.Timer{Name: timerTakeover})
 	out.CancelTimer(retryTimer(n.Settings.primaryOf(n.Term)))
-	n.Term, n.Synced, n.AwaitingSync, n.Following, n.Incoming = term, false, false, false, kv.Assembly{}
+	n.Term = term
+	n.Synced = false
+	n.AwaitingSync = false
+	n.Following = false
+	n.Incoming = kv.Assembly{}
 	n.TermsLost = false
 	n.setRole(RoleClaiming, out)
 	n.persist(out, protocols.SetMeta{Meta: n.meta()})
@@ -142,8 +146,13 @@ func (n *Node) adoptTerm(term uint64, out *protocols.Effects) {
 		return
 	}
 	n.cancelPrimaryTimers(out)
-	n.Term, n.Synced, n.AwaitingSync, n.Following, n.Incoming = term, false, false, false, kv.Assembly{}
-	n.Backups, n.Deferred = nil, nil
+	n.Term = term
+	n.Synced = false
+	n.AwaitingSync = false
+	n.Following = false
+	n.Incoming = kv.Assembly{}
+	n.Backups = nil
+	n.Deferred = nil
 	if n.Role != RoleBackup {
 		n.setRole(RoleBackup, out)
 	}

@@ -101,7 +101,9 @@ func levelWidth(level int) int { return 1 << (level * treeBits / treeDepth) }
 // is at level 0.
 func (t merkleTree) rangeHash(level, index int) uint64 {
 	span := treeLeaves / levelWidth(level)
-	hash, next, end := uint64(hashStart), index*span, (index+1)*span
+	hash := uint64(hashStart)
+	next := index * span
+	end := (index + 1) * span
 	for at, _ := t.search(next); at < len(t) && t[at].index < end; at++ {
 		hash = (hashEmptyLeaves(hash, t[at].index-next) ^ t[at].hash) * hashPrime
 		next = t[at].index + 1
@@ -394,7 +396,9 @@ func (n *Node) recordSynced(peer protocols.NodeID, isIntact bool, out *protocols
 func (n *Node) advanceRepair(out *protocols.Effects) {
 	if !n.DamageAnnounced {
 		if len(n.SyncedPeers) == len(n.Settings.Members)-1 {
-			n.DamageAnnounced, n.SyncedPeers, n.Round = true, nil, 0
+			n.DamageAnnounced = true
+			n.SyncedPeers = nil
+			n.Round = 0
 		}
 		return
 	}
@@ -407,7 +411,8 @@ func (n *Node) advanceRepair(out *protocols.Effects) {
 		if !slices.Contains(owners, n.Settings.Self) {
 			continue
 		}
-		synced, intact := 0, 0
+		synced := 0
+		intact := 0
 		for _, owner := range owners {
 			wasIntact, ok := n.SyncedPeers[owner]
 			if ok {
@@ -427,7 +432,9 @@ func (n *Node) advanceRepair(out *protocols.Effects) {
 	if lost {
 		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "writes that were only on lost disks are gone"})
 	}
-	n.Damaged, n.DamageAnnounced, n.SyncedPeers = false, false, nil
+	n.Damaged = false
+	n.DamageAnnounced = false
+	n.SyncedPeers = nil
 	n.Copies = nil
 	out.Note(protocols.Note{Kind: protocols.Synchronized, Text: textDataRestored})
 	n.persist(DiskWrite{}, out, protocols.SetMeta{Meta: n.meta()})

@@ -199,7 +199,8 @@ func (n *Node) onFetchReply(
 // 1995). Otherwise it replies at once. That is not linearizable even if the quorums overlap: one
 // reader may see an unfinished write that a later reader misses.
 func (n *Node) continueRead(o *Operation, merged []Version, out *protocols.Effects) {
-	o.Versions, o.Stored = merged, nil
+	o.Versions = merged
+	o.Stored = nil
 	for _, answer := range o.Responses {
 		if n.isOwner(o, answer.Node) && coversAll(answer.Versions, merged) {
 			o.Stored = append(o.Stored, answer.Node)
@@ -237,13 +238,17 @@ func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out
 	}
 	if version.Deleted {
 		before, _ := readResult(merged)
-		o.Found, version.Value, version.DeletedAt = before.Found, "", now
+		o.Found = before.Found
+		version.Value = ""
+		version.DeletedAt = now
 	}
 	switch n.Settings.Conflicts {
 	case conflictsLWW:
-		version.Stamp.Time, version.Stamp.Node = int64(now), n.Settings.Self
+		version.Stamp.Time = int64(now)
+		version.Stamp.Node = n.Settings.Self
 	case conflictsLogical:
-		version.Stamp.Time, version.Stamp.Node = max(maxTimestamp(merged), n.DroppedTime)+1, n.Settings.Self
+		version.Stamp.Time = max(maxTimestamp(merged), n.DroppedTime) + 1
+		version.Stamp.Node = n.Settings.Self
 	case conflictsSiblings:
 		version.Context = contextOf(merged)
 		if o.Request > 1 {
@@ -337,7 +342,9 @@ func (n *Node) onStoreReply(sender protocols.NodeID, number uint64, hintFor prot
 func (n *Node) readRepair(o *Operation, out *protocols.Effects) {
 	for i := range o.Responses {
 		if !coversAll(o.Versions, o.Responses[i].Versions) { // A late reply is newer than the client's result.
-			o.Versions, o.Stored, o.Sent = mergeVersions(o.Versions, o.Responses[i].Versions), nil, false
+			o.Versions = mergeVersions(o.Versions, o.Responses[i].Versions)
+			o.Stored = nil
+			o.Sent = false
 		}
 	}
 	var behind []protocols.NodeID
@@ -352,7 +359,9 @@ func (n *Node) readRepair(o *Operation, out *protocols.Effects) {
 			behind = append(behind, answer.Node)
 		}
 	}
-	number, key, versions := o.Number, o.Command.Key, o.Versions
+	number := o.Number
+	key := o.Command.Key
+	versions := o.Versions
 	for _, node := range behind {
 		out.Note(protocols.Note{Kind: ReadRepaired, Slot: uint64(node), Text: "a replica was out of date"})
 		n.sendStore(node, number, key, versions, 0, out)
@@ -429,7 +438,8 @@ func (n *Node) reply(o *Operation, reply protocols.Reply, out *protocols.Effects
 	o.Replied = true
 	n.Finished = append(n.Finished, o.Number)
 	if n.Clients[o.Client].Request == o.Request {
-		reply.Client, reply.Request = o.Client, o.Request
+		reply.Client = o.Client
+		reply.Request = o.Request
 		n.Clients[o.Client] = reply
 		*out = append(*out, reply)
 	}

@@ -55,7 +55,8 @@ func (n *Node) storedValues() (values []string) {
 // have none. A small timestamp is taken to come from a logical clock, and is shown as a number. One
 // of a million or more is taken to be nanoseconds on a real clock, and is shown as a duration.
 func timestampText(versions []Version) string {
-	switch stamp := time.Duration(maxTimestamp(versions)); {
+	stamp := time.Duration(maxTimestamp(versions))
+	switch {
 	case stamp == 0:
 		return ""
 	case stamp < time.Millisecond:

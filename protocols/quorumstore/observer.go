@@ -40,7 +40,8 @@ func (o *observer) Observe(s *steprule.Step) {
 	if s.Boot != nil {
 		checkRecovery(s, n)
 	}
-	switch from, message := s.Received(); m := message.(type) {
+	from, message := s.Received()
+	switch m := message.(type) {
 	case FetchReply:
 		operation := n.operation(m.Number)
 		o.recordReply(from, m.Number, true, operation == nil || operation.Phase == PhaseStore && coversAll(m.Versions, operation.Versions))
@@ -65,7 +66,8 @@ func (o *observer) Observe(s *steprule.Step) {
 	}
 	for i := first; i < len(n.Operations); i++ {
 		operation := &n.Operations[i]
-		if o.lastNumber = operation.Number; !operation.Replied {
+		o.lastNumber = operation.Number
+		if !operation.Replied {
 			o.open = append(o.open, observedOperation{
 				number: operation.Number, request: operation.Request, client: operation.Client,
 				isRead: operation.Command.Op == kv.Get, isReplica: slices.Contains(operation.PreferenceList, n.Settings.Self),
@@ -96,10 +98,12 @@ func (o *observer) checkReply(s *steprule.Step, n *Node, reply protocols.Reply) 
 		return
 	}
 	open := o.open[i]
-	if o.open = slices.Delete(o.open, i, i+1); reply.Refusal != "" {
+	o.open = slices.Delete(o.open, i, i+1)
+	if reply.Refusal != "" {
 		return
 	}
-	fetched, stored := len(open.fetched), len(open.stored)
+	fetched := len(open.fetched)
+	stored := len(open.stored)
 	if open.isReplica {
 		fetched++
 		if operation := n.operation(open.number); operation == nil || len(n.Hints) > 0 || coversAll(n.Cells[operation.Command.Key].Versions, operation.Versions) ||
@@ -120,7 +124,8 @@ func checkRecovery(s *steprule.Step, n *Node) {
 	isDamaged := s.Boot.Disk.DescribeDamage() != ""
 	previous, hasPrevious := steprule.PreviousNode[*Node](s)
 	if hasPrevious {
-		meta.Incarnation, meta.Damaged = previous.Incarnation, previous.Damaged
+		meta.Incarnation = previous.Incarnation
+		meta.Damaged = previous.Damaged
 	}
 	steprule.RequireRecovered(s, n.Incarnation > meta.Incarnation, "Incarnation", n.Incarnation, meta.Incarnation+1)
 	steprule.RequireRecovered(s, n.Damaged || !isDamaged && !meta.Damaged, "Damaged", n.Damaged, true)

@@ -136,7 +136,8 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	settings := readSettings(r, slices.Clone(r.Voters()))
 	kv, ok := r.Machine.(*kv.KV)
-	if r.Require(ok, "the quorum store versions each key, so the state machine must be a kv.KV, not a %T", r.Machine); r.Err != nil {
+	r.Require(ok, "the quorum store versions each key, so the state machine must be a kv.KV, not a %T", r.Machine)
+	if r.Err != nil {
 		return nil, r.Err
 	}
 	return &Node{Settings: settings, Initial: maps.Clone(kv.Values)}, nil

@@ -16,8 +16,11 @@ import (
 // onRecovered restores the node's keys and undelivered hints from its disk at startup, and writes
 // its new restart count to disk.
 func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.Effects) {
-	n.Disk, n.DiskNext, n.DiskFirst = disk.Serial, disk.NextIndex(), max(1, disk.First)
-	n.Cells, n.Clients = map[string]Cell{}, map[protocols.ClientID]protocols.Reply{}
+	n.Disk = disk.Serial
+	n.DiskNext = disk.NextIndex()
+	n.DiskFirst = max(1, disk.First)
+	n.Cells = map[string]Cell{}
+	n.Clients = map[protocols.ClientID]protocols.Reply{}
 	n.Shipments = map[protocols.NodeID]Shipment{}
 	meta, _ := disk.Meta.(Meta)
 	n.Damaged = meta.Damaged || len(disk.Damaged) > 0 || disk.SnapshotDamaged || meta.Disk != disk.Serial

@@ -92,7 +92,8 @@ func (n *Node) writeVersions(w DiskWrite, out *protocols.Effects) {
 			held = mergeVersions(held, n.DiskWrites[i].Versions)
 		}
 	}
-	w.Versions, w.RecordIndex = mergeVersions(held, w.Versions), n.DiskNext
+	w.Versions = mergeVersions(held, w.Versions)
+	w.RecordIndex = n.DiskNext
 	n.persist(w, out, protocols.Append{Record: KeyRecord{Key: w.Key, HintFor: w.HintFor, Versions: w.Versions}})
 }
 
@@ -230,11 +231,14 @@ func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.PreferenceList) == n.Settings.N || n.canHintsWait(o) {
 		return
 	}
-	fallbacks, hints := o.PreferenceList[n.Settings.N:], o.Hinted
+	fallbacks := o.PreferenceList[n.Settings.N:]
+	hints := o.Hinted
 	if n.Settings.Sloppy && !o.Replied {
 		fallbacks, hints = spreadHints(fallbacks, hints)
 	}
-	key, versions, turn := o.Command.Key, o.Versions, int(o.Ticks-n.Settings.HandoffAfter)
+	key := o.Command.Key
+	versions := o.Versions
+	turn := int(o.Ticks - n.Settings.HandoffAfter)
 	var missing []protocols.NodeID
 	for _, owner := range o.PreferenceList[:n.Settings.N] {
 		kept := func(h HintLocation) bool { return h.Owner == owner }

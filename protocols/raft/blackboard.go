@@ -78,7 +78,8 @@ func (n *Node) resumeLeadership(out *protocols.Effects) {
 	n.becomeRole(Leader, out)
 	last := n.Log.last()
 	beforeTerm, _ := n.Log.findConflictByTerm(Position{last.Term - 1, last.Index})
-	n.Leader, n.Leadership.NoopIndex = n.Self.Node, beforeTerm.Index+1
+	n.Leader = n.Self.Node
+	n.Leadership.NoopIndex = beforeTerm.Index + 1
 	for i := range n.Peers {
 		n.Peers[i].Next = last.Index + 1
 	}

@@ -110,7 +110,8 @@ func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 // allows it. A write without a session (client ID 0) is sent only once, because its duplicates could not
 // be detected.
 func (n *Node) submit(now time.Duration, w *Write, out *protocols.Effects) {
-	window, bytes := &n.Clients.Window, flow.EntryOverhead+w.Command.Size()
+	window := &n.Clients.Window
+	bytes := flow.EntryOverhead + w.Command.Size()
 	switch {
 	case n.Leader == 0, w.Sent && w.Command.Client == 0, n.isExpiredChange(w), !w.Admitted && window.IsFull():
 		return
@@ -222,7 +223,8 @@ func (n *Node) resubmit(now time.Duration, out *protocols.Effects) {
 // onRetryTimeout resends requests that may have been lost, at growing intervals, and gives up on
 // requests that have waited too long.
 func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
-	c, timeoutTicks := &n.Clients, n.requestTicks()
+	c := &n.Clients
+	timeoutTicks := n.requestTicks()
 	c.RetryTimerSet = false
 	if c.Window.IsStuck(now, n.Options.electionTimeout()) {
 		n.resubmit(now, out)
@@ -256,7 +258,8 @@ func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
 func (n *Node) serveClients(out *protocols.Effects) {
 	n.answerReads(out)
 	c := &n.Clients
-	switch waiting := len(c.Writes)+len(c.Reads) > 0; {
+	waiting := len(c.Writes)+len(c.Reads) > 0
+	switch {
 	case waiting && !c.RetryTimerSet:
 		c.RetryTimerSet = true
 		out.SetTimer(retryTimer, n.Options.Tick, n.Options.Tick)

@@ -86,7 +86,8 @@ func (n *Node) starvedBytes() int {
 // the follower p, reports that forwarded writes were lost, the leader begins to pad its heartbeats
 // to the size of those writes. It stops once a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
-	switch l := &n.Leadership; {
+	l := &n.Leadership
+	switch {
 	case l.Padding == "" && m.StarvedBytes > 0 && !p.Window.IsBusy(): // A busy link explains the wait.
 		l.Padding = grayfailure.NewPadding(m.StarvedBytes)
 		for i := range n.Peers {
@@ -105,7 +106,8 @@ func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
 // waiting to commit or was testing whether large messages get through: an idle leader is not to
 // blame.
 func (n *Node) recordLostQuorum(out *protocols.Effects) {
-	switch l := &n.Leadership; {
+	l := &n.Leadership
+	switch {
 	case l.Padding != "":
 		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.initialBackoff(), out)
 	case l.CommitWatchdog.Waited > 0:

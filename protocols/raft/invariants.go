@@ -67,7 +67,8 @@ func invariants() []protocols.Invariant {
 // loadOrStore returns m[key] and true if key is present. Otherwise it sets m[key] to value, and
 // returns value and false.
 func loadOrStore[K comparable, V any](m map[K]V, key K, value V) (actual V, loaded bool) {
-	if actual, loaded = m[key]; loaded {
+	actual, loaded = m[key]
+	if loaded {
 		return actual, true
 	}
 	m[key] = value
@@ -125,7 +126,8 @@ type LeaderCompleteness struct {
 // still commit after its successor was elected. The result `tested` is true if there was a leader
 // and an earlier commit to compare.
 func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
-	leaders, commits := []uint64{event.Term}, []uint64{event.Term}
+	leaders := []uint64{event.Term}
+	commits := []uint64{event.Term}
 	if event.Kind == Elected {
 		w.Elected[event.Term] = event.Value.(Position)
 		commits = ordered.Keys(w.Committed)
@@ -135,7 +137,8 @@ func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, vi
 	}
 	for _, leaderTerm := range leaders {
 		for _, term := range commits {
-			if tested = tested || term < leaderTerm; term < leaderTerm && w.leaderLacks(leaderTerm, w.Committed[term]) {
+			tested = tested || term < leaderTerm
+			if term < leaderTerm && w.leaderLacks(leaderTerm, w.Committed[term]) {
 				return true, i18n.New("raft.leader-completeness", "LeaderTerm", leaderTerm, "Entry", w.Committed[term], "CommitTerm", term)
 			}
 		}

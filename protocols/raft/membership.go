@@ -186,7 +186,8 @@ func (n *Node) advanceMembership(out *protocols.Effects) {
 	if !n.canChangeMembers() || n.Leadership.Transferee != 0 {
 		return
 	}
-	switch c := n.configuration(); {
+	c := n.configuration()
+	switch {
 	case c.isJoint():
 		n.propose(Configuration{Index: n.Log.last().Index + 1, Voters: c.Voters, Request: c.Request}, out)
 	case !c.hasVoter(n.Self): // The leader has removed itself (section 4.2.2).

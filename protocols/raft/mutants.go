@@ -138,7 +138,9 @@ var mutants = []protocols.Mutant{
 		Scenario: "raft-gray-failures", Seeds: 20,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
-			n.Candidacy, n.Starvation, n.Leadership.CommitWatchdog = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
+			n.Candidacy = grayfailure.Candidacy{}
+			n.Starvation = grayfailure.Starvation{}
+			n.Leadership.CommitWatchdog = grayfailure.Watchdog{}
 		}),
 	},
 	{
@@ -173,7 +175,8 @@ func changeMembersEarly(n *Node, _ protocols.Event, out *protocols.Effects) {
 // compareLengths is a planted bug. It makes a candidate's log count as up to date if it is at least as long.
 func compareLengths(n *Node, event protocols.Event) protocols.Event {
 	byLength := func(last *Position) {
-		if last.Term = math.MaxUint64; last.Index < n.Log.last().Index {
+		last.Term = math.MaxUint64
+		if last.Index < n.Log.last().Index {
 			*last = Position{}
 		}
 	}

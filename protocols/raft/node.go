@@ -27,7 +27,8 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	if n.Halted {
 		return
 	}
-	term, commitIndex := n.Meta.Term, n.CommitIndex
+	term := n.Meta.Term
+	commitIndex := n.CommitIndex
 	wasFull := n.Clients.Window.IsFull()
 	switch e := event.(type) {
 	case protocols.Recovered:

@@ -85,7 +85,8 @@ func (o *observer) Observe(s *steprule.Step) {
 	if n.Halted {
 		return
 	}
-	o.n, o.s = n, s
+	o.n = n
+	o.s = s
 	peers := o.sumProgress()
 	if s.Boot != nil {
 		o.checkRecovery(s.Boot)
@@ -99,8 +100,13 @@ func (o *observer) Observe(s *steprule.Step) {
 	b := &o.before // Assigning a whole observedState would copy everything twice.
 	b.meta = n.Meta
 	b.log = n.Log
-	b.role, b.leader, b.commit, b.peers = n.Role, n.Leader, n.CommitIndex, peers
-	b.lease, b.leaderLeaseEnd, b.stalled = n.Leadership.Lease, n.LeaderLeaseEnd, n.DiskHealth.Stalled
+	b.role = n.Role
+	b.leader = n.Leader
+	b.commit = n.CommitIndex
+	b.peers = peers
+	b.lease = n.Leadership.Lease
+	b.leaderLeaseEnd = n.LeaderLeaseEnd
+	b.stalled = n.DiskHealth.Stalled
 }
 
 // sumProgress adds up what the node believes about the servers. It leaves out the node's own round
@@ -113,7 +119,9 @@ func (o *observer) sumProgress() (sum progressTotals) {
 			sum.votes++
 		}
 		if p.Server != o.n.Self {
-			sum.round, sum.lease, sum.missedHeartbeats = sum.round+p.Round, sum.lease+p.Lease, sum.missedHeartbeats+p.MissedHeartbeats
+			sum.round = sum.round + p.Round
+			sum.lease = sum.lease + p.Lease
+			sum.missedHeartbeats = sum.missedHeartbeats + p.MissedHeartbeats
 		}
 	}
 	return sum
@@ -121,7 +129,8 @@ func (o *observer) sumProgress() (sum progressTotals) {
 
 // checkStep checks any step but the first. peers is the result of sumProgress after the step.
 func (o *observer) checkStep(peers progressTotals) {
-	n, b := o.n, &o.before
+	n := o.n
+	b := &o.before
 	if n.Meta.Term != b.meta.Term {
 		o.current = termRecord{}
 		o.replies.Reset()
@@ -252,7 +261,8 @@ var changedByRestart = []string{
 
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
 func (o *observer) checkRecovery(boot *steprule.Boot) {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	meta, hasMeta := boot.Disk.Meta.(Meta)
 	snapshot, hasSnapshot := boot.Disk.Snapshot.(Snapshot)
 	last := snapshot.Last
@@ -274,14 +284,17 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 			}
 		}
 		if intact {
-			index, expected := n.Configurations[len(n.Configurations)-1].Index, previous.Configurations[len(previous.Configurations)-1].Index
+			index := n.Configurations[len(n.Configurations)-1].Index
+			expected := previous.Configurations[len(previous.Configurations)-1].Index
 			steprule.RequireRecovered(s, index == expected, "Configuration.Index", index, expected)
 		}
 	}
-	if o.committedConfig = n.Configurations[0]; hasSnapshot {
+	o.committedConfig = n.Configurations[0]
+	if hasSnapshot {
 		o.committedConfig = snapshot.Configuration
 	}
-	o.before.log, o.before.commit = Log{Base: n.Log.Base}, n.Log.Base.Index
+	o.before.log = Log{Base: n.Log.Base}
+	o.before.commit = n.Log.Base.Index
 	o.config = o.committedConfig
 	o.checkLog()
 	if hasMeta {
@@ -292,7 +305,8 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 // requireRecovered checks that a node that has just started still has the given metadata, and a log
 // that reaches last. Unless its disk is intact, it only has to know how far its log reached.
 func (o *observer) requireRecovered(meta *Meta, last Position, intact bool) {
-	s, m := o.s, &o.n.Meta
+	s := o.s
+	m := &o.n.Meta
 	steprule.RequireRecovered(s, m.Term >= meta.Term, "Meta.Term", m.Term, meta.Term)
 	steprule.RequireRecovered(s, m.Term > meta.Term || m.VotedFor == meta.VotedFor, "Meta.VotedFor", uint64(m.VotedFor.Node), uint64(meta.VotedFor.Node))
 	steprule.RequireRecovered(s, m.Incarnation > meta.Incarnation, "Meta.Incarnation", m.Incarnation, meta.Incarnation+1)
@@ -309,7 +323,9 @@ func (o *observer) requireRecovered(meta *Meta, last Position, intact bool) {
 
 // checkWritten checks that the disk has what the node has in memory, now that no write is in flight.
 func (o *observer) checkWritten() {
-	n, s, disk := o.n, o.s, o.s.Durable()
+	n := o.n
+	s := o.s
+	disk := o.s.Durable()
 	meta, _ := disk.Meta.(Meta)
 	steprule.RequireWritten(s, "Meta.Term", n.Meta.Term, meta.Term)
 	steprule.RequireWritten(s, "Meta.VotedFor", uint64(n.Meta.VotedFor.Node), uint64(meta.VotedFor.Node))
@@ -334,7 +350,9 @@ func (o *observer) checkWritten() {
 // checkStale checks that a message of an earlier term has changed nothing. A leader's log and commit
 // index are left to the other rules, because it may go on with its own work in any step.
 func (o *observer) checkStale(peers progressTotals) {
-	n, s, b := o.n, o.s, &o.before
+	n := o.n
+	s := o.s
+	b := &o.before
 	if n.DiskHealth.Stalled || s.HasNote(SteppedDown) {
 		return // A timeout has ended the node's role, whatever the event was.
 	}
@@ -358,14 +376,16 @@ func (o *observer) checkStale(peers progressTotals) {
 // recordMessage records a message of the current term, and checks that the node has acted on it. It
 // returns the index up to which the message allows a follower to commit.
 func (o *observer) recordMessage(from protocols.NodeID, message protocols.Message) (mayCommit uint64) {
-	n, requested := o.n, &o.current.requested
+	n := o.n
+	requested := &o.current.requested
 	switch m := message.(type) {
 	case Vote:
 		r := o.replies.Of(Server{from, m.Disk})
 		r.voted = r.voted || m.For == n.Self
 	case AppendReply:
 		r := o.replies.Of(Server{from, m.Disk})
-		r.round, r.lease = max(r.round, m.Round), max(r.lease, m.Lease)
+		r.round = max(r.round, m.Round)
+		r.lease = max(r.lease, m.Lease)
 		if m.Rejected == 0 {
 			r.match = max(r.match, m.Match.Index)
 			if p := n.progressOf(from); n.Role == Leader && p != nil && o.wasHandled() {
@@ -381,7 +401,8 @@ func (o *observer) recordMessage(from protocols.NodeID, message protocols.Messag
 		}
 		return m.Last.Index
 	case AppendEntries:
-		requested.round, requested.lease = max(requested.round, m.Round), max(requested.lease, m.Lease)
+		requested.round = max(requested.round, m.Round)
+		requested.lease = max(requested.lease, m.Lease)
 		return o.checkAppendEntries(&m)
 	}
 	return 0
@@ -389,7 +410,8 @@ func (o *observer) recordMessage(from protocols.NodeID, message protocols.Messag
 
 // checkAppendEntries checks how a follower has handled m, and returns the index up to which it may commit.
 func (o *observer) checkAppendEntries(m *AppendEntries) (mayCommit uint64) {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	if o.wasHandled() {
 		o.grantedUntil = s.Clock + o.leaseTime()
 		steprule.Require(s, steprule.Election, n.Role == Follower, "steprule.election.not-following", n.Role, m.Term)
@@ -402,7 +424,8 @@ func (o *observer) checkAppendEntries(m *AppendEntries) (mayCommit uint64) {
 	if len(m.Entries) > 0 {
 		last = m.Entries[len(m.Entries)-1].At
 	}
-	o.current.requested.match, mayCommit = max(o.current.requested.match, last.Index), min(m.Commit, last.Index)
+	o.current.requested.match = max(o.current.requested.match, last.Index)
+	mayCommit = min(m.Commit, last.Index)
 	if o.wasHandled() {
 		steprule.Require(s, steprule.CommitProgress, logHas(&n.Log, last), "steprule.progress.append", lastOf(&n.Log), last)
 		steprule.Require(s, steprule.CommitProgress, n.CommitIndex >= mayCommit, "steprule.progress.follower", n.CommitIndex, mayCommit)
@@ -412,7 +435,8 @@ func (o *observer) checkAppendEntries(m *AppendEntries) (mayCommit uint64) {
 
 // checkGrant checks that the lease that the node has granted still binds it, whatever its term is now.
 func (o *observer) checkGrant() {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	if n.Options.Lease > 0 && o.grantedUntil != 0 && s.Clock < o.grantedUntil {
 		steprule.Require(s, steprule.LeaseGrant, n.isBoundByLease(s.Clock), "steprule.lease.forgotten", s.Clock, o.grantedUntil)
 	}
@@ -425,7 +449,9 @@ func (o *observer) leaseTime() time.Duration {
 
 // checkMonotonic checks the values that must never go back.
 func (o *observer) checkMonotonic(isMetaChanged bool) {
-	n, s, b := o.n, o.s, &o.before
+	n := o.n
+	s := o.s
+	b := &o.before
 	if isMetaChanged {
 		m := &n.Meta
 		keepsVote := m.Term > b.meta.Term || b.meta.VotedFor == Server{} || m.VotedFor == b.meta.VotedFor
@@ -440,8 +466,11 @@ func (o *observer) checkMonotonic(isMetaChanged bool) {
 
 // checkLog checks the changes of the log, and follows the configurations in it.
 func (o *observer) checkLog() {
-	n, s, b := o.n, o.s, &o.before
-	last, oldLast := lastOf(&n.Log), lastOf(&b.log)
+	n := o.n
+	s := o.s
+	b := &o.before
+	last := lastOf(&n.Log)
+	oldLast := lastOf(&b.log)
 	for _, effect := range s.Effects {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Delivered {
 			if c, ok := note.Value.(Configuration); ok {
@@ -459,7 +488,8 @@ func (o *observer) checkLog() {
 		firstNew = 0
 	}
 	if firstNew <= n.Log.Base.Index {
-		firstNew, o.config = n.Log.Base.Index+1, o.committedConfig
+		firstNew = n.Log.Base.Index + 1
+		o.config = o.committedConfig
 	} else if o.committedConfig.Index > o.config.Index {
 		o.config = o.committedConfig
 	}
@@ -482,7 +512,8 @@ func (o *observer) checkLog() {
 
 // checkChange checks a configuration that the leader proposes to follow o.config.
 func (o *observer) checkChange(next *Configuration) {
-	old, commit := &o.config, o.n.CommitIndex
+	old := &o.config
+	commit := o.n.CommitIndex
 	needed := max(old.Index, o.current.noopIndex)
 	steprule.Require(o.s, steprule.Membership, commit >= needed && o.before.role == Leader, "steprule.members.early", commit, needed)
 	differences := len(old.Voters) + len(next.Voters)
@@ -514,14 +545,18 @@ func (o *observer) lastBeforeCampaign() Position {
 
 // checkElection checks a vote that the node has cast in this step, and an election that it has won.
 func (o *observer) checkElection(from protocols.NodeID, message protocols.Message) {
-	n, s, b := o.n, o.s, &o.before
+	n := o.n
+	s := o.s
+	b := &o.before
 	isNewTerm := n.Meta.Term != b.meta.Term
 	if vote := n.Meta.VotedFor; vote != (Server{}) && (isNewTerm || vote != b.meta.VotedFor) {
 		request, _ := message.(RequestVote)
 		if vote == n.Self {
 			_, isTransfer := message.(TimeoutNow)
 			request = RequestVote{Term: n.Meta.Term, Disk: n.Self.Disk, Last: o.lastBeforeCampaign(), Transfer: isTransfer}
-			from, o.current.candidateLast, o.current.isTransfer = n.Self.Node, request.Last, isTransfer
+			from = n.Self.Node
+			o.current.candidateLast = request.Last
+			o.current.isTransfer = isTransfer
 		}
 		end := acknowledgedEnd(&b.log, &b.meta)
 		steprule.Require(s, steprule.Election, request.Term == n.Meta.Term && vote == Server{from, request.Disk}, "steprule.election.unrequested", n.Meta.Term, 0)
@@ -562,7 +597,9 @@ func (o *observer) isEitherQuorum(old *Configuration, holds func(Server) bool) b
 // checkLeader compares a leader's commit index and lease with the replies that it has received.
 // oldConfig is its configuration before the step, and peers is the result of sumProgress after it.
 func (o *observer) checkLeader(oldConfig *Configuration, peers progressTotals) {
-	n, s, b := o.n, o.s, &o.before
+	n := o.n
+	s := o.s
+	b := &o.before
 	if peers.match != b.peers.match {
 		for i := range n.Peers {
 			p := &n.Peers[i]
@@ -591,7 +628,8 @@ func (o *observer) checkLeader(oldConfig *Configuration, peers progressTotals) {
 
 // checkCommitProgress checks, at a heartbeat, that the leader has committed all that it could.
 func (o *observer) checkCommitProgress() {
-	n, s := o.n, o.s
+	n := o.n
+	s := o.s
 	if own, last := n.progressOf(n.Self.Node).Match, lastOf(&n.Log).Index; s.Synced {
 		steprule.Require(s, steprule.CommitProgress, own == last, "steprule.progress.ack", own, last)
 	}
@@ -662,7 +700,9 @@ func (o *observer) checkSnapshot(last Position, configIndex uint64) {
 // checkSend checks a message that the node sends. A message of an earlier term has waited for the
 // disk or in a wrapper, and the record of that term is gone.
 func (o *observer) checkSend(to protocols.NodeID, message protocols.Message) {
-	n, s, c := o.n, o.s, &o.current
+	n := o.n
+	s := o.s
+	c := &o.current
 	if term, hasTerm := termOf(message); hasTerm && term < n.Meta.Term {
 		return
 	}

@@ -97,7 +97,8 @@ func (n *Node) readID(number uint64) ReadID { return ReadID{n.Self.Disk, n.Meta.
 // lack one.
 func (n *Node) requestReadIndex(now time.Duration, out *protocols.Effects) {
 	n.Clients.DeferredReads = 0
-	switch reads := n.Clients.Reads; {
+	reads := n.Clients.Reads
+	switch {
 	case len(reads) == 0 || reads[len(reads)-1].Index != 0 || n.Leader == 0:
 	case n.Role == Leader:
 		n.onReadIndex(now, n.Self.Node, n.readID(n.Clients.ReadCount), out)
@@ -125,13 +126,15 @@ func (n *Node) onReadIndex(now time.Duration, from protocols.NodeID, id ReadID, 
 // confirmReads extends the leader's lease, sends the read indexes whose round of heartbeats a
 // quorum has answered, and starts the next round if reads wait for it.
 func (n *Node) confirmReads(out *protocols.Effects) {
-	l, own := &n.Leadership, n.progressOf(n.Self.Node)
+	l := &n.Leadership
+	own := n.progressOf(n.Self.Node)
 	if lease := quorumValue(n, l.Lease, func(p *Progress) time.Duration { return p.Lease }); lease > l.Lease {
 		l.Lease = lease
 		out.Note(protocols.Note{Kind: protocols.LeaseAcquired, Term: n.Meta.Term, Value: int64(lease)})
 	}
 	for len(l.Reads) > 0 {
-		switch read := l.Reads[0]; {
+		read := l.Reads[0]
+		switch {
 		case n.hasQuorum(n.configuration(), func(p *Progress) bool { return p.Round >= read.Round }):
 			l.Reads = queue.DropFirst(l.Reads)
 			n.sendReadIndex(read, out)

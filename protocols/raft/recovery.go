@@ -32,7 +32,8 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 		n.halt("the disk was written by another protocol", out)
 		return
 	}
-	n.Meta, n.Self.Disk = meta, disk.Serial
+	n.Meta = meta
+	n.Self.Disk = disk.Serial
 	snapshot, ok := disk.Snapshot.(Snapshot)
 	if !ok {
 		snapshot = n.takeSnapshot() // Start from the initial state.
@@ -58,21 +59,26 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 // loadLog reads the log from disk up to the first damaged record. Intact entries after that are set
 // aside for a later repair.
 func (n *Node) loadLog(disk protocols.Disk) {
-	s, end := &n.Storage, n.Log.Base
-	if s.Damaged = disk.SnapshotDamaged; s.Damaged {
+	s := &n.Storage
+	end := n.Log.Base
+	s.Damaged = disk.SnapshotDamaged
+	if s.Damaged {
 		end = n.Meta.LastSnapshot
 	}
 	for _, record := range disk.Log {
-		switch e, intact := record.(Entry); {
+		e, intact := record.(Entry)
+		switch {
 		case !intact:
-			s.Damaged, end = true, Position{max(n.Meta.LogTerm, end.Term), end.Index + 1}
+			s.Damaged = true
+			end = Position{max(n.Meta.LogTerm, end.Term), end.Index + 1}
 		case disk.Salvaged && e.At.Index <= n.Log.Base.Index: // A salvage may pair a snapshot with an older log.
 		case disk.Salvaged && !disk.SnapshotDamaged && e.previous() == n.Log.last(): // The snapshot covers any damage so far.
 			n.appendInMemory(e)
 			end = e.At
 		case s.Damaged, disk.Salvaged:
 			s.salvage(e)
-			s.Damaged, end = true, e.At
+			s.Damaged = true
+			end = e.At
 		default:
 			n.appendInMemory(e)
 			end = e.At
@@ -83,7 +89,9 @@ func (n *Node) loadLog(disk protocols.Disk) {
 		m.LastBeforeDamage = maxPosition(m.LastBeforeDamage, end)
 	}
 	// This changes something only if the metadata was lost.
-	m.Term, m.LogTerm, m.LastSnapshot = max(m.Term, end.Term, n.Log.Base.Term), max(m.LogTerm, end.Term), maxPosition(m.LastSnapshot, n.Log.Base)
+	m.Term = max(m.Term, end.Term, n.Log.Base.Term)
+	m.LogTerm = max(m.LogTerm, end.Term)
+	m.LastSnapshot = maxPosition(m.LastSnapshot, n.Log.Base)
 }
 
 // salvage keeps the intact entry e, which follows a damaged record on disk, so that the log can be
@@ -106,7 +114,8 @@ func (n *Node) discardDamage(out *protocols.Effects) {
 		n.persist(out, protocols.Truncate{From: n.Storage.recordNumber(n.Log.last().Index + 1)})
 		n.saveSnapshot(n.takeSnapshot(), n.Storage.recordNumber(n.CommitIndex+1), false, out)
 	}
-	n.Storage.Damaged, n.Storage.Salvaged = false, nil
+	n.Storage.Damaged = false
+	n.Storage.Salvaged = nil
 }
 
 // repairLog rebuilds a log that has damaged records on disk, without the help of a leader. It walks
@@ -122,14 +131,16 @@ func (n *Node) repairLog(out *protocols.Effects) {
 		return
 	}
 	var entries []Entry
-	at, last := n.Meta.LastBeforeDamage, n.Log.last()
+	at := n.Meta.LastBeforeDamage
+	last := n.Log.last()
 	for at.Index > last.Index {
 		e, ok := n.Storage.Salvaged[at]
 		if !ok {
 			out.SendOthers(n.Self.Node, n.Nodes, RepairRequest{At: at})
 			return
 		}
-		entries, at = append(entries, e), e.previous()
+		entries = append(entries, e)
+		at = e.previous()
 	}
 	if at == last {
 		slices.Reverse(entries)

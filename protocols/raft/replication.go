@@ -95,9 +95,11 @@ func (n *Node) onAppendEntries(now time.Duration, m AppendEntries, out *protocol
 	// Entries that the log has are skipped: a late message must not cut off later ones.
 	entries := m.Entries
 	for len(entries) > 0 && n.Log.matches(entries[0].At) {
-		reply.Match, entries = entries[0].At, entries[1:]
+		reply.Match = entries[0].At
+		entries = entries[1:]
 	}
-	switch matches := n.Log.matches(reply.Match); {
+	matches := n.Log.matches(reply.Match)
+	switch {
 	case !matches && reply.Match.Index <= n.CommitIndex, len(entries) > 0 && entries[0].At.Index <= n.CommitIndex:
 		n.halt(reasonContradiction, out)
 		return
@@ -138,12 +140,14 @@ func (n *Node) onAppendReply(now time.Duration, from protocols.NodeID, m AppendR
 			n.resetCommitWatchdog(p)
 		}
 		if m.Match.Index > p.Match {
-			p.Match, p.Probes = m.Match.Index, 0
+			p.Match = m.Match.Index
+			p.Probes = 0
 			p.StalledTicks = 0
 		}
 		p.Window.AckThrough(now, p.Match, n.Options.electionTimeout())
 		if p.Match >= p.Next-1 || len(p.PendingSnapshot.Chunks) > 0 && p.Match >= p.PendingSnapshot.Last.Index {
-			p.Next, p.Probing = p.Match+1, false
+			p.Next = p.Match + 1
+			p.Probing = false
 			n.endSnapshotTransfer(p)
 			n.skipCompacted(p)
 		}

@@ -32,7 +32,8 @@ func (n *Node) startTransfer(successor protocols.NodeID) bool {
 		}
 	}
 	if best != nil {
-		n.Leadership.Transferee, n.Leadership.TransferTicksLeft = best.Server.Node, n.Options.ElectionTicks
+		n.Leadership.Transferee = best.Server.Node
+		n.Leadership.TransferTicksLeft = n.Options.ElectionTicks
 	}
 	return best != nil
 }

@@ -56,7 +56,8 @@ func (a *Auditor) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 		out.SetTimer(timerAudit, a.Interval, a.Interval)
 	case protocols.Received:
 		if m, ok := e.Message.(Statement); ok && a.Statements != nil {
-			if a.Statements[e.From] = m.Postings; len(a.Statements) == len(a.Banks) {
+			a.Statements[e.From] = m.Postings
+			if len(a.Statements) == len(a.Banks) {
 				a.compare(out)
 				a.Statements = nil
 			}

@@ -172,7 +172,8 @@ func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 		return
 	}
 	for i, record := range disk.Log {
-		if b.apply(record.(Posting)); i == len(disk.Log)-1 {
+		b.apply(record.(Posting))
+		if i == len(disk.Log)-1 {
 			notePosting(record.(Posting), out)
 		}
 	}
@@ -205,7 +206,8 @@ func (b *Bank) processQueue(out *protocols.Effects) {
 	for len(b.Queue) > 0 && !b.Writing {
 		posting, refused := b.evaluate(&b.Queue[0])
 		if posting.State != Unknown {
-			b.Writing, b.Queue[0].Posting = true, posting
+			b.Writing = true
+			b.Queue[0].Posting = posting
 			b.Mark++
 			out.Persist(b.Mark, protocols.Append{Record: posting})
 			return
@@ -219,9 +221,11 @@ func (b *Bank) processQueue(out *protocols.Effects) {
 // or is refused. refused is true if the funds are insufficient or the debit or credit was already
 // cancelled.
 func (b *Bank) evaluate(request *PostingRequest) (posting Posting, refused bool) {
-	state, change := Unknown, int64(0)
+	state := Unknown
+	change := int64(0)
 	if at := b.find(request.Transfer, request.Account, false); at >= 0 {
-		state, change = b.Postings[at].State, b.Postings[at].Change
+		state = b.Postings[at].State
+		change = b.Postings[at].Change
 	}
 	if !b.Idempotent {
 		state = request.AssumedState
@@ -234,7 +238,8 @@ func (b *Bank) evaluate(request *PostingRequest) (posting Posting, refused bool)
 	case state == Unknown && request.State != Cancelled && b.availableBalance(request.Account)+min(request.Amount, 0) < 0:
 		return Posting{}, true
 	}
-	if posting = request.Posting; request.State.isBooked() && !state.isBooked() {
+	posting = request.Posting
+	if request.State.isBooked() && !state.isBooked() {
 		change += request.Amount
 	} else if !request.State.isBooked() && state.isBooked() {
 		change -= request.Amount
@@ -290,7 +295,8 @@ func notePosting(p Posting, out *protocols.Effects) {
 	n := protocols.Note{Kind: protocols.Decided, Slot: uint64(p.Transfer), Text: protocols.Commit, Value: p}
 	switch p.State {
 	case Reserved:
-		n.Kind, n.Text = protocols.Voted, protocols.VoteYes
+		n.Kind = protocols.Voted
+		n.Text = protocols.VoteYes
 	case Delivered:
 		return
 	case Cancelled:
@@ -304,7 +310,8 @@ func notePosting(p Posting, out *protocols.Effects) {
 func (b *Bank) respond(refused bool, out *protocols.Effects) {
 	request := b.Queue[0]
 	b.Queue = slices.Clone(b.Queue[1:])
-	switch response := (PostingResponse{request.Transfer, request.Account, request.State, refused}); request.From {
+	response := (PostingResponse{request.Transfer, request.Account, request.State, refused})
+	switch request.From {
 	case 0:
 	case b.Self:
 		b.Step(0, protocols.Received{From: b.Self, Message: response}, out)
@@ -366,7 +373,8 @@ func (b *Bank) Pending(transfer uint64) (sum int64) {
 // balance. The accounts are the keys of the simulation's initial key-value data. They are assigned
 // to the banks round-robin, in the order of their names.
 func (env *Environment) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
-	banks, balances = map[string]protocols.NodeID{}, map[string]int64{}
+	banks = map[string]protocols.NodeID{}
+	balances = map[string]int64{}
 	store, ok := env.Machine.(*kv.KV)
 	if all := env.Applications["bank"]; ok && len(all) > 0 {
 		for i, account := range slices.Sorted(maps.Keys(store.Values)) {

@@ -52,7 +52,8 @@ func (b *Broker) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 		b.Mark++
 		switch m := e.Message.(type) {
 		case Publish:
-			m.Request.From, m.Mark = e.From, b.Mark
+			m.Request.From = e.From
+			m.Mark = b.Mark
 			b.Queue = append(b.Queue, m)
 		case PostingResponse:
 			b.Queue = slices.DeleteFunc(b.Queue, func(p Publish) bool { return p.Mark == 0 && p.Request.Transfer == m.Transfer })

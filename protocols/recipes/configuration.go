@@ -63,13 +63,15 @@ func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocol
 		if !hasVersion || reads && !r.Found {
 			return 0, false
 		}
-		if k.Version++; reads {
+		k.Version++
+		if reads {
 			k.Request(false, now, out) // A newer version may exist.
 		}
 		return k.Version, reads || r.Swapped // A failed swap means that another publisher was first.
 	}
 	version, _ = strconv.ParseUint(r.Value, 10, 64)
-	switch broken, _ := event.(protocols.Disconnected); {
+	broken, _ := event.(protocols.Disconnected)
+	switch {
 	case r.Swapped:
 		version++
 	case k.LongPollRetry != 0 && hasVersion:
@@ -129,13 +131,17 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 				continue
 			}
 			z.Xid = 0
-			switch op := t.Result.Op; {
+			op := t.Result.Op
+			switch {
 			case op == tree.Exists: // The request has set a watch for the znode's creation.
-				if z.HasWatch = t.Result.Code == tree.NoNode; !z.HasWatch {
+				z.HasWatch = t.Result.Code == tree.NoNode
+				if !z.HasWatch {
 					z.Request(false, now, out)
 				}
 			case t.Result.Code == tree.OK:
-				version, hasVersion, z.HasWatch = uint64(t.Result.Stat.Version)+1, true, op == tree.GetData
+				version = uint64(t.Result.Stat.Version) + 1
+				hasVersion = true
+				z.HasWatch = op == tree.GetData
 			case op == tree.SetData:
 				z.Xid, _ = z.Session.Submit(now, tree.Operation{Op: tree.CreateStat, Path: configPath, ACL: tree.OpenACL()}, false, out)
 			case op == tree.GetData:
@@ -147,7 +153,8 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 		case zookeeper.ConnectionLoss:
 			z.Xid = 0 // The session restores the watch when it reconnects.
 		case zookeeper.SessionExpiry:
-			z.Xid, z.HasWatch = 0, false
+			z.Xid = 0
+			z.HasWatch = false
 		}
 	}
 	return version, hasVersion
@@ -196,13 +203,15 @@ func (c *ConfigClient) Step(now time.Duration, event protocols.Event, out *proto
 	version, hasVersion := c.Source.Step(now, event, out)
 	_, boots := event.(protocols.Recovered)
 	if hasVersion {
-		c.Version, c.ChangesLeft = version, max(c.ChangesLeft, 1)-1
+		c.Version = version
+		c.ChangesLeft = max(c.ChangesLeft, 1) - 1
 	}
 	if c.NoteKind != "" && (hasVersion || boots && c.NoteKind == protocols.ConfigLearned) {
 		out.Note(protocols.Note{Kind: c.NoteKind, Slot: c.Version, Term: c.MaxStaleness})
 	}
 	fired, _ := event.(protocols.TimerFired)
-	looks, publishes := fired.Timer == timerPoll, c.NoteKind == protocols.ConfigPublished
+	looks := fired.Timer == timerPoll
+	publishes := c.NoteKind == protocols.ConfigPublished
 	if !looks && !boots || publishes && c.ChangesLeft == 0 {
 		return
 	}
@@ -261,7 +270,8 @@ func (c *ConfigCache) Step(now time.Duration, event protocols.Event, out *protoc
 // otherwise.
 func (env *Environment) newConfigSource() ConfigSource {
 	each := env.Parameters["versions"] == "each"
-	switch dumped := env.firstNode("dump") != 0; {
+	dumped := env.firstNode("dump") != 0
+	switch {
 	case dumped && env.IsZooKeeper:
 		env.Err = errors.New("ZooKeeper subscribers use watches and need no `dump`: remove it, or use a database such as primarybackup")
 	case each && (dumped || env.IsZooKeeper):
@@ -316,7 +326,8 @@ func configRecipes() (dump, publisher, subscriber Recipe) {
 			if key, polls := f.Source.(*KeySource); polls && len(p.Applications["dump"]) > 0 {
 				key.Client.Servers = p.Applications["dump"]
 				if hold := p.Ticks("long_poll", 0); hold != 0 {
-					key.LongPollRetry, key.Client.Timeout = p.Tick, key.Client.Timeout+hold
+					key.LongPollRetry = p.Tick
+					key.Client.Timeout = key.Client.Timeout + hold
 				}
 				f.MaxStaleness = uint64((f.Interval + p.Ticks("dump", 1) + p.Tick).Milliseconds()) // One tick allows for message delays.
 			}
@@ -420,7 +431,8 @@ type LatestVersionWatcher struct {
 func (l *LatestVersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == protocols.ConfigPublished {
 		if note.Slot > l.Version {
-			l.Version, l.Since = note.Slot, note.Time
+			l.Version = note.Slot
+			l.Since = note.Time
 		}
 		return true, i18n.Message{}
 	}

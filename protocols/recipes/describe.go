@@ -131,7 +131,8 @@ func (*LockClient) DescribeMessage(protocols.Message, display.Formatter) i18n.Me
 func (*LockClient) AbbreviateValue(value string, f display.Formatter) string {
 	var owner protocols.NodeID
 	var token, heartbeats uint64
-	switch _, err := fmt.Sscan(value, &owner, &token, &heartbeats); {
+	_, err := fmt.Sscan(value, &owner, &token, &heartbeats)
+	switch {
 	case err != nil:
 		return ""
 	case owner == 0:
@@ -170,7 +171,8 @@ func (*Resource) TermName(kind protocols.NoteKind) string {
 // is needed because the code that describes a run looks for them only among the protocol's types.
 func addDisplayTypes(protocol, application protocols.Types) {
 	for _, name := range slices.Sorted(maps.Keys(application)) {
-		switch value := application[name]; value.(type) {
+		value := application[name]
+		switch value.(type) {
 		case display.ValueAbbreviator, display.TermNamer:
 			protocol[name] = value
 		}

@@ -53,7 +53,10 @@ func (d *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 			if t.Xid != d.Xid {
 				continue
 			}
-			switch d.Xid, d.UpToDate, d.RootExists = 0, d.RootExists, true; {
+			d.Xid = 0
+			d.UpToDate = d.RootExists
+			d.RootExists = true
+			switch {
 			case d.UpToDate && !isProxy:
 				if t.Result.Code == tree.OK { // Otherwise the znode already existed.
 					out.Note(protocols.Note{Kind: protocols.ConfigPublished, Slot: uint64(t.Zxid)})
@@ -71,7 +74,8 @@ func (d *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 		case zookeeper.ConnectionLoss:
 			d.Xid = 0
 		case zookeeper.SessionExpiry:
-			d.Xid, d.UpToDate = 0, false
+			d.Xid = 0
+			d.UpToDate = false
 		}
 	}
 	if !d.UpToDate && d.Xid == 0 {

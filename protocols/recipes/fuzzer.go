@@ -35,7 +35,8 @@ func newFuzzer(env *Environment) protocols.Node {
 		Interval:  env.Tick / time.Duration(max(1, env.Between(fuzzer.RateParameter, 1, 1000))),
 		IsHostile: cmp.Or(env.Parameters["requestBudget"], "0") != "0", // Without a budget, no attack is refused.
 	}
-	switch names := env.Parameters[fuzzer.FeaturesParameter]; names {
+	names := env.Parameters[fuzzer.FeaturesParameter]
+	switch names {
 	case "random":
 	case "all":
 		c.Features = fuzzer.Features()

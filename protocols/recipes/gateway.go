@@ -125,7 +125,8 @@ func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *prot
 	case protocols.Recovered:
 		c.boot(&e.Disk, out)
 	case protocols.Persisted:
-		ready, c.Ready = !c.Ready, true
+		ready = !c.Ready
+		c.Ready = true
 	case protocols.Received:
 		answer, ok := e.Message.(ServiceResponse)
 		if answer.Refusal == protocols.Unsupported { // A retry would not help.
@@ -147,7 +148,8 @@ func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *prot
 // node has just started.
 func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	c.Now = now
-	ready, c.Ready = !c.Ready, true
+	ready = !c.Ready
+	c.Ready = true
 	first := len(*out)
 	c.ZooKeeper.Step(now, event, out)
 	for i := first; i < len(*out); i++ {
@@ -191,7 +193,8 @@ func (c *ServiceClient) clientID() protocols.ClientID {
 // other command may be in flight.
 func (c *ServiceClient) Submit(command protocols.Command, out *protocols.Effects) {
 	c.Request++
-	c.InFlight, c.Command = true, command
+	c.InFlight = true
+	c.Command = command
 	c.send(out)
 }
 

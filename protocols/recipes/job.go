@@ -185,7 +185,8 @@ func (r *Row) ApplyCommand(command string) (known bool) {
 // shard for any worker. failure says why the execution failed, and is "" if it succeeded.
 func (r *Row) endRun(now time.Duration, failure string) {
 	r.Runs = append(r.Runs, Run{r.Running, now, r.Worker, failure})
-	r.Runs, r.Worker = r.Runs[max(len(r.Runs)-maxRuns, 0):], ""
+	r.Runs = r.Runs[max(len(r.Runs)-maxRuns, 0):]
+	r.Worker = ""
 }
 
 // RunRequest is the message by which a worker of a distributed job scheduler executes one shard (an
@@ -245,7 +246,8 @@ func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.E
 		w.Commands = append(w.Commands, e)
 	case protocols.Received:
 		if done, ok := e.Message.(RunResult); ok && !w.Finished && done.Request == (RunRequest{w.Shard, w.Running}) {
-			w.Finished, w.Failure = true, done.Failure
+			w.Finished = true
+			w.Failure = done.Failure
 			out.CancelTimer(timerRun)
 			w.advance(now, out)
 		}
@@ -254,7 +256,8 @@ func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.E
 		case timerStale.Name:
 			w.Shards[e.Timer.Key].Stale = true
 		case timerLeaseExpiry.Name:
-			if w.LeaseExpired = true; !w.Finished {
+			w.LeaseExpired = true
+			if !w.Finished {
 				w.stop(out)
 			}
 		case timerRun.Name:
@@ -283,7 +286,9 @@ func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 		w.Shard = (w.Shard + 1) % len(w.Shards)
 	}
 	s := &w.Shards[w.Shard]
-	row, stale, due := s.Row, s.Stale, w.dueInstant(s.Row.Instant, now)
+	row := s.Row
+	stale := s.Stale
+	due := w.dueInstant(s.Row.Instant, now)
 	if w.TrustClocks {
 		stale = now-row.Heartbeat >= w.TTL
 	}
@@ -307,9 +312,13 @@ func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 		row.endRun(now, "the worker timed out")
 		row.Worker = w.Name
 	case row.Worker == "" && row.Rerun != 0:
-		row.Worker, row.Running, row.Rerun = w.Name, row.Rerun, 0
+		row.Worker = w.Name
+		row.Running = row.Rerun
+		row.Rerun = 0
 	case row.Worker == "" && due != 0 && !row.Paused:
-		row.Worker, row.Running, row.Instant = w.Name, due, due
+		row.Worker = w.Name
+		row.Running = due
+		row.Instant = due
 	default:
 		w.Client.Submit(kv.Command{Op: kv.Get, Key: s.Key}, out)
 		return
@@ -335,7 +344,8 @@ func (w *Worker) startCommand(out *protocols.Effects) {
 	o := w.Commands[0]
 	command, _ := o.Command.(kv.Command)
 	at := slices.IndexFunc(w.Shards, func(s Shard) bool { return s.Key == command.Key })
-	if w.Shard = max(at, 0); at >= 0 && command.Op == kv.Put {
+	w.Shard = max(at, 0)
+	if at >= 0 && command.Op == kv.Put {
 		if row := w.Shards[at].Row; row.ApplyCommand(command.Value) {
 			w.CommandInFlight = true
 			w.replaceRow(row, out)
@@ -362,19 +372,24 @@ func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 // this worker has just claimed the shard, it starts to execute it. If this worker is no longer the
 // owner, it stops.
 func (w *Worker) onResult(r kv.Result, out *protocols.Effects) {
-	s, asked, text := &w.Shards[w.Shard], w.Client.Command.(kv.Command), r.Value
+	s := &w.Shards[w.Shard]
+	asked := w.Client.Command.(kv.Command)
+	text := r.Value
 	if r.Swapped {
 		text = asked.Value
 	}
-	won, again := asked.Op == kv.CAS && text == asked.Value, s.Row.Rerun
+	won := asked.Op == kv.CAS && text == asked.Value
+	again := s.Row.Rerun
 	if text != s.Text {
 		row, _ := ParseRow(text)
 		*s = Shard{Key: s.Key, Text: text, Row: row}
 		out.SetTimer(protocols.Timer{Name: timerStale.Name, Key: uint64(w.Shard)}, w.TTL, w.TTL)
 	}
-	switch mine := s.Row.Worker == w.Name; {
+	mine := s.Row.Worker == w.Name
+	switch {
 	case w.CommandInFlight:
-		if w.CommandInFlight = false; won {
+		w.CommandInFlight = false
+		if won {
 			out.Note(protocols.Note{Kind: CommandApplied, Term: uint64(w.Shard) + 1, Text: s.Row.describeRuns()})
 			out.Reply(w.Commands[0].Client, w.Commands[0].Request, kv.Result{})
 			w.Commands = w.Commands[1:]
@@ -403,7 +418,8 @@ func (r *Row) describeRuns() string {
 // start makes the worker begin its current part (shard) of a periodic, cron-like job. dueTime is
 // the time for which this run of the job was scheduled.
 func (w *Worker) start(dueTime time.Duration, out *protocols.Effects) {
-	w.Running, w.Alerted = dueTime, false
+	w.Running = dueTime
+	w.Alerted = false
 	out.SetTimer(timerRun, w.RunTime, w.RunTime)
 }
 
@@ -411,7 +427,9 @@ func (w *Worker) start(dueTime time.Duration, out *protocols.Effects) {
 // the replicated store records that execution as finished, another worker will execute the shard
 // again.
 func (w *Worker) stop(out *protocols.Effects) {
-	w.Running, w.Finished, w.Failure = 0, false, ""
+	w.Running = 0
+	w.Finished = false
+	w.Failure = ""
 	out.CancelTimer(timerRun)
 	out.CancelTimer(timerLeaseExpiry)
 }
@@ -452,7 +470,8 @@ var timerDue = protocols.Timer{Name: "due"}
 // requests to run the job, and can be configured to fail some of them.
 func (t *JobTarget) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, boots := event.(protocols.Recovered); boots && (t.Idempotent || t.FailEvery != 0) {
-		if t.Halted = !e.Disk.IsEmpty(); t.Halted {
+		t.Halted = !e.Disk.IsEmpty()
+		if t.Halted {
 			out.Note(protocols.Note{Kind: protocols.Halted, Text: "the job target models an external system and cannot survive a crash"})
 		}
 		out.Persist(1, protocols.SetMeta{Meta: IncarnationRecord{1}})

@@ -91,7 +91,9 @@ func (c *LockClient) Step(now time.Duration, event protocols.Event, out *protoco
 		out.CancelTimer(timerWork)
 		out.SetTimer(timerHold, c.RestTime, c.RestTime)
 	}
-	if c.HasLock, c.Token = holds, token; holds {
+	c.HasLock = holds
+	c.Token = token
+	if holds {
 		out.Note(protocols.Note{Kind: protocols.LockAcquired, Text: lockName, Term: token})
 		if c.HoldTime != 0 {
 			out.SetTimer(timerHold, c.HoldTime, c.HoldTime)
@@ -184,7 +186,8 @@ func (l *Lease) Step(now time.Duration, event protocols.Event, out *protocols.Ef
 		case timerStale.Name:
 			l.Stale = true
 		case timerLeaseExpiry.Name:
-			l.Token, l.RequestExpired = 0, l.RequestExpired || fired.Timer.Key != l.ExpiryKey
+			l.Token = 0
+			l.RequestExpired = l.RequestExpired || fired.Timer.Key != l.ExpiryKey
 		}
 	}
 }
@@ -226,7 +229,8 @@ func (l *Lease) poll(out *protocols.Effects) {
 	default:
 		command.Value = leaseValue(l.Client.Self, token+1, 0)
 	}
-	if l.RequestExpired = false; command.Op != kv.Get && l.TTL != 0 && !l.NoRenewal {
+	l.RequestExpired = false
+	if command.Op != kv.Get && l.TTL != 0 && !l.NoRenewal {
 		out.SetTimer(protocols.Timer{Name: timerLeaseExpiry.Name, Key: 1 - l.ExpiryKey}, l.TTL*2/3, l.TTL*2/3)
 	}
 	l.Client.Submit(command, out)
@@ -236,7 +240,8 @@ func (l *Lease) poll(out *protocols.Effects) {
 // holds the lease. It updates whether this client owns the lease, and restarts the expiry timer if
 // the key's value has changed.
 func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
-	value, asked := r.Value, l.Client.Command.(kv.Command)
+	value := r.Value
+	asked := l.Client.Command.(kv.Command)
 	wrote := r.Swapped || asked.Op == kv.Put
 	if wrote {
 		value = asked.Value
@@ -245,13 +250,16 @@ func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
 		l.Stale = false
 		out.SetTimer(timerStale, l.TTL, l.TTL)
 	}
-	l.HasValue, l.Value = true, value
-	switch owner, token := parseLease(value); {
+	l.HasValue = true
+	l.Value = value
+	owner, token := parseLease(value)
+	switch {
 	case owner != l.Client.Self || l.Token != 0 && token != l.Token:
 		l.Token = 0
 	case wrote && !l.RequestExpired:
 		out.CancelTimer(protocols.Timer{Name: timerLeaseExpiry.Name, Key: l.ExpiryKey})
-		l.Token, l.ExpiryKey = token, 1-l.ExpiryKey
+		l.Token = token
+		l.ExpiryKey = 1 - l.ExpiryKey
 	}
 }
 
@@ -332,10 +340,15 @@ func (l *ZnodeLock) Step(now time.Duration, event protocols.Event, out *protocol
 				l.WatchedPath = ""
 			}
 		case zookeeper.ConnectionLoss:
-			l.Xid, l.WatchedPath, l.HasLock = 0, "", l.HasLock && now < safeUntil
+			l.Xid = 0
+			l.WatchedPath = ""
+			l.HasLock = l.HasLock && now < safeUntil
 			out.SetTimer(timerLeaseExpiry, max(safeUntil-now, 0), max(safeUntil-now, 0))
 		case zookeeper.SessionExpiry:
-			l.Xid, l.OwnPath, l.WatchedPath, l.HasLock = 0, "", "", false
+			l.Xid = 0
+			l.OwnPath = ""
+			l.WatchedPath = ""
+			l.HasLock = false
 		}
 	}
 	if fired, ok := event.(protocols.TimerFired); ok && fired.Timer == timerLeaseExpiry {
@@ -365,7 +378,9 @@ func (l *ZnodeLock) advance(now time.Duration, out *protocols.Effects) {
 		l.submit(now, tree.Operation{Op: tree.GetChildren, Path: l.Path}, false, out)
 	case l.OwnPath != "":
 		l.submit(now, tree.Operation{Op: tree.Delete, Path: l.OwnPath, Version: -1}, false, out)
-		l.HasLock, l.OwnPath, l.WatchedPath = false, "", ""
+		l.HasLock = false
+		l.OwnPath = ""
+		l.WatchedPath = ""
 	}
 }
 
@@ -391,7 +406,8 @@ func (l *ZnodeLock) onResponse(now time.Duration, r *tree.Result, out *protocols
 	case r.Op == tree.Exists && r.Code == tree.NoNode:
 		l.WatchedPath = ""
 	case r.Op == tree.Exists && l.WatchedPath == l.OwnPath:
-		l.HasLock, l.Token = true, uint64(r.Stat.Czxid)
+		l.HasLock = true
+		l.Token = uint64(r.Stat.Czxid)
 		out.CancelTimer(timerLeaseExpiry)
 	}
 }
@@ -417,7 +433,8 @@ func (l *ZnodeLock) onChildren(now time.Duration, names []string, out *protocols
 		}, false, out)
 		return
 	}
-	l.OwnPath, l.WatchedPath = l.Path+"/"+names[at], l.Path+"/"+names[max(at-1, 0)]
+	l.OwnPath = l.Path + "/" + names[at]
+	l.WatchedPath = l.Path + "/" + names[max(at-1, 0)]
 	l.submit(now, tree.Operation{Op: tree.Exists, Path: l.WatchedPath}, true, out)
 }
 
@@ -461,7 +478,8 @@ func lockRecipe() Recipe {
 // newLock returns the kind of lock that the parameters "lock" and "ttl" ask for: an in-memory
 // mutex, a ZooKeeper lock, or a lease in a key-value store.
 func (env *Environment) newLock() Lock {
-	ttl, kind := env.Ticks("ttl", 0), env.Parameters["lock"]
+	ttl := env.Ticks("ttl", 0)
+	kind := env.Parameters["lock"]
 	switch {
 	case ttl != 0 && ttl < 4*env.Tick:
 		env.Fail("ttl", "0, or at least 4, because the holder renews the lock once per tick")

@@ -58,7 +58,8 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 		Rule: mutant.After(func(_ *LockClient, _ protocols.Event, effects *protocols.Effects) {
 			for i, effect := range *effects {
 				if set, ok := effect.(protocols.SetTimer); ok && set.Timer.Name == timerLeaseExpiry.Name {
-					set.Min, set.Max = set.Min*3/2, set.Max*3/2
+					set.Min = set.Min * 3 / 2
+					set.Max = set.Max * 3 / 2
 					(*effects)[i] = set
 				}
 			}

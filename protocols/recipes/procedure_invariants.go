@@ -124,9 +124,11 @@ func (w *ProcedureWatcher) Observe(note protocols.NoteEvent) (exercised bool, vi
 		return true, i18n.New("zookeeper.replicas-differ", "Node", note.Name, "Slot", note.Slot)
 	}
 	put(&w.Digests, note.Slot, report.Digest)
-	if violation = report.check(note.Name); violation.IsZero() && note.Slot > w.LatestSlot {
+	violation = report.check(note.Name)
+	if violation.IsZero() && note.Slot > w.LatestSlot {
 		violation = w.checkChange(note.Name, &report)
-		w.Latest, w.LatestSlot = report, note.Slot
+		w.Latest = report
+		w.LatestSlot = note.Slot
 	}
 	return report.Procedure != tree.NoProcedure || !violation.IsZero(), violation
 }
@@ -197,10 +199,12 @@ func (w *ProcedureEndWatcher) Observe(note protocols.NoteEvent) (exercised bool,
 	if report.IsFrozen {
 		report.Procedure = tree.NoProcedure
 	}
-	if exercised = report.Procedure != w.Procedure; exercised {
+	exercised = report.Procedure != w.Procedure
+	if exercised {
 		w.Since = note.Time
 	}
-	w.Procedure, w.Slot = report.Procedure, note.Slot
+	w.Procedure = report.Procedure
+	w.Slot = note.Slot
 	return exercised, violation
 }
 

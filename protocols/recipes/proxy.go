@@ -71,7 +71,8 @@ func (p *Proxy) Step(_ time.Duration, event protocols.Event, out *protocols.Effe
 // the client's ID, and skips servers that are down.
 func (p *Proxy) forward(request ServiceRequest, out *protocols.Effects) {
 	isDown := func(id protocols.NodeID) bool { return p.Down[id] && len(p.Down) < len(p.Backends) } // If all are down, try any.
-	list, at := p.Backends, int(request.Client)+len(p.Backends)-1                                   // Client 1 uses the first backend.
+	list := p.Backends
+	at := int(request.Client) + len(p.Backends) - 1 // Client 1 uses the first backend.
 	if p.Rehash {
 		list = slices.DeleteFunc(slices.Clone(list), isDown)
 	}
@@ -102,7 +103,8 @@ func balancerRecipe() Recipe {
 		Types: protocols.Types{"recipes.Proxy": (*Proxy)(nil), "recipes.ServiceDiscovery": (*ServiceDiscovery)(nil)}, Notes: []protocols.NoteKind{Discovered, protocols.ConfigLearned}, Invariants: []protocols.Invariant{latestVersionInvariant()},
 		New: func(p *Environment) protocols.Node {
 			proxy := p.newProxy(p.Applications["web"])
-			if proxy.Rehash = p.Parameters["list"] == "removed"; len(proxy.Backends) == 0 {
+			proxy.Rehash = p.Parameters["list"] == "removed"
+			if len(proxy.Backends) == 0 {
 				p.Err = errors.New("a balancer needs web servers: applications: {web: 2}")
 			}
 			return p.withDiscovery(proxy)
@@ -154,7 +156,8 @@ func (t *Throttle) Step(now time.Duration, event protocols.Event, out *protocols
 			out.Note(protocols.Note{Kind: Degraded})
 			return
 		}
-		if t.Waiting = append(t.Waiting, e); len(t.Waiting) == 1 {
+		t.Waiting = append(t.Waiting, e)
+		if len(t.Waiting) == 1 {
 			out.SetTimer(timerServed, t.ServiceTime, t.ServiceTime)
 		}
 		return
@@ -162,7 +165,8 @@ func (t *Throttle) Step(now time.Duration, event protocols.Event, out *protocols
 		if e.Timer != timerServed {
 			break
 		}
-		event, t.Waiting = t.Waiting[0], t.Waiting[1:]
+		event = t.Waiting[0]
+		t.Waiting = t.Waiting[1:]
 		if len(t.Waiting) > 0 {
 			out.SetTimer(timerServed, t.ServiceTime, t.ServiceTime)
 		}

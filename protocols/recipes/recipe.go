@@ -71,14 +71,17 @@ func Names() (names []string) {
 // program to the number of nodes that run it. The servers have the lowest node IDs, and the
 // programs follow in alphabetical order.
 func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
-	p, count := service, 0
+	p := service
+	count := 0
 	p.Name += " with applications"
 	servesZooKeeper := isZooKeeper(service)
 	if !servesZooKeeper {
 		p.Timeouts.Latencies = nil // With other services, applications have fixed timeouts.
 	}
 	p.Parameters, p.Types = slices.Clone(service.Parameters), maps.Clone(service.Types)
-	p.Lab.Invariants, p.Lab.OtherNotes, p.Lab.SummaryFields = slices.Clone(service.Lab.Invariants), slices.Clone(service.Lab.OtherNotes), slices.Clone(service.Lab.SummaryFields)
+	p.Lab.Invariants = slices.Clone(service.Lab.Invariants)
+	p.Lab.OtherNotes = slices.Clone(service.Lab.OtherNotes)
+	p.Lab.SummaryFields = slices.Clone(service.Lab.SummaryFields)
 	recipes := All()
 	for _, r := range recipes {
 		if counts[r.Name] == 0 {
@@ -91,11 +94,14 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 			}
 		}
 		p.Lab.Invariants = append(p.Lab.Invariants, slices.DeleteFunc(slices.Clone(r.Invariants), func(i protocols.Invariant) bool { return p.HasInvariant(i.Name) })...)
-		p.Lab.OtherNotes, p.Lab.SummaryFields = append(p.Lab.OtherNotes, r.Notes...), append(p.Lab.SummaryFields, r.SummaryFields...)
+		p.Lab.OtherNotes = append(p.Lab.OtherNotes, r.Notes...)
+		p.Lab.SummaryFields = append(p.Lab.SummaryFields, r.SummaryFields...)
 		addDisplayTypes(p.Types, r.Types)
 	}
 	if service.New != nil {
-		p.Lab.Applications, p.SupportsLearners = count, true // Applications never vote.
+		// Applications never vote.
+		p.Lab.Applications = count
+		p.SupportsLearners = true
 	}
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		return newNode(service, servesZooKeeper, recipes, counts, count, config)
@@ -189,7 +195,8 @@ func Types() protocols.Types {
 func (env *Environment) newClient() ServiceClient {
 	c := ServiceClient{Self: env.Self, Servers: env.Servers, Timeout: 3 * env.Tick}
 	if env.IsZooKeeper {
-		c.ZooKeeper, c.Timeout = &zookeeper.Client{Session: env.newSession(20 * env.Tick)}, 10*env.Tick
+		c.ZooKeeper = &zookeeper.Client{Session: env.newSession(20 * env.Tick)}
+		c.Timeout = 10 * env.Tick
 	}
 	return c
 }

@@ -54,7 +54,8 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	case protocols.Recovered:
 		fence, _ := e.Disk.Meta.(Fence)
 		r.HighestToken = fence.HighestToken
-		if r.Halted = r.Fenced && e.Disk.MetaDamaged; r.Halted {
+		r.Halted = r.Fenced && e.Disk.MetaDamaged
+		if r.Halted {
 			out.Note(protocols.Note{Kind: protocols.Halted, Text: e.Disk.DescribeDamage()})
 		}
 	case protocols.Persisted:

@@ -48,7 +48,8 @@ func (b *BookedOnceWatcher) Observe(note protocols.NoteEvent) (exercised bool, v
 		return false, i18n.Message{} // This is a teller's decision; only the banks' notes count.
 	}
 	name := p.Transfer.String()
-	switch key := name + " " + p.Account; {
+	key := name + " " + p.Account
+	switch {
 	case p.Change != 0 && p.Change != p.Amount:
 		return true, i18n.New("recipes.wrong-amount", "Transfer", name, "Account", p.Account, "Amount", signed(p.Amount), "Change", signed(p.Change))
 	case p.State == Cancelled:

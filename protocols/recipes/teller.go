@@ -167,7 +167,9 @@ func (t *Teller) persist(id TransferID, out *protocols.Effects) {
 // now be told, so decide also resets the record of their replies for the transfer's debit and
 // credit.
 func (t *Teller) decide(x *Transfer, outcome PostingState, out *protocols.Effects) {
-	x.Outcome, x.Legs[0].Done, x.Legs[1].Done = outcome, false, false
+	x.Outcome = outcome
+	x.Legs[0].Done = false
+	x.Legs[1].Done = false
 	t.persist(x.ID, out)
 }
 

@@ -89,7 +89,8 @@ func webRecipe() Recipe {
 				if len(p.Servers) == 0 {
 					p.Fail("sessions", "sticky or replicated, because there is no service to keep them")
 				}
-				if node = p.newProxy(p.Servers); p.IsZooKeeper {
+				node = p.newProxy(p.Servers)
+				if p.IsZooKeeper {
 					users := p.newSession(20 * p.Tick)
 					users.RecursiveWatch = "/"
 					node = &zookeeper.Client{Session: users, SkipSync: p.Parameters["reads"] == "local"}

@@ -203,7 +203,8 @@ func (m *Machine[C, R, S]) JoinSnapshot(records []protocols.Record) (protocols.R
 	parts := make([]codec.Part[snapshot[S]], len(records))
 	for i, record := range records {
 		var ok bool
-		if parts[i], ok = record.(codec.Part[snapshot[S]]); !ok {
+		parts[i], ok = record.(codec.Part[snapshot[S]])
+		if !ok {
 			return nil, fmt.Errorf("a part of the state machine's snapshot is a %T", record)
 		}
 	}

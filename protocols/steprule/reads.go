@@ -120,7 +120,9 @@ func (r *Reads) Confirm(round, commit uint64, isConfirmed func(round, commit uin
 	for i := range r.pending {
 		p := &r.pending[i]
 		if !p.reachedLeader {
-			p.reachedLeader, p.round, p.commit = true, round, commit
+			p.reachedLeader = true
+			p.round = round
+			p.commit = commit
 		}
 		if (!p.confirmed || p.index > p.commit) && isConfirmed(p.round, p.commit) {
 			p.confirm(p.commit)

@@ -251,7 +251,9 @@ func RequireKept(s *Step, previous Observable, exempt ...string) {
 // number of exempt fields that it has come across.
 func requireFieldsKept(s *Step, prefix string, after, before reflect.Value, exempt []string) (found int) {
 	for i := range after.NumField() {
-		name, a, b := prefix+after.Type().Field(i).Name, after.Field(i), before.Field(i)
+		name := prefix + after.Type().Field(i).Name
+		a := after.Field(i)
+		b := before.Field(i)
 		switch {
 		case slices.Contains(exempt, name):
 			found++

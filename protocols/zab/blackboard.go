@@ -25,7 +25,8 @@ func sketchedDisk(s protocols.Sketch) protocols.Disk {
 	disk := protocols.Disk{First: 1}
 	var last Zxid
 	for _, e := range s.Log {
-		if last++; last.Epoch() != Epoch(e.Term) {
+		last++
+		if last.Epoch() != Epoch(e.Term) {
 			last = makeZxid(Epoch(e.Term), 1)
 		}
 		write := kv.Command{Op: kv.Put, Key: "y", Value: e.DistinctValue()}

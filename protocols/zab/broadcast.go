@@ -116,7 +116,8 @@ func (n *Node) commit(out *protocols.Effects) {
 	}
 	if zxid > leading.Committed {
 		protocols.Assert(zxid <= n.History.Last(), "a leader commits only what it has proposed")
-		leading.Committed, leading.Progress = zxid, grayfailure.Watchdog{}
+		leading.Committed = zxid
+		leading.Progress = grayfailure.Watchdog{}
 		n.announceCommit(false, out)
 		n.deliver(zxid, out)
 	}

@@ -161,7 +161,8 @@ func (n *Node) ReportStatus() display.Status {
 		return ids
 	}
 	receivers := learnersWith(func(_ int, l *Learner) bool { return l.Stage == SendingSnapshot })
-	leads, isReceiving := n.Role == LeadingFollowers, n.Following.Stage == ReceivingSnapshot
+	leads := n.Role == LeadingFollowers
+	isReceiving := n.Following.Stage == ReceivingSnapshot
 	s.AddWait(n.DiskHealth.Stalled, display.AwaitsDisk)
 	s.AddWait(!n.Repaired(), display.AwaitsRepair)
 	s.AddWait(n.Role == Looking, display.AwaitsVotes)

@@ -85,7 +85,9 @@ func (n *Node) admitLearner(position int, m FollowerInfo) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
 	if n.Disks[position] != m.Disk {
-		n.Disks[position], *l = m.Disk, Learner{} // Promises made with another disk no longer count.
+		// Promises made with another disk no longer count.
+		n.Disks[position] = m.Disk
+		*l = Learner{}
 	}
 	tick := leading.HalfTicks / 2
 	*l = Learner{
@@ -197,7 +199,8 @@ func (n *Node) sendAckEpoch(out *protocols.Effects) {
 func (m AckEpoch) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	l.Stage = AckEpochReceived
-	l.LastZxid, l.Diverged = m.LastZxid, m.Diverged
+	l.LastZxid = m.LastZxid
+	l.Diverged = m.Diverged
 	if n.Phase != Discovery {
 		n.synchronize(position, out) // The learner joins late.
 		return

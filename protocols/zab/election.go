@@ -203,7 +203,8 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 		n.activateConfiguration(m.Configuration, out)
 		n.assumeVotingDisks()
 		n.Disks[position] = m.Disk
-		if n.startElectionRound(out); n.Role != Looking {
+		n.startElectionRound(out)
+		if n.Role != Looking {
 			return // This node is the only member, and has elected itself.
 		}
 	}

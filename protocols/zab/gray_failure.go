@@ -94,7 +94,8 @@ func (n *Node) isCandidate() bool { return n.isEligible() && !n.BackingOff }
 // a failure. After repeated failures, the node does not vote for itself for a while. An idle leader
 // is not to blame when its followers go away.
 func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
-	switch leading := &n.Leading; {
+	leading := &n.Leading
+	switch {
 	case leading.Probe.Round != 0:
 		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.syncTimeout(), out)
 	case leading.Progress.Waited > 0:

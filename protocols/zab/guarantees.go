@@ -29,7 +29,8 @@ func sweepValues() map[string]string {
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := protocols.Guarantees{ForwardsRequests: true, ToleratesGrayFailures: true, DetectsDivergence: true, Extra: []string{"bounded-cost"}}
 	r := config.ReadParameters(nil)
-	retained, between := int(r.Number("commitLogCount", 0)), int(r.Number("snapCount", 0))
+	retained := int(r.Number("commitLogCount", 0))
+	between := int(r.Number("snapCount", 0))
 	if between == 0 {
 		retained = math.MaxInt32
 	}

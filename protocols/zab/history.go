@@ -281,7 +281,8 @@ func (n *Node) compactLog() {
 	h.Compaction.Reset(n.SavedSnapshot.State)
 	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: n.SavedSnapshot, Before: h.First, Redundant: true})
 	n.SavedSnapshot.State = nil
-	h.SnapshotIndex, n.Storage.FirstIndex = h.Applied, h.First
+	h.SnapshotIndex = h.Applied
+	n.Storage.FirstIndex = h.First
 }
 
 // lastIndexBeforeTransfers returns the last index of the log that no receiver of a snapshot needs, and whether
@@ -323,7 +324,8 @@ func (n *Node) takeSnapshot() Snapshot {
 // follower applies all that it lacks in one step. The transactions after the index upTo stay in any case.
 func (n *Node) trimHistory(upTo uint64) {
 	h := &n.History
-	count, maxBytes := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
+	count := 0
+	maxBytes := max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
 	for last := min(upTo, n.Storage.DurableIndex); h.First <= last; h.First++ {
 		kept := h.Applied + 1 - h.First
 		isShort := kept <= n.Options.CommitLogCount && h.DeliveredBytes <= maxBytes
@@ -332,7 +334,8 @@ func (n *Node) trimHistory(upTo uint64) {
 			break
 		}
 		discarded := h.Entries[count].Transaction.(Transaction)
-		h.Base, h.BaseNonce = discarded.Zxid, discarded.Nonce
+		h.Base = discarded.Zxid
+		h.BaseNonce = discarded.Nonce
 		h.DeliveredBytes -= kv.SizeOf(discarded.Command)
 		h.ExtraBytes -= h.Entries[count].ExtraBytes
 		count++
@@ -366,7 +369,8 @@ func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
 	n.Diverged = false
 	n.SavedSnapshot = s
 	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: s})
-	n.History.First, n.History.Entries = n.Storage.FirstIndex, nil
+	n.History.First = n.Storage.FirstIndex
+	n.History.Entries = nil
 	n.truncateDisk(n.History.First)
 	n.restoreSnapshot(out)
 	n.SavedSnapshot.State = nil
@@ -378,9 +382,12 @@ func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
 // entries of the log as undelivered.
 func (n *Node) restoreSnapshot(out *protocols.Effects) {
 	h := &n.History
-	h.Base, h.BaseNonce = n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce
-	h.Applied, h.SnapshotIndex = h.First-1, h.First-1
-	h.DeliveredBytes, h.ExtraBytes = 0, 0
+	h.Base = n.SavedSnapshot.Base
+	h.BaseNonce = n.SavedSnapshot.BaseNonce
+	h.Applied = h.First - 1
+	h.SnapshotIndex = h.First - 1
+	h.DeliveredBytes = 0
+	h.ExtraBytes = 0
 	h.Compaction.Reset(n.SavedSnapshot.State)
 	h.Compaction.Stagger(n.Position, len(n.Nodes))
 	n.Sessions.Restore(n.SavedSnapshot.State)

@@ -91,7 +91,8 @@ func (n *Node) addNode(id protocols.NodeID) (position int) {
 	if position, isKnown := n.positionOf(id); isKnown {
 		return position
 	}
-	n.Nodes, n.Disks = append(n.Nodes, id), append(n.Disks, unknownDisk)
+	n.Nodes = append(n.Nodes, id)
+	n.Disks = append(n.Disks, unknownDisk)
 	n.EarlyFollowers = appendIfInUse(n.EarlyFollowers, FollowerInfo{})
 	n.Election.Votes = appendIfInUse(n.Election.Votes, Notification{})
 	n.Election.OutOfElection = appendIfInUse(n.Election.OutOfElection, Notification{})

@@ -497,7 +497,8 @@ func hasHistoryUpTo(disk protocols.Disk, zxid Zxid) bool {
 	if len(disk.Log) == 0 {
 		return snapshot.Zxid >= zxid
 	}
-	first, last := zxidOfRecord(disk.Log[0]), zxidOfRecord(disk.Log[len(disk.Log)-1])
+	first := zxidOfRecord(disk.Log[0])
+	last := zxidOfRecord(disk.Log[len(disk.Log)-1])
 	return max(last, snapshot.Zxid) >= zxid && (first <= snapshot.Base || first.follows(snapshot.Base))
 }
 

@@ -276,7 +276,10 @@ func ackProposalEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 func serveBeforeApplying(n *Node, s mutant.Step) {
 	committed := Zxid(0)
 	received, _ := s.Event.(protocols.Received)
-	s.Event = mutant.ForgeReceived(s.Event, func(message *UpToDate) { committed, message.Committed = message.Committed, 0 })
+	s.Event = mutant.ForgeReceived(s.Event, func(message *UpToDate) {
+		committed = message.Committed
+		message.Committed = 0
+	})
 	s.Run()
 	if n.Phase == Broadcast && n.Following.Leader == received.From {
 		n.Following.Committed = max(n.Following.Committed, committed)
@@ -289,17 +292,22 @@ func serveBeforeApplying(n *Node, s mutant.Step) {
 // the next COMMIT arrives.
 func skipEarlyCommits(n *Node, s mutant.Step) {
 	// lost is the zxid of the first skipped COMMIT in this attempt to follow a leader, or 0.
-	f, attempt, lost, counted := &n.Following, &s.Numbers[0], &s.Numbers[1], Zxid(0)
+	f := &n.Following
+	attempt := &s.Numbers[0]
+	lost := &s.Numbers[1]
+	counted := Zxid(0)
 	if received, _ := s.Event.(protocols.Received); f.Stage >= PersistingHistory && received.From == f.Leader {
 		if *attempt != f.Attempt {
-			*attempt, *lost = f.Attempt, 0
+			*attempt = f.Attempt
+			*lost = 0
 		}
 		if commit, ok := received.Message.(Commit); ok && n.Phase != Broadcast && *lost == 0 && commit.Epoch == f.Epoch {
 			*lost = uint64(commit.Zxid)
 		}
 		s.Event = mutant.ForgeReceived(s.Event, func(message *UpToDate) {
 			if *lost != 0 && message.Attempt == *attempt && message.Committed >= Zxid(*lost) {
-				counted, message.Committed = message.Committed, Zxid(*lost)-1
+				counted = message.Committed
+				message.Committed = Zxid(*lost) - 1
 			}
 		})
 	}

@@ -31,7 +31,9 @@ var grayFailureMutants = []protocols.Mutant{
 		Scenario: "zab-gray-failures", Seeds: 20,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
-			n.Candidacy, n.Leading.Probe, n.Leading.Progress = grayfailure.Candidacy{}, Probe{}, grayfailure.Watchdog{}
+			n.Candidacy = grayfailure.Candidacy{}
+			n.Leading.Probe = Probe{}
+			n.Leading.Progress = grayfailure.Watchdog{}
 		}),
 	},
 }

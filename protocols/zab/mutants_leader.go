@@ -196,7 +196,9 @@ func overflowCounter(n *Node, s mutant.Step) {
 	for i := range effects {
 		note, _ := effects[i].(protocols.Note)
 		if moved, ok := move(note.Value).(Transaction); ok {
-			note.Value, note.Slot, note.Term = moved, uint64(moved.Zxid), uint64(moved.Zxid.Epoch())
+			note.Value = moved
+			note.Slot = uint64(moved.Zxid)
+			note.Term = uint64(moved.Zxid.Epoch())
 			effects[i] = note
 		}
 	}

@@ -36,7 +36,8 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	if n.Halted {
 		return
 	}
-	accepted, current := n.AcceptedEpoch, n.CurrentEpoch
+	accepted := n.AcceptedEpoch
+	current := n.CurrentEpoch
 	switch e := event.(type) {
 	case protocols.Received:
 		n.receive(e.From, e.Message, out)
@@ -138,7 +139,8 @@ func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *pr
 // observer now. The link keeps the order of messages, so any other message shows that the leader or
 // the link is faulty. The node must then leave the leader, and reason says why.
 func (n *Node) expectsFromLeader(message leaderMessage) (ok bool, reason string) {
-	f, last := &n.Following, n.History.Last()
+	f := &n.Following
+	last := n.History.Last()
 	switch m := message.(type) {
 	case Diff:
 		return f.Stage == AwaitingSyncMode && m.Zxid == last, "unexpected DIFF"

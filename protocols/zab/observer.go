@@ -74,7 +74,8 @@ func (o *observer) Observe(s *steprule.Step) {
 		return
 	}
 	for len(o.acked) < len(n.Nodes) { // The node has learned of further peers.
-		o.acked, o.answered = append(o.acked, 0), append(o.answered, 0)
+		o.acked = append(o.acked, 0)
+		o.answered = append(o.answered, 0)
 	}
 	after := observedState{
 		acceptedEpoch: n.AcceptedEpoch, currentEpoch: n.CurrentEpoch, epoch: max(n.Leading.Epoch, n.Following.Epoch),
@@ -131,7 +132,8 @@ func (o *observer) checkMembers(s *steprule.Step, n *Node) {
 		o.restoredVersion = o.snapshotVersion
 	}
 	if isRestored || n.History.Last() < o.before.last {
-		o.loggedVersions, o.lastScanned = o.loggedVersions[:0], 0
+		o.loggedVersions = o.loggedVersions[:0]
+		o.lastScanned = 0
 	}
 	for _, entry := range n.History.Entries[n.History.countUpTo(o.lastScanned):] {
 		if _, ok := entry.Transaction.(Transaction).Command.(protocols.Reconfigure); ok {
@@ -139,13 +141,15 @@ func (o *observer) checkMembers(s *steprule.Step, n *Node) {
 		}
 	}
 	o.lastScanned = n.History.Last()
-	delivered, logged := o.restoredVersion, Zxid(0)
+	delivered := o.restoredVersion
+	logged := Zxid(0)
 	for _, logged = range o.loggedVersions {
 		if logged <= n.History.Committed() {
 			delivered = max(delivered, logged)
 		}
 	}
-	active, pending := n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version
+	active := n.ActiveConfig.Configuration.Version
+	pending := n.PendingConfig.Configuration.Version
 	steprule.Require(s, steprule.Membership, active >= delivered, "steprule.members.wrong", active, delivered)
 	steprule.Require(s, steprule.Membership, max(active, pending) == max(active, logged), "steprule.members.wrong", max(active, pending), logged)
 }
@@ -197,7 +201,8 @@ func checkRecovery(s *steprule.Step, n *Node) {
 	disk := &s.Boot.Disk
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)
-	last, isIntact := snapshot.Zxid, disk.DescribeDamage() == ""
+	last := snapshot.Zxid
+	isIntact := disk.DescribeDamage() == ""
 	for _, record := range disk.Log {
 		if transaction, ok := record.(Transaction); ok {
 			last = max(last, transaction.Zxid)
@@ -205,7 +210,8 @@ func checkRecovery(s *steprule.Step, n *Node) {
 	}
 	if previous, ok := steprule.PreviousNode[*Node](s); ok && !previous.Halted {
 		meta = Meta{AcceptedEpoch: previous.AcceptedEpoch, CurrentEpoch: previous.CurrentEpoch, Incarnation: previous.Incarnation, LastZxidBeforeDamage: previous.LastZxidBeforeDamage}
-		if last = previous.History.Last(); isIntact {
+		last = previous.History.Last()
+		if isIntact {
 			version := max(n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version)
 			expected := max(previous.ActiveConfig.Configuration.Version, previous.PendingConfig.Configuration.Version)
 			isInLog := expected <= last // A configuration that the node has only heard of in an election is not written.
@@ -239,7 +245,8 @@ func (o *observer) checkMessage(s *steprule.Step, n *Node, after *observedState)
 	b := &o.before
 	// A leader that hands over to itself may commit in one epoch and choose the next in the same step.
 	if n.Leading.Epoch != 0 && n.Leading.Epoch != o.epoch && !b.isLeading {
-		o.epoch, o.sentRound = n.Leading.Epoch, 0
+		o.epoch = n.Leading.Epoch
+		o.sentRound = 0
 		clear(o.acked)
 		clear(o.answered)
 	}
@@ -339,7 +346,8 @@ func (o *observer) checkReads(s *steprule.Step, n *Node, after *observedState) {
 	if !n.Options.LocalReads {
 		o.reads.OnRequested(s, &n.Sessions)
 	}
-	switch from, message := s.Received(); m := message.(type) {
+	from, message := s.Received()
+	switch m := message.(type) {
 	case ReadIndex:
 		o.reads.OnPeerRead(steprule.PeerRead{From: from, Number: m.Number})
 	case ReadIndexReply:

@@ -34,8 +34,10 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 		return "the disk was written by another protocol"
 	}
 	meta, _ := disk.Meta.(Meta)
-	n.AcceptedEpoch, n.CurrentEpoch = meta.AcceptedEpoch, meta.CurrentEpoch
-	n.Incarnation, n.LastZxidBeforeDamage = meta.Incarnation, meta.LastZxidBeforeDamage
+	n.AcceptedEpoch = meta.AcceptedEpoch
+	n.CurrentEpoch = meta.CurrentEpoch
+	n.Incarnation = meta.Incarnation
+	n.LastZxidBeforeDamage = meta.LastZxidBeforeDamage
 	n.SavedSnapshot, _ = disk.Snapshot.(Snapshot)
 	if disk.Salvaged {
 		n.inferEpochs(disk.Log)
@@ -97,19 +99,25 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 		return nil, 0
 	}
 	records = disk.Log
-	skip, afterGap := 0, false
+	skip := 0
+	afterGap := false
 	for i, record := range records {
-		switch transaction, _ := record.(Transaction); {
+		transaction, _ := record.(Transaction)
+		switch {
 		case record == nil:
 			afterGap = true
 		case transaction.Zxid <= n.SavedSnapshot.Base || afterGap && transaction.Zxid <= n.SavedSnapshot.Zxid:
 			if transaction.Zxid >= n.SavedSnapshot.Base {
-				n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce = transaction.Zxid, transaction.Nonce
+				n.SavedSnapshot.Base = transaction.Zxid
+				n.SavedSnapshot.BaseNonce = transaction.Nonce
 			}
-			skip, afterGap = i+1, false
+			skip = i + 1
+			afterGap = false
 		case afterGap && transaction.Zxid == n.SavedSnapshot.Zxid+1:
-			n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce = n.SavedSnapshot.Zxid, 0
-			skip, afterGap = i, false
+			n.SavedSnapshot.Base = n.SavedSnapshot.Zxid
+			n.SavedSnapshot.BaseNonce = 0
+			skip = i
+			afterGap = false
 		}
 	}
 	if skip > 0 {
@@ -125,7 +133,9 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 		n.DamagedTail.After = zxidOfRecord(records[hole-1])
 	}
 	if n.DamagedTail.After < n.SavedSnapshot.Zxid {
-		n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce, hole = n.SavedSnapshot.Zxid, 0, 0
+		n.SavedSnapshot.Base = n.SavedSnapshot.Zxid
+		n.SavedSnapshot.BaseNonce = 0
+		hole = 0
 	}
 	n.DamagedTail.From = max(disk.First, keepFrom) + uint64(hole)
 	return records[:hole], keepFrom
@@ -136,9 +146,11 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 // reason why the log is inconsistent, or "" on success.
 func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.Effects) string {
 	h := &n.History
-	h.First, h.Base = first, n.SavedSnapshot.Base
+	h.First = first
+	h.Base = n.SavedSnapshot.Base
 	n.Storage.FirstIndex = first
-	included, delivered := uint64(0), 0
+	included := uint64(0)
+	delivered := 0
 	h.Entries = make([]Entry, 0, len(records))
 	for _, record := range records {
 		transaction := record.(Transaction)

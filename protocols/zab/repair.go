@@ -245,7 +245,8 @@ const unknownZxid Zxid = math.MaxUint64
 // damagedLogEnd returns the highest zxid that the log may have held before it was damaged, or
 // unknownZxid.
 func (n *Node) damagedLogEnd() Zxid {
-	records, last := n.DamagedTail.Records, n.DamagedTail.After
+	records := n.DamagedTail.Records
+	last := n.DamagedTail.After
 	readable := len(records)
 	for readable > 0 && records[readable-1] == nil {
 		readable--

@@ -119,7 +119,8 @@ func (n *Node) closeConnection(position int, matches func(attempt uint64) bool, 
 	if matches(n.EarlyFollowers[position].Attempt) {
 		n.EarlyFollowers[position] = FollowerInfo{}
 	}
-	switch f := &n.Following; n.Role {
+	f := &n.Following
+	switch n.Role {
 	case FollowingLeader, ObservingLeader:
 		if n.Nodes[position] == f.Leader && f.Stage > PersistingIncarnation && matches(f.Attempt) {
 			f.Leader = 0 // The leader needs no Close.
@@ -285,10 +286,12 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 	if n.Role != LeadingFollowers || n.Phase != Broadcast || !n.isHandingOver() || leading.Committed != n.History.Last() {
 		return
 	}
-	why, successor := "the epoch's zxids are used up", n.Self
+	why := "the epoch's zxids are used up"
+	successor := n.Self
 	switch {
 	case !n.ActiveConfig.isVoter(n.Disks, n.Position):
-		why, successor = "the leader is no longer a member", n.bestSuccessor()
+		why = "the leader is no longer a member"
+		successor = n.bestSuccessor()
 	case leading.Successor != 0:
 		why = "an operator requested it"
 		if position, _ := n.positionOf(leading.Successor); n.canTakeOver(position) { // It may have failed or been removed since.
@@ -304,7 +307,8 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 	epoch := leading.Epoch
 	out.Note(protocols.Note{Kind: protocols.TransferringLeadership, Term: uint64(epoch), Slot: uint64(successor), Text: why})
 	for p := range leading.Learners {
-		switch l := &leading.Learners[p]; l.Stage {
+		l := &leading.Learners[p]
+		switch l.Stage {
 		case Serving:
 			out.Send(n.Nodes[p], HandOver{Epoch: epoch, Leader: successor})
 		case 0:

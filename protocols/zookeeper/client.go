@@ -101,7 +101,8 @@ func (c *Client) onResponse(now time.Duration, response *Response, out *protocol
 		return
 	}
 	if e.Writing {
-		if e.Writing = false; slices.ContainsFunc(response.Result.Parts, func(part tree.Result) bool { return IsConflict(part.Code) }) {
+		e.Writing = false
+		if slices.ContainsFunc(response.Result.Parts, func(part tree.Result) bool { return IsConflict(part.Code) }) {
 			e.Xid = 0
 			return
 		}
@@ -113,7 +114,8 @@ func (c *Client) onResponse(now time.Duration, response *Response, out *protocol
 	} else {
 		var write tree.Operation
 		var changes bool
-		if write, e.Result, changes = WriteOperation(e.Command, response.Result.Parts); changes {
+		write, e.Result, changes = WriteOperation(e.Command, response.Result.Parts)
+		if changes {
 			e.Xid, e.Writing = c.Session.Submit(now, write, false, out)
 			return
 		}

@@ -108,7 +108,8 @@ func parseSpec(text string) (s ServerSpec, ok bool) {
 	address, client, hasClient := strings.Cut(strings.TrimSpace(value), ";")
 	if at := strings.LastIndexByte(address, ':'); at >= 0 {
 		role := strings.ToLower(address[at+1:])
-		if s.Observer = role == "observer"; s.Observer || role == "participant" {
+		s.Observer = role == "observer"
+		if s.Observer || role == "participant" {
 			address = address[:at]
 		}
 	}
@@ -126,7 +127,9 @@ func parseSpec(text string) (s ServerSpec, ok bool) {
 			return s, false
 		}
 	}
-	s.ID, s.Address, s.Client = id, address, client
+	s.ID = id
+	s.Address = address
+	s.Client = client
 	return s, true
 }
 

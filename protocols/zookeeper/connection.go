@@ -96,7 +96,10 @@ func (s *Server) enqueueConnect(client protocols.NodeID, lastConnection uint64, 
 		Op: tree.CreateSession, Secret: connect.Secret, Timeout: connect.Timeout, Identities: connect.Identities,
 	}
 	if connect.Session > 0 {
-		operation.Op, operation.Session, operation.Password, operation.Attachment = tree.ReopenSession, connect.Session, connect.Password, lastConnection
+		operation.Op = tree.ReopenSession
+		operation.Session = connect.Session
+		operation.Password = connect.Password
+		operation.Attachment = lastConnection
 	}
 	s.Queue = append(s.Queue, tree.Entry{Operation: operation})
 }

@@ -278,7 +278,8 @@ func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Even
 	if request, ok := received.Message.(Request); ok && request.Operation.Op == tree.Multi {
 		xid, parts := request.Xid, request.Operation.Parts
 		for i := range parts {
-			if request.Xid = unanswered; i == len(parts)-1 {
+			request.Xid = unanswered
+			if i == len(parts)-1 {
 				request.Xid = xid
 			}
 			request.Operation.Parts = parts[i : i+1]
@@ -380,7 +381,8 @@ func delayEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	var result protocols.Effects
 	for _, effect := range *effects {
-		if result = append(result, effect); isEvent(effect, tree.Deleted) {
+		result = append(result, effect)
+		if isEvent(effect, tree.Deleted) {
 			result = append(result, effect)
 		}
 	}

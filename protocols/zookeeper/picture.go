@@ -39,7 +39,8 @@ const maxZnodeFacts = 2
 func znodeFacts(t *tree.Tree) (facts []display.Fact) {
 	ephemerals := map[string][]tree.Znode{}
 	for z := range t.Znodes() {
-		switch stat, _ := t.Stat(z.Path); {
+		stat, _ := t.Stat(z.Path)
+		switch {
 		case stat.EphemeralOwner > 0:
 			ephemerals[path.Dir(z.Path)] = append(ephemerals[path.Dir(z.Path)], z)
 		case z.Data == "" && z.Version > 0 && !strings.HasPrefix(z.Path, "/zookeeper/"):
@@ -81,7 +82,8 @@ func (*Server) DescribeMessage(message protocols.Message, f display.Formatter) i
 // label returns the short text that stands for this response to a ZooKeeper client in a diagram of
 // the cluster's messages.
 func (r Response) label(f display.Formatter) i18n.Message {
-	switch result := &r.Result; {
+	result := &r.Result
+	switch {
 	case result.Code != tree.OK:
 	case result.Op == tree.GetData && result.Data == "":
 		return i18n.New("display.zookeeper.read", "Writes", describeWrites(result.Stat.Version))
@@ -92,7 +94,9 @@ func (r Response) label(f display.Formatter) i18n.Message {
 		}
 		return i18n.Plain("children [" + display.List(names, func(name string) string { return name }) + "]")
 	}
-	r.Result.Path, r.Result.Data, r.Result.Parts = shortPath(r.Result.Path), f.Value(r.Result.Data), slices.Clone(r.Result.Parts)
+	r.Result.Path = shortPath(r.Result.Path)
+	r.Result.Data = f.Value(r.Result.Data)
+	r.Result.Parts = slices.Clone(r.Result.Parts)
 	for i := range r.Result.Parts {
 		r.Result.Parts[i].Data = f.Value(r.Result.Parts[i].Data)
 	}

@@ -23,7 +23,11 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	// and watches. Any of the three may crash.
 	p.Lab.CheckBounds = protocols.ParseSettings("clients=0 timers=3 crashes=1")
 	p.Lab.CheckModels = []protocols.CheckModel{{Name: "crashes", Bounds: "rules=on timers=2"}, {Name: "broken-connections", Bounds: "rules=on crashes=0 breaks=1"}}
-	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios, p.Lab.DeepCheckModels, p.Lab.Blackboard = nil, nil, nil, nil, nil
+	p.Lab.Mutants = nil
+	p.Lab.Variants = nil
+	p.Lab.Scenarios = nil
+	p.Lab.DeepCheckModels = nil
+	p.Lab.Blackboard = nil
 	if name == "zookeeper" { // The mutants' scenarios run the service on Zab.
 		p.Lab.Mutants = mutant.Of[mutantSet]()
 	}
@@ -42,49 +46,54 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	}
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), slices.Concat(invariants(), operationInvariants())...)
 	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverAwaited, TakeoverChosen, TakeoverRefused, TakeoverMissed, TakeoverDone, FileRead, ResizeRequested, CopyOffered)
-	p.Lab.SweepValues, p.Lab.SweepApplications, p.Lab.Guarantees = sweepValues(replicator), sweepApplications(), guarantees(replicator)
+	p.Lab.SweepValues = sweepValues(replicator)
+	p.Lab.SweepApplications = sweepApplications()
+	p.Lab.Guarantees = guarantees(replicator)
 	p.Lab.SweepRollouts, p.Lab.WantedVoters = sweepRollouts(replicator), wantedVoters
 	p.Lab.NeverGenerated = neverGenerated(replicator)
 	p.Lab.Messages = slices.Concat(replicator.Lab.Messages, messages())
 	p.Lab.Commands = tree.Commands()
 	p.Timeouts.Latencies = latencies(replicator)
-	p.New = func(config protocols.Config) (protocols.Node, error) {
-		options, err := parseOptions(config)
-		if err != nil {
-			return nil, err
-		}
-		if options.ReconfigEnabled && !replicator.SupportsReconfigure {
-			return nil, &protocols.ParameterError{Name: "reconfigure", Value: "yes", Must: "no, because " + replicator.Name + " cannot change its members"}
-		}
-		if options.Resizes && !replicator.SupportsReconfigure {
-			return nil, &protocols.ParameterError{Name: "resize", Value: "yes", Must: "no, because " + replicator.Name + " cannot change its members"}
-		}
-		if options.AddsServers && !replicator.SupportsNewNodes {
-			return nil, &protocols.ParameterError{Name: "addServers", Value: "yes", Must: "no, because " + replicator.Name + " works only with configured nodes"}
-		}
-		state, ok := config.Machine.(*tree.Tree)
-		if !ok {
-			return nil, fmt.Errorf("the state machine must be a *tree.Tree, not %T", config.Machine)
-		}
-		config.Parameters = maps.Clone(config.Parameters)
-		for _, parameter := range replicator.Parameters {
-			if parameter.Name == "reads" { // Only leader probes are read through the replicator, and they must reach the leader.
-				config.Parameters["reads"] = parameter.Default
-			}
-		}
-		if options.AddsServers {
-			config.Nodes = initialNodes(config, options.Specs)
-		}
-		config.Machine = &Replica{Tree: *state}
-		node, err := replicator.New(config)
-		if err != nil {
-			return nil, err
-		}
-		return &Server{
-			Self: config.Self, Servers: slices.Clone(config.Nodes), Members: slices.Clone(config.Voters()), Options: options, Replicator: node.(protocols.Replicator),
-		}, nil
-	}
+	p.New = func(config protocols.Config) (protocols.Node, error) { return newServer(config, replicator) }
 	return p
+}
+
+// newServer returns a server whose log the given protocol replicates.
+func newServer(config protocols.Config, replicator protocols.Protocol) (protocols.Node, error) {
+	options, err := parseOptions(config)
+	if err != nil {
+		return nil, err
+	}
+	if options.ReconfigEnabled && !replicator.SupportsReconfigure {
+		return nil, &protocols.ParameterError{Name: "reconfigure", Value: "yes", Must: "no, because " + replicator.Name + " cannot change its members"}
+	}
+	if options.Resizes && !replicator.SupportsReconfigure {
+		return nil, &protocols.ParameterError{Name: "resize", Value: "yes", Must: "no, because " + replicator.Name + " cannot change its members"}
+	}
+	if options.AddsServers && !replicator.SupportsNewNodes {
+		return nil, &protocols.ParameterError{Name: "addServers", Value: "yes", Must: "no, because " + replicator.Name + " works only with configured nodes"}
+	}
+	state, ok := config.Machine.(*tree.Tree)
+	if !ok {
+		return nil, fmt.Errorf("the state machine must be a *tree.Tree, not %T", config.Machine)
+	}
+	config.Parameters = maps.Clone(config.Parameters)
+	for _, parameter := range replicator.Parameters {
+		if parameter.Name == "reads" { // Only leader probes are read through the replicator, and they must reach the leader.
+			config.Parameters["reads"] = parameter.Default
+		}
+	}
+	if options.AddsServers {
+		config.Nodes = initialNodes(config, options.Specs)
+	}
+	config.Machine = &Replica{Tree: *state}
+	node, err := replicator.New(config)
+	if err != nil {
+		return nil, err
+	}
+	return &Server{
+		Self: config.Self, Servers: slices.Clone(config.Nodes), Members: slices.Clone(config.Voters()), Options: options, Replicator: node.(protocols.Replicator),
+	}, nil
 }
 
 // initialNodes returns the nodes that a server knows at its start if it can learn of others: itself, the
@@ -215,10 +224,12 @@ func parseOptions(config protocols.Config) (Options, error) {
 		r.Fail("servers", "a list such as server.1=host:2888:3888;2181,server.2=…")
 	}
 	offer := TakeoverOffer{AwaitsCopy: config.Parameters["copyAwaited"] == "yes"}
-	if offer.HasData = config.Parameters["copyZxid"] != ""; offer.HasData {
+	offer.HasData = config.Parameters["copyZxid"] != ""
+	if offer.HasData {
 		offer.Zxid = int64(r.Between("copyZxid", 0, math.MaxInt64))
 	}
-	if offer.States, ok = parseCopyStates(config.Parameters["copyStates"]); !ok {
+	offer.States, ok = parseCopyStates(config.Parameters["copyStates"])
+	if !ok {
 		r.Fail("copyStates", "a list such as 100000001:9f3c 100000002:51aa")
 	}
 	resizes := config.Parameters["resize"] == "yes"

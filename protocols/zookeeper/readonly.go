@@ -83,7 +83,8 @@ func (s *Server) connectReadOnly(now time.Duration, client protocols.NodeID, con
 // NotReadOnly.
 func (s *Server) processReadOnlyRequest(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
 	result := tree.Result{Op: request.Operation.Op}
-	switch op := request.Operation.Op; {
+	op := request.Operation.Op
+	switch {
 	case op == tree.Authenticate:
 		c.Identities, result.Code = tree.AddIdentities(c.Identities, request.Operation.Identities)
 	case op == tree.CloseSession:

@@ -264,7 +264,8 @@ func (s *Server) compareOwnAddress(out *protocols.Effects) {
 	if !s.Options.AddsServers {
 		return
 	}
-	if s.DifferingTicks++; s.DifferingTicks%differenceNoteTicks != differenceNoteTicks/10 {
+	s.DifferingTicks++
+	if s.DifferingTicks%differenceNoteTicks != differenceNoteTicks/10 {
 		return
 	}
 	text, _ := s.tree().Configuration()
@@ -304,7 +305,8 @@ func (s *Server) wantedConfig() []ServerSpec {
 	var next []ServerSpec
 	votes := func(id protocols.NodeID) bool { return slices.Contains(s.Members, id) }
 	for _, known := range s.Options.Specs {
-		if known.Observer = !votes(known.ID); text == "" || !known.Observer || s.Options.Resizes {
+		known.Observer = !votes(known.ID)
+		if text == "" || !known.Observer || s.Options.Resizes {
 			next = append(next, known)
 		}
 	}

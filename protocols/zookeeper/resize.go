@@ -82,16 +82,19 @@ func (s *Server) resize(now time.Duration, out *protocols.Effects) {
 	if !s.followsFile() {
 		return
 	}
-	if s.DifferingTicks++; slices.Equal(VotersOf(s.Options.Specs), s.Members) {
+	s.DifferingTicks++
+	if slices.Equal(VotersOf(s.Options.Specs), s.Members) {
 		s.DifferingTicks = 0
 	} else if s.DifferingTicks%differenceNoteTicks == differenceNoteTicks/10 {
 		out.Note(protocols.Note{Kind: VotersDiffer, Value: protocols.Reconfigure{Members: s.Members}})
 	}
-	if s.reportStaticConfig(out); s.Leader != s.Self {
+	s.reportStaticConfig(out)
+	if s.Leader != s.Self {
 		return
 	}
 	voters := s.agreedVoters()
-	if s.AgreedTicks++; voters == nil {
+	s.AgreedTicks++
+	if voters == nil {
 		s.AgreedTicks = 0
 	} else if s.AgreedTicks >= s.Options.ResizeTicks {
 		s.requestVoters(now, voters, out)

@@ -172,7 +172,9 @@ func (s *Session) connect(now time.Duration, out *protocols.Effects) {
 	s.Server = s.Servers[(uint64(s.Self)+s.ConnectCount)%uint64(len(s.Servers))]
 	s.ConnectCount++
 	s.Attempts++
-	s.LastHeard, s.LastSent, s.Connected = now, now, false
+	s.LastHeard = now
+	s.LastSent = now
+	s.Connected = false
 	out.Send(s.Server, ConnectRequest{
 		LastZxid: s.LastZxid, Timeout: s.Timeout, Session: s.ID, Password: s.Password,
 		Secret: s.secret(),
@@ -200,7 +202,9 @@ func (s *Session) reconnect(now time.Duration, out *protocols.Effects) []Session
 	if s.Attempts < len(s.Servers) {
 		s.connect(now, out)
 	} else {
-		s.Server, s.Connected, s.Attempts = 0, false, 0
+		s.Server = 0
+		s.Connected = false
+		s.Attempts = 0
 		s.scheduleTimer(now, out)
 	}
 	if !attached {
@@ -257,12 +261,17 @@ func (s *Session) receive(now time.Duration, message protocols.Message, out *pro
 func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *protocols.Effects) []SessionEvent {
 	if m.Session == 0 {
 		out.Note(protocols.Note{Kind: ExpiryLearned, Term: uint64(s.ID)})
-		s.ID, s.Password, s.Watches = 0, "", nil
+		s.ID = 0
+		s.Password = ""
+		s.Watches = nil
 		s.connect(now, out)
 		return []SessionEvent{SessionExpiry{}}
 	}
 	s.Attempts = 0
-	s.Connected, s.ID, s.Password, s.Timeout = true, m.Session, m.Password, m.Timeout
+	s.Connected = true
+	s.ID = m.Session
+	s.Password = m.Password
+	s.Timeout = m.Timeout
 	out.Note(protocols.Note{Kind: Connected, Term: uint64(s.ID), Slot: uint64(s.Timeout)})
 	if len(s.Watches) == 0 && s.RecursiveWatch == "" {
 		return nil
@@ -286,7 +295,8 @@ func (s *Session) noteResponse(request *Request, response *Response, out *protoc
 		saw.Text = request.Operation.Path
 	}
 	out.Note(saw)
-	switch op := &request.Operation; {
+	op := &request.Operation
+	switch {
 	case op.Op == SetWatches2 && s.RecursiveWatch != "":
 		out.Note(protocols.Note{Kind: RecursiveWatchSet, Term: uint64(s.ID), Text: s.RecursiveWatch})
 	case op.Op == tree.Create && op.Flags == tree.EphemeralSequential && response.Result.Code == tree.OK:

@@ -337,7 +337,8 @@ func (r *Replica) keep(outcomes tree.Outcomes, work tree.Work) {
 		return
 	}
 	if step.IsActive && len(r.Outcomes) > 0 { // Most steps apply only one batch.
-		if step.Work += work; step.Work > maxObservedWork {
+		step.Work += work
+		if step.Work > maxObservedWork {
 			step.IsUnobserved = true
 			r.onStateReplaced()
 			return
@@ -345,7 +346,10 @@ func (r *Replica) keep(outcomes tree.Outcomes, work tree.Work) {
 		for i := len(r.Outcomes); i < len(outcomes); i++ {
 			if _, isLocal := step.LocalSessions[outcomes[i].Session]; !isLocal {
 				result := &outcomes[i].Result
-				result.Data, result.ACL, result.Children, result.Parts = "", nil, nil, nil
+				result.Data = ""
+				result.ACL = nil
+				result.Children = nil
+				result.Parts = nil
 			}
 		}
 	}
@@ -375,7 +379,8 @@ const minReusedOutcomes = 16
 // operations. The caller must have delivered the results in the slice, and must not use the slice
 // afterwards.
 func (r *Replica) recycle(outcomes tree.Outcomes) {
-	if clear(outcomes); r.Outcomes == nil && cap(outcomes) >= minReusedOutcomes {
+	clear(outcomes)
+	if r.Outcomes == nil && cap(outcomes) >= minReusedOutcomes {
 		r.Outcomes = outcomes[:0]
 	}
 }

@@ -108,7 +108,8 @@ func (s *Server) decideOnCopy(out *protocols.Effects) {
 		s.awaitCopies(s.missingOffers(), out)
 		return
 	default:
-		switch chosen := s.chooseCopy(); chosen {
+		chosen := s.chooseCopy()
+		switch chosen {
 		case s.Self:
 			decision = TakeoverChosen
 		case 0:

@@ -137,7 +137,8 @@ func promisedID(secret string) int64 {
 // processRequestBeforeLogin handles a request on a connection whose session is only promised. An
 // Authenticate with an identity is the login, and anything but that or a ping ends the connection.
 func (s *Server) processRequestBeforeLogin(client protocols.NodeID, c *Connection, request Request, out *protocols.Effects) {
-	switch op := request.Operation.Op; {
+	op := request.Operation.Op
+	switch {
 	case op == tree.Authenticate && len(request.Operation.Identities) > 0:
 		c.Stage = KeepingPromise
 		c.Pending = append(c.Pending, PendingRequest{Request: request, Op: op})
@@ -174,7 +175,8 @@ func (s *Server) enqueuePromised(client protocols.NodeID, lastSeen uint64, out *
 // finishPromised is finishConnect for a session that was promised. Its client has a ConnectResponse
 // already, and so learns of a failure only when it connects again.
 func (s *Server) finishPromised(client protocols.NodeID, r *tree.Result, out *protocols.Effects) {
-	switch c := s.Connections[client]; {
+	c := s.Connections[client]
+	switch {
 	case r.Code == tree.SessionMoved:
 		s.enqueuePromised(client, r.Attachment, out)
 	case r.Session != c.promisedSession(): // The operation has failed.

@@ -149,7 +149,9 @@ func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effect
 		return
 	case a.Values == nil || a.Ballot < m.Ballot:
 		protocols.Assert(m.Ballot >= a.Promised, "an acceptor accepts nothing below the ballot that it has promised")
-		a.Promised, a.Ballot, a.Values = m.Ballot, m.Ballot, m.Values
+		a.Promised = m.Ballot
+		a.Ballot = m.Ballot
+		a.Values = m.Values
 		record := Accepted{Transaction: m.Transaction, Managers: a.Managers, Ballot: m.Ballot, Values: m.Values}
 		n.forceAcceptorRecord(a, record, reasonAccepted, out)
 	}
@@ -164,7 +166,8 @@ func (n *Node) forceAcceptorRecord(a *Acceptor, record protocols.Record, reason 
 	n.Force(&a.Outbox, a.Transaction, record, reason, out)
 	u := AcceptorWrite{Ballot: a.Promised, Mark: a.Mark}
 	if reason == reasonAccepted {
-		u.Ballot, u.Values = a.Ballot, a.Values
+		u.Ballot = a.Ballot
+		u.Values = a.Values
 	}
 	a.Forcing = append(a.Forcing, u)
 }
@@ -186,7 +189,8 @@ func (a *Acceptor) emitNotes(ballot Ballot, values []Value, out *protocols.Effec
 	for i, manager := range a.Managers {
 		note := protocols.Note{Kind: protocols.Promised, Term: uint64(ballot), Slot: instanceSlot(a.Transaction, manager)}
 		if values != nil {
-			note.Kind, note.Value = protocols.Accepted, values[i]
+			note.Kind = protocols.Accepted
+			note.Value = values[i]
 		}
 		out.Note(note)
 	}

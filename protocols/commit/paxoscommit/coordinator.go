@@ -110,10 +110,12 @@ func (n *Node) phase1a(l *Leader) Phase1a {
 	m := Phase1a{Transaction: l.Transaction, Managers: l.Managers, Ballot: l.Ballot}
 	if n.Coordinates(l.Transaction) {
 		watermark := n.watermark()
-		m.Watermark, m.AboveWatermark = watermark.Below, watermark.Above
+		m.Watermark = watermark.Below
+		m.AboveWatermark = watermark.Above
 		m.FirstSeq = n.FirstSeq
 	} else if p := n.Processes.Find(l.Transaction); p != nil {
-		m.Watermark, m.AboveWatermark = p.Watermark, p.AboveWatermark
+		m.Watermark = p.Watermark
+		m.AboveWatermark = p.AboveWatermark
 		m.FirstSeq = p.FirstSeq
 	}
 	return m

@@ -17,7 +17,8 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 	if len(n.Acceptors) > 0 {
 		d.Term = uint64(n.Acceptors[len(n.Acceptors)-1].Promised)
 		if len(n.Processes) == 0 && d.State.IsZero() {
-			d.Role, d.ContactRole = "acceptor", ""
+			d.Role = "acceptor"
+			d.ContactRole = ""
 		}
 	}
 	for i := range n.Processes {
@@ -30,7 +31,8 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 		}
 	}
 	for i := range n.Leaders {
-		switch l := &n.Leaders[i]; l.Phase {
+		l := &n.Leaders[i]
+		switch l.Phase {
 		case Performing: // An operation on the keys of one node needs no commit protocol.
 		case Executing:
 			txnmanager.DescribeCoordinator(&d, l.Decision, "executing", "")

@@ -292,7 +292,9 @@ func readDurableState(disk protocols.Disk, id resource.ID) (a Acceptor, lastLed 
 			}
 		case Accepted:
 			if r.Transaction == id {
-				a.Promised, a.Ballot, a.Values = max(a.Promised, r.Ballot), r.Ballot, r.Values
+				a.Promised = max(a.Promised, r.Ballot)
+				a.Ballot = r.Ballot
+				a.Values = r.Values
 			}
 		}
 	}

@@ -27,12 +27,16 @@ var mutants = []protocols.Mutant{
 // ignoreAcceptedValues is a planted bug that makes a leader ignore the accepted values that the
 // acceptors report in phase 1, so that it always proposes to abort.
 func ignoreAcceptedValues(n *Node, s mutant.Step) {
-	s.Event = mutant.ForgeReceived(s.Event, func(promise *Phase1b) { promise.Accepted, promise.Values = 0, nil })
+	s.Event = mutant.ForgeReceived(s.Event, func(promise *Phase1b) {
+		promise.Accepted = 0
+		promise.Values = nil
+	})
 	s.Run()
 	// The leader also ignores the values that its own node has accepted.
 	for i := range n.Leaders {
 		if l := &n.Leaders[i]; l.Phase == Promising {
-			l.Values, l.MaxAccepted = nil, 0
+			l.Values = nil
+			l.MaxAccepted = 0
 		}
 	}
 }

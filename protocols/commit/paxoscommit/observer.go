@@ -50,7 +50,8 @@ func (o *observer) Observe(s *steprule.Step) {
 		}
 	}
 	known := len(o.acceptances)
-	switch from, message := s.Received(); m := message.(type) {
+	from, message := s.Received()
+	switch m := message.(type) {
 	case Phase1a:
 		o.acceptors.CheckMessage(s, m.Transaction, m.Ballot)
 	case Phase2a:

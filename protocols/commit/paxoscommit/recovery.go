@@ -60,7 +60,9 @@ func (n *Node) startBallot(l *Leader, out *protocols.Effects) {
 	if p != nil {
 		highest = max(highest, p.Ballot)
 	}
-	l.Ballot, l.MaxAccepted, l.Values = highest.After(n.Self), 0, nil
+	l.Ballot = highest.After(n.Self)
+	l.MaxAccepted = 0
+	l.Values = nil
 	l.HasRival = false
 	out.Note(protocols.Note{Kind: Recovering, Term: uint64(l.Ballot), Slot: uint64(l.Transaction)})
 	if p == nil || p.State != StatePrepared {
@@ -97,7 +99,8 @@ func (l *Leader) isRejected() bool { return l.MaxPreempting > l.Ballot }
 
 // onNack handles an acceptor's rejection of this leader's ballot.
 func (n *Node) onNack(from protocols.NodeID, m Nack, out *protocols.Effects) {
-	l, p := n.Leaders.Find(m.Transaction), n.Processes.Find(m.Transaction)
+	l := n.Leaders.Find(m.Transaction)
+	p := n.Processes.Find(m.Transaction)
 	if l == nil && p != nil {
 		// The rejection that ended the ballot need not have named the highest rival. Each
 		// rival that the node overlooks costs it a whole timeout.
@@ -153,7 +156,8 @@ func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effect
 	}
 	l.Responders = append(l.Responders, from)
 	if m.Values != nil && (l.Values == nil || m.Accepted > l.MaxAccepted) {
-		l.MaxAccepted, l.Values = m.Accepted, m.Values
+		l.MaxAccepted = m.Accepted
+		l.Values = m.Values
 	}
 	if len(l.Responders) < n.Settings.quorum() {
 		n.yieldIfRejected(l, out)
@@ -246,7 +250,8 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 	for _, p := range checkpoint.Processes {
 		n.Processes.Add(p)
 	}
-	n.Acceptors, n.Floors = slices.Clone(checkpoint.Acceptors), slices.Clone(checkpoint.Floors)
+	n.Acceptors = slices.Clone(checkpoint.Acceptors)
+	n.Floors = slices.Clone(checkpoint.Floors)
 	for _, record := range found.Records {
 		n.replay(record, out)
 	}
@@ -287,7 +292,9 @@ func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 		}
 	case Accepted:
 		if a := n.acceptorFor(r.Transaction, r.Managers, out); a != nil {
-			a.Promised, a.Ballot, a.Values = max(a.Promised, r.Ballot), r.Ballot, r.Values
+			a.Promised = max(a.Promised, r.Ballot)
+			a.Ballot = r.Ballot
+			a.Values = r.Values
 		}
 	case Forgotten:
 		if a := n.Acceptors.Find(r.Transaction); a != nil {
@@ -318,13 +325,17 @@ func (n *Node) Checkpoint() protocols.Record {
 		// A decision that is still being forced stays in the log, and is replayed over the
 		// snapshot.
 		if p.State != txnmanager.Working && len(p.Managers) > 0 {
-			p.ParticipantState, p.AcceptedBy = p.WithoutVolatile(), nil
+			p.ParticipantState = p.WithoutVolatile()
+			p.AcceptedBy = nil
 			checkpoint.Processes = append(checkpoint.Processes, p)
 		}
 	}
 	for _, a := range n.Acceptors {
 		if a.Promised > 0 || a.Values != nil {
-			a.Proposals, a.FinishedAt, a.Outbox, a.Forcing = nil, nil, txnmanager.Outbox{}, nil
+			a.Proposals = nil
+			a.FinishedAt = nil
+			a.Outbox = txnmanager.Outbox{}
+			a.Forcing = nil
 			checkpoint.Acceptors = append(checkpoint.Acceptors, a)
 		}
 	}

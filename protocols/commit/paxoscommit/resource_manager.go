@@ -31,9 +31,12 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	if p == nil {
 		return
 	}
-	p.Task, p.Managers = txnmanager.TaskVote, m.Managers
+	p.Task = txnmanager.TaskVote
+	p.Managers = m.Managers
 	p.Quorum = m.Quorum
-	p.Watermark, p.AboveWatermark, p.FirstSeq = m.Watermark, m.AboveWatermark, m.FirstSeq
+	p.Watermark = m.Watermark
+	p.AboveWatermark = m.AboveWatermark
+	p.FirstSeq = m.FirstSeq
 	n.participant().Execute(m.Request, out)
 }
 
@@ -70,7 +73,8 @@ func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message {
 // at once. For a YES it first writes and fsyncs the prepared record; the vote goes to the acceptors
 // when that is durable. It implements txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
-	switch l := n.Leaders.Find(p.Transaction); {
+	l := n.Leaders.Find(p.Transaction)
+	switch {
 	case answer.Vote == resource.ReadOnly:
 		n.participant().FinishReadOnly(p.Task, answer, out)
 	case l != nil && l.Ballot > 0:
@@ -92,7 +96,8 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 // acceptor. Refuse implements txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	p := n.Processes.Find(id)
-	first, votes := p != nil, task == txnmanager.TaskVote
+	first := p != nil
+	votes := task == txnmanager.TaskVote
 	if onlyReads := first && !slices.Contains(p.Managers, n.Self); votes && n.Settings.Faults > 0 && !onlyReads {
 		no := Vote{Transaction: id, Vote: resource.No, Answer: answer, Forced: true}
 		n.participant().AbortDurably(id, id.Coordinator(), no, out).VotingNo = first // The vote is noted when it is durable.
@@ -229,7 +234,8 @@ func (n *Node) onResolvedForced(p *Process, out *protocols.Effects) {
 // applyDecision commits or aborts the transaction in the store, and sends the messages that waited for
 // the decision.
 func (n *Node) applyDecision(p *Process, decision resource.Decision, out *protocols.Effects) {
-	id, pending := p.Transaction, p.Outbox
+	id := p.Transaction
+	pending := p.Outbox
 	n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
 	n.Store.Resolve(id, decision)
 	n.NoteOutcome(id, decision, out)
@@ -253,7 +259,8 @@ type Closed struct {
 // record or by a late Prepare, it would lead a ballot among acceptors that have forgotten the decision.
 // Only a commit is known to be on disk. An abort need not be, and a watermark is saved only by a snapshot.
 func (n *Node) onAskFinished(from protocols.NodeID, m AskFinished, out *protocols.Effects) {
-	id, answer := m.Transaction, Finished(m)
+	id := m.Transaction
+	answer := Finished(m)
 	if n.Processes.Find(id) != nil || n.Leaders.Find(id) != nil {
 		return
 	}

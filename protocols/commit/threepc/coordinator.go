@@ -188,7 +188,8 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	if m.Vote == resource.No || m.Answer.Results != nil { // Otherwise keep the results from Executed.
 		l.ClientRequest.RecordAnswer(from, m.Answer)
 	}
-	switch progress := l.ProgressAfter(txnmanager.Response(m)); {
+	progress := l.ProgressAfter(txnmanager.Response(m))
+	switch {
 	case progress == txnmanager.KeepWaiting:
 	case progress == txnmanager.MustAbort:
 		n.decide(l, resource.Abort, out)
@@ -199,7 +200,8 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
 	default:
 		protocols.Assert(len(l.Unanswered) == 0 && m.Vote != resource.No, "a coordinator precommits only after all votes")
-		l.Target, l.Group = Precommitted, l.Cohort
+		l.Target = Precommitted
+		l.Group = l.Cohort
 		n.enterPhase(l, Predeciding, l.Cohort, out)
 	}
 }

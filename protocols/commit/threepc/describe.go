@@ -24,7 +24,8 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 		}
 	}
 	for i := range n.Leaders {
-		switch l := &n.Leaders[i]; l.Phase {
+		l := &n.Leaders[i]
+		switch l.Phase {
 		case Performing: // An operation on the keys of one node needs no commit protocol.
 		case Voting:
 			txnmanager.DescribeCoordinator(&d, l.Decision, "collecting votes", display.Undecided)

@@ -184,7 +184,8 @@ func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Me
 	if state.IsDecided() {
 		return txnmanager.CheckResolved(disk, id, state.Decision())
 	}
-	switch votedYes, reached, _ := readDurableState(disk, id, state); {
+	votedYes, reached, _ := readDurableState(disk, id, state)
+	switch {
 	case !votedYes:
 		return i18n.New("commit.missing.prepared", "Transaction", id)
 	case reached || state == Waiting:
@@ -205,7 +206,9 @@ func readDurableState(disk protocols.Disk, id resource.ID, state State) (votedYe
 	checkpoint, _ := snapshot.OwnCheckpoint().(Checkpoint)
 	for i := range checkpoint.Processes {
 		if p := &checkpoint.Processes[i]; p.Transaction == id {
-			votedYes, reached, lastElected = true, p.State == state, p.LastElected
+			votedYes = true
+			reached = p.State == state
+			lastElected = p.LastElected
 		}
 	}
 	for _, record := range disk.Log {
@@ -214,7 +217,8 @@ func readDurableState(disk protocols.Disk, id resource.ID, state State) (votedYe
 			votedYes = votedYes || r.Transaction == id && r.NoWrites
 		case StateChange:
 			if r.Transaction == id {
-				reached, lastElected = reached || r.State == state, max(lastElected, r.LastElected)
+				reached = reached || r.State == state
+				lastElected = max(lastElected, r.LastElected)
 			}
 		}
 	}

@@ -50,7 +50,8 @@ func obeyDeposed(n *Node, s mutant.Step) {
 	order, _ := mutant.ReceivedMessage[PreCommit](s.Event)
 	elected := Ballot(0)
 	if p := n.Processes.Find(order.Transaction); p != nil && order.Ballot < p.LastElected {
-		elected, p.LastElected = p.LastElected, order.Ballot
+		elected = p.LastElected
+		p.LastElected = order.Ballot
 	}
 	s.Run()
 	if p := n.Processes.Find(order.Transaction); p != nil {

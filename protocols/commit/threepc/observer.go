@@ -38,7 +38,8 @@ func (o *observer) Observe(s *steprule.Step) {
 		l := &n.Leaders[i]
 		state := txnmanager.BallotState{Transaction: l.Transaction, Ballot: l.Ballot, Awaited: len(l.Unanswered)}
 		if l.Phase == Predeciding {
-			state.Accepted, state.Value = l.Ballot, l.Target
+			state.Accepted = l.Ballot
+			state.Value = l.Target
 		}
 		o.leaders.Add(state)
 	}
@@ -48,7 +49,8 @@ func (o *observer) Observe(s *steprule.Step) {
 	if isE3PC {
 		checkSentBallots(s)
 	}
-	switch _, message := s.Received(); m := message.(type) {
+	_, message := s.Received()
+	switch m := message.(type) {
 	case PreCommit:
 		o.processes.CheckMessage(s, m.Transaction, m.Ballot)
 	case PreAbort:

@@ -27,7 +27,8 @@ func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Ef
 	if p == nil {
 		return
 	}
-	p.Task, p.Cohort = txnmanager.TaskVote, m.Cohort
+	p.Task = txnmanager.TaskVote
+	p.Cohort = m.Cohort
 	if _, executed := n.Store.Branches[m.Request.Transaction]; len(m.Request.Commands) == 0 && !executed {
 		n.voteYes(p, true, out)
 		return
@@ -84,7 +85,10 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.An
 func (n *Node) voteYes(p *Process, noWrites bool, out *protocols.Effects) {
 	protocols.Assert(p.State == Working, "a process votes once")
 	id := p.Transaction
-	p.State, p.NoWrites, p.LastElected, p.Up = Waiting, noWrites, firstBallot(id), p.Cohort
+	p.State = Waiting
+	p.NoWrites = noWrites
+	p.LastElected = firstBallot(id)
+	p.Up = p.Cohort
 	n.ResetTimeout(p, out)
 	var record protocols.Record = Joined{Transaction: id, Cohort: p.Cohort, NoWrites: noWrites}
 	if !noWrites {
@@ -144,7 +148,9 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	}
 	if isNew {
 		protocols.Assert(ballot >= p.LastElected, "a process obeys no leader below the ballot that it has joined")
-		p.LastElected, p.LastAttempt, p.State = ballot, ballot, target
+		p.LastElected = ballot
+		p.LastAttempt = ballot
+		p.State = target
 		if up != nil {
 			p.Up = up
 		}
@@ -228,7 +234,8 @@ func (n *Node) onDecisionWithoutProcess(from protocols.NodeID, id resource.ID, d
 	}
 	if !finished && decision == resource.Abort {
 		n.Store.Resolve(id, resource.Abort)
-		known, finished = resource.Abort, true
+		known = resource.Abort
+		finished = true
 	}
 	if needsDone && finished {
 		n.Send(from, Done{Transaction: id, Decision: known}, out)

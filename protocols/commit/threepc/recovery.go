@@ -117,7 +117,10 @@ func (n *Node) replay(record protocols.Record) {
 		})
 	case StateChange:
 		if p := n.Processes.Find(r.Transaction); p != nil {
-			p.State, p.LastElected, p.LastAttempt, p.Up = r.State, r.LastElected, r.LastAttempt, r.Up
+			p.State = r.State
+			p.LastElected = r.LastElected
+			p.LastAttempt = r.LastAttempt
+			p.Up = r.Up
 		}
 	case End:
 		n.Leaders.Remove(r.Transaction)

@@ -80,7 +80,10 @@ func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 		l = n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: p.Transaction}, Cohort: p.Cohort})
 	}
 	l.Backoff = p.Backoff
-	l.Ballot, l.Reports, l.InTarget, l.Group = ballot, nil, nil, nil
+	l.Ballot = ballot
+	l.Reports = nil
+	l.InTarget = nil
+	l.Group = nil
 	n.enterPhase(l, Polling, l.Cohort, out)
 }
 
@@ -294,10 +297,12 @@ func (n *Node) chooseLatestAttempt(l *Leader) State {
 	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
 		return ""
 	}
-	latest, target := Ballot(0), Preaborted
+	latest := Ballot(0)
+	target := Preaborted
 	for _, received := range l.Reports {
 		if r := &received.Report; r.LastAttempt > latest {
-			latest, target = r.LastAttempt, r.State
+			latest = r.LastAttempt
+			target = r.State
 		}
 	}
 	return target

@@ -202,7 +202,8 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 // commits otherwise. If all participants only read, the client gets its reply without a decision
 // being logged or sent.
 func (n *Node) countVotes(t *Transaction, out *protocols.Effects) {
-	yes, no := 0, 0
+	yes := 0
+	no := 0
 	for i := range t.Participants {
 		switch t.Participants[i].Vote {
 		case "":
@@ -259,12 +260,14 @@ func (s *Settings) mustLog(decision resource.Decision) bool {
 // otherwise find only the list of participants, and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	protocols.Assert(t.Decision == resource.Undecided, "a coordinator's decision never changes")
-	t.Decision, t.Stage = decision, StageDeciding
+	t.Decision = decision
+	t.Stage = StageDeciding
 	var recipients []protocols.NodeID
 	for i := range t.Participants {
 		p := &t.Participants[i]
 		protocols.Assert(decision == resource.Abort || p.Vote == resource.Yes || p.Vote == resource.ReadOnly, "a transaction commits only if all participants have agreed")
-		if p.NeedsDecision = n.needsDecision(p); p.NeedsDecision {
+		p.NeedsDecision = n.needsDecision(p)
+		if p.NeedsDecision {
 			recipients = append(recipients, p.Node)
 		}
 	}
@@ -276,7 +279,9 @@ func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols
 	record := Decision{Transaction: t.ID, Decision: decision, Recipients: recipients}
 	if decision == resource.Commit {
 		e := &t.ClientRequest
-		record.Client, record.Request, record.Result = e.Client, e.Request, e.Result()
+		record.Client = e.Client
+		record.Request = e.Request
+		record.Result = e.Result()
 	}
 	n.Journal.Force(record, t.ID, reasonDecision, out)
 }
@@ -395,7 +400,8 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 
 // onRetryTimer repeats the unanswered messages of a transaction's current stage.
 func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
-	switch t := n.Transactions.Find(id); {
+	t := n.Transactions.Find(id)
+	switch {
 	case t == nil || t.Stage == StageDeciding || t.Stage == StageCollecting:
 	case t.Stage == StagePerforming && n.AllowResend(n, id, &t.ClientRequest, t.ClientRequest.Parts[0].Node, now, out):
 		n.sendPerform(t, out)

@@ -22,7 +22,8 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 		d.Transaction = display.VotedYes
 	}
 	for i := range n.Transactions {
-		switch t := &n.Transactions[i]; t.Stage {
+		t := &n.Transactions[i]
+		switch t.Stage {
 		case StagePerforming: // An operation on the keys of one node needs no commit protocol.
 		case StageVoting:
 			txnmanager.DescribeCoordinator(&d, t.Decision, "collecting votes", display.Undecided)

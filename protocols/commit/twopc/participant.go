@@ -132,7 +132,8 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 		return
 	}
 	outcome := n.execute(from, m, &m.Request, out)
-	switch response := txnmanager.NewResponse(id, outcome); {
+	response := txnmanager.NewResponse(id, outcome)
+	switch {
 	case outcome.Wait:
 	case outcome.Vote == resource.No:
 		n.voteNo(from, id, response.Answer, out)

@@ -134,7 +134,8 @@ func (n *Node) onDoubtTimeout(id resource.ID, out *protocols.Effects) {
 // onInquire answers a participant in doubt. The coordinator sends its decision, or the presumed one
 // if it does not know the transaction. It stays silent while it has not decided.
 func (n *Node) onInquire(from protocols.NodeID, m Inquire, out *protocols.Effects) {
-	switch t := n.Transactions.Find(m.Transaction); {
+	t := n.Transactions.Find(m.Transaction)
+	switch {
 	case !n.Coordinates(m.Transaction):
 		if !m.Watermark.Covers(m.Transaction.Seq()) { // Otherwise this node would forget the answer.
 			n.advanceWatermark(m.Transaction.Coordinator(), m.Watermark)

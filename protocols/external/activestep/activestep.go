@@ -37,7 +37,8 @@ func (a *Set) Run(node protocols.NodeID, now time.Duration, f func()) {
 	s := &step{node: node, now: now}
 	first := uint(now/time.Microsecond) + uint(node) // Workers rarely begin at the same slot.
 	for i := range uint(len(a.slots)) {
-		if s.slot = &a.slots[(first+i)%uint(len(a.slots))].step; s.slot.CompareAndSwap(nil, s) {
+		s.slot = &a.slots[(first+i)%uint(len(a.slots))].step
+		if s.slot.CompareAndSwap(nil, s) {
 			s.run(f)
 			return
 		}

@@ -85,7 +85,8 @@ func (e *Env) transferLeadership(request protocols.Requested, to protocols.NodeI
 func (e *Env) retryReads() {
 	for i := range e.node.Pending {
 		if p := &e.node.Pending[i]; p.ReadID != "" && !p.IsConfirmed && p.Ticks < retryTicks*retriesMax {
-			if p.Ticks++; p.Ticks%retryTicks == 0 {
+			p.Ticks++
+			if p.Ticks%retryTicks == 0 {
 				e.server.(ReadIndexer).ReadIndex([]byte(p.ReadID))
 			}
 		}

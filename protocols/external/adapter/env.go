@@ -140,7 +140,10 @@ func (e *Env) step(n *node, now time.Duration, event protocols.Event, out *proto
 
 // handle is the body of step.
 func (e *Env) handle(n *node, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	e.node, e.now, e.out, e.draws = n, now, out, 0
+	e.node = n
+	e.now = now
+	e.out = out
+	e.draws = 0
 	switch event := event.(type) {
 	case protocols.Recovered:
 		e.start(event.Disk)

@@ -109,7 +109,8 @@ type traversal struct {
 
 // hash returns the hash of v.
 func (t *traversal) hash(v reflect.Value) uint64 {
-	switch kind := v.Kind(); {
+	kind := v.Kind()
+	switch {
 	case kind != reflect.Pointer && kind != reflect.Map && kind != reflect.Slice:
 		return t.hashParts(v)
 	case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
@@ -177,7 +178,8 @@ func (h *memoryHasher) sortedEntries(m reflect.Value) []mapEntry {
 
 // hashKey returns a hash of a map's key that follows at most one pointer.
 func (h *memoryHasher) hashKey(v reflect.Value, followsPointer bool) (sum uint64) {
-	switch kind := v.Kind(); {
+	kind := v.Kind()
+	switch {
 	case kind == reflect.Pointer && followsPointer && !v.IsNil() && !slices.Contains(sharedTypes, v.Type()):
 		return h.hashKey(v.Elem(), false)
 	case kind == reflect.Interface && !v.IsNil():
@@ -236,7 +238,9 @@ func mix(sum, value uint64) uint64 {
 func (h *memoryHasher) firstDifference(first, second Server) string {
 	var ancestorsA, ancestorsB []reference
 	differs := func(a, b reflect.Value) bool { return h.hashBelow(a, ancestorsA) != h.hashBelow(b, ancestorsB) }
-	a, b, path := reflect.ValueOf(first), reflect.ValueOf(second), "Server"
+	a := reflect.ValueOf(first)
+	b := reflect.ValueOf(second)
+	path := "Server"
 	if !differs(a, b) {
 		return ""
 	}
@@ -247,7 +251,10 @@ func (h *memoryHasher) firstDifference(first, second Server) string {
 			if slices.Contains(ancestorsA, targetA) || slices.Contains(ancestorsB, targetB) {
 				return path
 			}
-			a, b, ancestorsA, ancestorsB = a.Elem(), b.Elem(), append(ancestorsA, targetA), append(ancestorsB, targetB)
+			a = a.Elem()
+			b = b.Elem()
+			ancestorsA = append(ancestorsA, targetA)
+			ancestorsB = append(ancestorsB, targetB)
 		case reflect.Interface:
 			a, b = a.Elem(), b.Elem()
 		case reflect.Struct:

@@ -207,7 +207,8 @@ func (o *origin) newCheckedEnv() (env *Env, err error) {
 			err = fmt.Errorf("adapter: NewServer panics: %v", r)
 		}
 	}()
-	if env = o.newEnv(); env.server == nil {
+	env = o.newEnv()
+	if env.server == nil {
 		return nil, errors.New("adapter: NewServer returns nil")
 	}
 	server := reflect.TypeOf(env.server)

@@ -55,7 +55,8 @@ func (i *input) takeEnv() *Env {
 	}
 	r, path := i.origin.newReplay(), i.path()
 	for at, recorded := range path {
-		if r.step(recorded); !slices.EqualFunc(r.output, recorded.output, isSameEffect) {
+		r.step(recorded)
+		if !slices.EqualFunc(r.output, recorded.output, isSameEffect) {
 			panic(explainNondeterminism(path[:at+1], r.output))
 		}
 	}

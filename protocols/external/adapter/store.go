@@ -95,7 +95,9 @@ func (e *Env) Restore(data []byte) {
 func (e *Env) SetVoters(voters []protocols.NodeID) {
 	e.mustBeInStep()
 	applied := &e.node.Applied
-	applied.Voters, applied.VotersIndex, applied.IsChangingVoters = slices.Sorted(slices.Values(voters)), applied.Index, false
+	applied.Voters = slices.Sorted(slices.Values(voters))
+	applied.VotersIndex = applied.Index
+	applied.IsChangingVoters = false
 	e.reportVoters()
 }
 
@@ -114,7 +116,9 @@ func (e *Env) reportVoters() {
 func (e *Env) SetRole(role string, term uint64) {
 	e.mustBeInStep()
 	if n := e.node; role != n.Role || term != n.Term {
-		n.Role, n.Term, n.IsEstablished = role, term, false
+		n.Role = role
+		n.Term = term
+		n.IsEstablished = false
 		e.output().Note(protocols.Note{Kind: protocols.Role, Term: term, Text: role})
 		e.reportEstablishedLeader()
 	}
@@ -138,7 +142,8 @@ func (e *Env) SetLog(first uint64, entries []LogEntry, commit uint64) {
 	}
 	next := nodestate.Log{Snapshot: first - 1, Entries: make([]nodestate.Entry, len(entries)), Commit: commit}
 	for i, entry := range entries {
-		if next.Entries[i].Term = entry.Term; len(entry.Request) > 0 {
+		next.Entries[i].Term = entry.Term
+		if len(entry.Request) > 0 {
 			next.Entries[i].Value = loggedRequest(entry.Request)
 		}
 	}

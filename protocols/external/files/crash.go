@@ -104,7 +104,8 @@ func (w *partialWriteback) applyWrite(c change) {
 		losesSectors = true
 		file.extend(end) // The new size has reached the disk, so lost sectors read as zeros.
 	case 2:
-		if keptEnd = c.offset + int64(w.random(len(c.data))); keptEnd < int64(len(file.data)) {
+		keptEnd = c.offset + int64(w.random(len(c.data)))
+		if keptEnd < int64(len(file.data)) {
 			keptEnd -= keptEnd % SectorSize // Only an append can end within a sector.
 		}
 	}

@@ -120,7 +120,8 @@ func (f *File) lookUp(name string) (at entry, number uint64, code errno.Code) {
 
 // find is like lookUp, but fails if no file has the name.
 func (f *File) find(name string) (at entry, number uint64, code errno.Code) {
-	if at, number, code = f.lookUp(name); code == errno.Success && number == 0 {
+	at, number, code = f.lookUp(name)
+	if code == errno.Success && number == 0 {
 		code = errno.NoEntry
 	}
 	return at, number, code
@@ -155,7 +156,8 @@ func (f *File) Open(name string, flags OpenFlags) (*File, errno.Code) {
 		return nil, errno.Exists
 	}
 	opened := &File{f.fs, number, path.Join(f.path, name)}
-	switch isDirectory := opened.node().entries != nil; {
+	isDirectory := opened.node().entries != nil
+	switch {
 	case isDirectory && (flags.Write || flags.Create || flags.Truncate):
 		return nil, errno.IsDirectory
 	case !isDirectory && flags.Directory:
@@ -169,7 +171,8 @@ func (f *File) Open(name string, flags OpenFlags) (*File, errno.Code) {
 
 // Close releases a file that Open returned. It makes nothing durable.
 func (f *File) Close() {
-	if f.fs.openCounts[f.inode]--; f.fs.openCounts[f.inode] == 0 {
+	f.fs.openCounts[f.inode]--
+	if f.fs.openCounts[f.inode] == 0 {
 		delete(f.fs.openCounts, f.inode)
 	}
 }
@@ -272,7 +275,8 @@ func (f *File) Remove(name string, isDirectory bool) errno.Code {
 // checkRemovable says whether the inode at an entry may be deleted or replaced by a call that
 // expects a directory or a file.
 func (fs *FS) checkRemovable(at entry, number uint64, isDirectory bool) errno.Code {
-	switch entries := fs.visible[number].entries; {
+	entries := fs.visible[number].entries
+	switch {
 	case entries != nil && !isDirectory:
 		return errno.IsDirectory
 	case entries == nil && isDirectory:
@@ -301,7 +305,8 @@ func (f *File) Rename(name string, target *File, newName string) errno.Code {
 	case f.fs.visible.reachable(number)[to.directory]:
 		return errno.Invalid // A directory cannot move into itself.
 	case replaced != 0:
-		if code = f.fs.checkRemovable(to, replaced, f.fs.visible[number].entries != nil); code != errno.Success {
+		code = f.fs.checkRemovable(to, replaced, f.fs.visible[number].entries != nil)
+		if code != errno.Success {
 			return code
 		}
 	}

@@ -34,13 +34,15 @@ type change struct {
 
 // apply performs a change on one version of the file system.
 func (version inodes) apply(c change) {
-	switch node := version[c.inode]; c.kind {
+	node := version[c.inode]
+	switch c.kind {
 	case write:
 		node.extend(c.offset + int64(len(c.data)))
 		copy(node.data[c.offset:], c.data)
 	case resize:
 		node.extend(c.offset)
-		if node.data = node.data[:c.offset]; len(node.data) < cap(node.data)/4 { // Only the length counts against Capacity.
+		node.data = node.data[:c.offset]
+		if len(node.data) < cap(node.data)/4 { // Only the length counts against Capacity.
 			node.data = append([]byte(nil), node.data...)
 		}
 	case rename:
@@ -67,7 +69,8 @@ func (fs *FS) record(c change) {
 	fs.visible.apply(c)
 	fs.usedBytes += int64(len(node.data))
 	fs.unsynced = append(fs.unsynced, c)
-	if fs.unsyncedBytes += len(c.data); fs.unsyncedBytes > maxUnsyncedBytes {
+	fs.unsyncedBytes += len(c.data)
+	if fs.unsyncedBytes > maxUnsyncedBytes {
 		for _, c := range fs.unsynced {
 			fs.durable.apply(c)
 		}
@@ -117,7 +120,8 @@ func (fs *FS) FinishSyncs(mark uint64, result errno.Code) {
 			if !covered[c.number] || result != errno.Success && c.kind != write {
 				return false
 			}
-			if fs.unsyncedBytes -= len(c.data); result == errno.Success {
+			fs.unsyncedBytes -= len(c.data)
+			if result == errno.Success {
 				fs.durable.apply(c)
 			}
 			return true
@@ -135,7 +139,9 @@ func (fs *FS) coveredBy(s *Sync) map[uint64]bool {
 		case c.kind != rename && c.inode == s.inode:
 			covered[c.number] = true
 		case c.kind == rename && (synced[c.from.directory] || synced[c.to.directory]):
-			covered[c.number], synced[c.from.directory], synced[c.to.directory] = true, true, true
+			covered[c.number] = true
+			synced[c.from.directory] = true
+			synced[c.to.directory] = true
 			delete(synced, 0)
 		}
 	}

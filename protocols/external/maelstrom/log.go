@@ -61,7 +61,8 @@ func (l *Log) Add(e *Event) {
 		bodyBytesMax = l.BytesMax - l.size
 	}
 	line := e.Line(bodyBytesMax)
-	if l.size += len(line); l.size >= l.BytesMax {
+	l.size += len(line)
+	if l.size >= l.BytesMax {
 		line += "The log has reached its size limit. --log-net-send and --log-net-recv print all messages.\n"
 	}
 	_, _ = io.WriteString(l.Out, line)

@@ -171,7 +171,8 @@ func (w *completenessWatcher) Observe(note protocols.NoteEvent) (exercised bool,
 		if !n.Leads || !n.isKnown() || due == 0 {
 			continue
 		}
-		if exercised = true; c.lacks(n, due) {
+		exercised = true
+		if c.lacks(n, due) {
 			return true, i18n.Sentences(i18n.New("nodestate.incomplete-leader", "Node", n.Name, "Term", n.Term, "Index", due,
 				"EntryTerm", c.Committed[due].Term, "First", c.Committed[due].Node), c.describeLogs())
 		}

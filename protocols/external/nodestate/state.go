@@ -98,7 +98,8 @@ func (l *Log) Report(c Change, out *protocols.Effects) {
 
 // Describe returns the change in a few words, such as "3–4 of the terms 2 2, commit 2".
 func (c Change) Describe() string {
-	switch last := c.From - 1 + uint64(len(c.Entries)); {
+	last := c.From - 1 + uint64(len(c.Entries))
+	switch {
 	case c.IsOutdated:
 		return "unknown"
 	case len(c.Entries) == 0:

@@ -50,7 +50,8 @@ func (c *Conn) receive(segment Segment) {
 	case Close:
 		c.receivedClose = true
 	case Reset:
-		if c.failure = errno.ConnectionReset; c.isConnecting {
+		c.failure = errno.ConnectionReset
+		if c.isConnecting {
 			c.failure = errno.ConnectionRefused
 		}
 		c.forget()
@@ -88,7 +89,8 @@ func (c *Conn) Read(buffer []byte) (int, errno.Code) {
 	}
 	n := copy(buffer, c.received[:c.stack.drawLength(min(len(buffer), len(c.received)))])
 	c.received = c.received[n:]
-	if c.unreported += n; c.unreported >= BufferSize/4 && c.failure == errno.Success {
+	c.unreported += n
+	if c.unreported >= BufferSize/4 && c.failure == errno.Success {
 		c.send(Segment{Kind: Window, Credit: c.unreported})
 		c.unreported = 0
 	}
@@ -111,7 +113,8 @@ func (c *Conn) Write(data []byte) (int, errno.Code) {
 		return 0, errno.BrokenPipe
 	}
 	n := min(len(data), c.credit)
-	if c.credit -= n; n > 0 {
+	c.credit -= n
+	if n > 0 {
 		c.send(Segment{Kind: Data, Bytes: data[:n]})
 	}
 	return n, errno.Success

@@ -50,11 +50,13 @@ func (s Segment) Describe() string {
 	case Data:
 		shown := make([]byte, min(len(s.Bytes), shownBytes))
 		for i := range shown {
-			if shown[i] = s.Bytes[i]; shown[i] < ' ' || shown[i] > '~' {
+			shown[i] = s.Bytes[i]
+			if shown[i] < ' ' || shown[i] > '~' {
 				shown[i] = '.'
 			}
 		}
-		if text = fmt.Sprintf(`%s, %d bytes "%s"`, text, len(s.Bytes), shown); len(s.Bytes) > shownBytes {
+		text = fmt.Sprintf(`%s, %d bytes "%s"`, text, len(s.Bytes), shown)
+		if len(s.Bytes) > shownBytes {
 			text += "…"
 		}
 	}

@@ -163,7 +163,8 @@ func (s *Stack) Receive(from protocols.NodeID, segment Segment) {
 		return
 	}
 	c := &Conn{Local: local, Remote: remote, stack: s, credit: BufferSize}
-	switch l := s.listeners[local.Port]; {
+	l := s.listeners[local.Port]
+	switch {
 	case segment.Kind == Connect && l != nil && len(l.waiting) < backlog:
 		s.conns, l.waiting = append(s.conns, c), append(l.waiting, c)
 		c.send(Segment{Kind: Accept})

@@ -235,7 +235,9 @@ func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 func (d *Data) export(path string) (tree.Znode, error) {
 	z := d.nodes[path]
 	exported := z.Znode
-	exported.Path, exported.Session, exported.ACL = cmp.Or(path, "/"), z.session, z.acl.entries
+	exported.Path = cmp.Or(path, "/")
+	exported.Session = z.session
+	exported.ACL = z.acl.entries
 	if !z.acl.isKnown {
 		return exported, fmt.Errorf("neither the snapshot nor the logs contain the ACL of %s", path)
 	}

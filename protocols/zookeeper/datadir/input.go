@@ -47,7 +47,9 @@ func (in *input) take(length int) (taken []byte) {
 		in.fail(in.offset+int64(len(in.rest)), "the data ends unexpectedly")
 	}
 	if in.err == nil {
-		taken, in.rest, in.offset = in.rest[:length], in.rest[length:], in.offset+int64(length)
+		taken = in.rest[:length]
+		in.rest = in.rest[length:]
+		in.offset = in.offset + int64(length)
 	}
 	return taken
 }

@@ -109,7 +109,9 @@ func (d *Data) execute(in *input, last int64) error {
 	offset := in.offset
 	t := transaction{input: in, session: in.long()}
 	t.int() // Skip the client's xid.
-	t.zxid, t.time, t.op = t.long(), t.long(), tree.Op(t.int())
+	t.zxid = t.long()
+	t.time = t.long()
+	t.op = tree.Op(t.int())
 	if t.err != nil || t.zxid <= d.Zxid || t.zxid > last {
 		return t.err
 	}
@@ -192,15 +194,23 @@ func (d *Data) apply(t transaction) (fits bool) {
 	case tree.Delete, tree.DeleteContainer:
 		d.delete(t.path(), t.zxid)
 	case tree.SetData, tree.Reconfigure:
-		path, data, version := t.path(), t.bytes(), t.int()
+		path := t.path()
+		data := t.bytes()
+		version := t.int()
 		if z := d.nodes[path]; z != nil {
 			fits = version-z.Version <= 1
-			z.Data, z.NoData, z.Version, z.Mzxid, z.Mtime = string(data), data == nil, version, t.zxid, t.time
+			z.Data = string(data)
+			z.NoData = data == nil
+			z.Version = version
+			z.Mzxid = t.zxid
+			z.Mtime = t.time
 			d.onDataChanged(path, z)
 		}
 		return fits || path == configPath
 	case tree.SetACL:
-		path, acl, version := t.path(), t.acl(), t.int()
+		path := t.path()
+		acl := t.acl()
+		version := t.int()
 		if z := d.nodes[path]; z != nil {
 			fits = version-z.Aversion <= 1
 			z.acl, z.Aversion = acl, version
@@ -224,7 +234,9 @@ func (d *Data) apply(t transaction) (fits bool) {
 // transactions continue, so the snapshot may already have the znode. In that case, create only sets
 // the znode's ACL. The result is that of apply.
 func (d *Data) create(t transaction) (fits bool) {
-	path, data, acl := t.path(), t.bytes(), t.acl()
+	path := t.path()
+	data := t.bytes()
+	acl := t.acl()
 	z := &znode{acl: acl, Znode: tree.Znode{
 		Data: string(data), NoData: data == nil,
 		Czxid: t.zxid, Mzxid: t.zxid, Pzxid: t.zxid, Ctime: t.time, Mtime: t.time, Container: t.op == tree.CreateContainer,

@@ -210,7 +210,8 @@ func readFrom(folder fs.FS, name string, offset int64, stopsAtZeros bool) ([]byt
 		if _, err := io.ReadFull(rest, block); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		if content = content[:before+len(block)]; stopsAtZeros && bytes.Count(block, []byte{0}) == len(block) {
+		content = content[:before+len(block)]
+		if stopsAtZeros && bytes.Count(block, []byte{0}) == len(block) {
 			break
 		}
 	}

@@ -64,7 +64,9 @@ func readSnapshot(name string, content []byte) (*Data, error) {
 // readDigest reads what ZooKeeper 3.6 and later write after the znodes, if it is there and intact: the last
 // transaction that had been applied by then, and the digest after it. content is the whole snapshot.
 func (d *Data) readDigest(in *input, content []byte) {
-	zxid, version, digest := in.long(), in.int(), in.long()
+	zxid := in.long()
+	version := in.int()
+	digest := in.long()
 	at := in.offset
 	if sum := in.long(); in.err != nil || sum != int64(adler32.Checksum(content[:at])) || version != digestVersion || zxid <= 0 {
 		return
@@ -142,11 +144,17 @@ func (d *Data) readNodes(in *input, acls map[int64]accessList, aclBudget int64) 
 		}
 		data := in.bytes()
 		z := &znode{Znode: tree.Znode{Data: string(data), NoData: data == nil}, acl: acls[in.long()]}
-		if aclBudget -= int64(z.acl.bytes); aclBudget < 0 {
+		aclBudget -= int64(z.acl.bytes)
+		if aclBudget < 0 {
 			in.fail(at, "the znodes share ACLs that are too large to be stored with each of them")
 		}
-		z.Czxid, z.Mzxid, z.Ctime, z.Mtime = in.long(), in.long(), in.long(), in.long()
-		z.Version, z.Creates, z.Aversion = in.int(), in.int(), in.int()
+		z.Czxid = in.long()
+		z.Mzxid = in.long()
+		z.Ctime = in.long()
+		z.Mtime = in.long()
+		z.Version = in.int()
+		z.Creates = in.int()
+		z.Aversion = in.int()
 		z.setOwner(in.long(), d.Sessions)
 		z.Pzxid = in.long()
 		if path != configPath { // Each server gives it the version of its configuration as a zxid.

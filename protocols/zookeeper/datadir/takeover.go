@@ -37,7 +37,8 @@ func (d *Data) Takeover() (iter.Seq[tree.PackedLoad], error) {
 		isDropped := !isOpen || session < 0
 		if isDropped {
 			parentPath, parent := d.parent(path)
-			if head.Zxid = d.Zxid + 1; parent == nil {
+			head.Zxid = d.Zxid + 1
+			if parent == nil {
 				continue
 			} else if err := d.checkShape(path, d.nodes[path]); err != nil {
 				return nil, err

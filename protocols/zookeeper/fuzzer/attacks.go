@@ -86,7 +86,9 @@ const (
 // Attacks returns one attack of each known kind. No request exceeds packetBytes, and no attack stores
 // more than about 60 times as much. Each has its own Root.
 func Attacks(packetBytes int) []Attack {
-	large, many, long := packetBytes*9/10, packetBytes/20, min(1400, packetBytes/40)
+	large := packetBytes * 9 / 10
+	many := packetBytes / 20
+	long := min(1400, packetBytes/40)
 	depth := min(2000, packetBytes/100)
 	attacks := []Attack{
 		{Name: "copies-between-recounts", Op: tree.Multi, Steps: []Step{ReplaceChild, RecountNothing}, DataBytes: large},

@@ -251,7 +251,11 @@ func (c *Client) sendSome(now time.Duration, out *protocols.Effects) {
 
 // connect asks a random server to open a session or to resume the current one.
 func (c *Client) connect(now time.Duration, out *protocols.Effects) {
-	c.Server, c.Connected, c.Pending, c.LastHeard, c.LastProgress = pick(c, c.Servers...), false, nil, now, now
+	c.Server = pick(c, c.Servers...)
+	c.Connected = false
+	c.Pending = nil
+	c.LastHeard = now
+	c.LastProgress = now
 	c.Secret = fmt.Sprintf("%d-%x-%d", c.Self, uint32(c.Seed), c.Actions)
 	requested := pick[time.Duration](c, 0, 10, 10, 12, 15, 20, 1000) * c.Tick
 	c.Timeout = max(c.Timeout, 10*c.Tick)
@@ -264,9 +268,11 @@ func (c *Client) connect(now time.Duration, out *protocols.Effects) {
 	}
 	c.NeedsLogin = c.has(requiredLogin) && !c.oneIn(4)
 	request.NeedsLogin = c.NeedsLogin
-	if c.ExpectsRefusal = c.Session > 0 && (c.uses(sessionMoves, 4) || c.NeedsLogin && c.oneIn(8)); c.ExpectsRefusal {
+	c.ExpectsRefusal = c.Session > 0 && (c.uses(sessionMoves, 4) || c.NeedsLogin && c.oneIn(8))
+	if c.ExpectsRefusal {
 		request.Password = pick(c, "", "wrong")
-	} else if c.ExpectsRefusal = c.uses(invalidRequests, 24); c.ExpectsRefusal {
+	} else if c.uses(invalidRequests, 24) {
+		c.ExpectsRefusal = true
 		request.Identities = []tree.Identity{hugeIdentity}
 	}
 	out.Send(c.Server, request)
@@ -292,7 +298,9 @@ func (c *Client) disconnect(now time.Duration) {
 	if !c.Connected {
 		c.SilentUntil = max(c.SilentUntil, now+c.Tick/2)
 	}
-	c.Server, c.Connected, c.Pending = 0, false, nil
+	c.Server = 0
+	c.Connected = false
+	c.Pending = nil
 }
 
 // send numbers a request and sends it on the current connection.
@@ -319,7 +327,8 @@ func (c *Client) receive(now time.Duration, message protocols.Message, out *prot
 			c.disconnect(now)
 		}
 	case zookeeper.Response:
-		if c.LastHeard = now; len(c.Pending) > 0 && c.Pending[0].Xid == m.Xid {
+		c.LastHeard = now
+		if len(c.Pending) > 0 && c.Pending[0].Xid == m.Xid {
 			c.LastZxid, c.LastProgress = max(c.LastZxid, m.Zxid), now
 			c.remember(c.Pending[0].Path, &m.Result)
 			c.Pending = slices.Delete(c.Pending, 0, 1)
@@ -336,7 +345,11 @@ func (c *Client) onConnectResponse(now time.Duration, m zookeeper.ConnectRespons
 		}
 		return
 	}
-	c.Connected, c.Session, c.Password, c.LastHeard, c.LastProgress = true, m.Session, m.Password, now, now
+	c.Connected = true
+	c.Session = m.Session
+	c.Password = m.Password
+	c.LastHeard = now
+	c.LastProgress = now
 	c.Timeout = time.Duration(m.Timeout) * time.Millisecond
 	out.Note(protocols.Note{Kind: zookeeper.Connected, Term: uint64(m.Session), Slot: uint64(m.Timeout)})
 	if c.NeedsLogin {

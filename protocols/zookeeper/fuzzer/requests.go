@@ -186,12 +186,15 @@ func (c *Client) drawCreateMode(o *tree.Operation) {
 	case c.uses(containerNodes, 3):
 		o.Op, o.Flags = tree.CreateContainer, tree.Container
 	case c.uses(ttlNodes, 3):
-		o.Op, o.Flags, o.TTL = tree.CreateTTL, tree.WithTTL, max(1, pick[int64](c, 0, 1, 3, 10)*c.Tick.Milliseconds())
+		o.Op = tree.CreateTTL
+		o.Flags = tree.WithTTL
+		o.TTL = max(1, pick[int64](c, 0, 1, 3, 10)*c.Tick.Milliseconds())
 		if sequential {
 			o.Flags = tree.SequentialWithTTL
 		}
 	case c.uses(ephemeralNodes, 3):
-		if o.Flags = tree.Ephemeral; sequential {
+		o.Flags = tree.Ephemeral
+		if sequential {
 			o.Flags = tree.EphemeralSequential
 		}
 	case sequential:
@@ -213,7 +216,8 @@ func (c *Client) drawMulti() tree.Operation {
 		case c.oneIn(5):
 			part = tree.Operation{Op: tree.Check, Path: part.Path, Version: c.drawVersion(c.Stats[part.Path].Version)}
 		case len(o.Parts) > 0 && c.oneIn(2): // A part that builds on an earlier one is likely to succeed.
-			switch earlier := pick(c, o.Parts...); {
+			earlier := pick(c, o.Parts...)
+			switch {
 			case part.ACL == nil:
 				part.Path, part.Version = earlier.Path, -1
 			case earlier.Op == tree.Delete || !strings.HasPrefix(earlier.Path, "/a") || len(earlier.Path) > len("/a/a"):

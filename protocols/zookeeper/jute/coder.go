@@ -124,7 +124,8 @@ func (c *coder) nullable(v *string) (null bool) {
 		sent := EncodeString(*v)
 		v = &sent
 	}
-	if c.buffer(v, &null); !c.writing {
+	c.buffer(v, &null)
+	if !c.writing {
 		*v = DecodeString(*v)
 	}
 	return null
@@ -185,7 +186,8 @@ func leadingSurrogate(text string) rune {
 // input cannot hold, at minItemBytes per item, is an error.
 func list[T any](c *coder, v *[]T, minItemBytes int) []T {
 	count := int32(len(*v))
-	switch c.int(&count); {
+	c.int(&count)
+	switch {
 	case c.writing || count <= 0: // -1 is null
 	case int(count) > len(c.in)/minItemBytes:
 		c.fail("a list of %d, and only %d bytes are left", count, len(c.in))

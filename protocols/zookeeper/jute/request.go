@@ -31,7 +31,8 @@ func AppendConnectRequest(dst []byte, request zookeeper.ConnectRequest) []byte {
 func DecodeConnectRequest(packet []byte) (request zookeeper.ConnectRequest, omitsReadOnly bool, err error) {
 	c := newDecoder(packet)
 	c.connectRequest(&request)
-	if omitsReadOnly = c.in == ""; !omitsReadOnly {
+	omitsReadOnly = c.in == ""
+	if !omitsReadOnly {
 		c.bool(&request.ReadOnly)
 	}
 	return request, omitsReadOnly, c.err
@@ -65,7 +66,8 @@ func AppendConnectResponse(dst []byte, response zookeeper.ConnectResponse, omits
 // which answers the client's request for a session.
 func DecodeConnectResponse(packet []byte) (response zookeeper.ConnectResponse, err error) {
 	c := newDecoder(packet)
-	if c.connectResponse(&response); c.in != "" {
+	c.connectResponse(&response)
+	if c.in != "" {
 		c.bool(&response.ReadOnly)
 	}
 	if response.Session == 0 {
@@ -105,7 +107,8 @@ func DecodeRequest(packet []byte) (request zookeeper.Request, err error) {
 	if c.err != nil {
 		return request, ErrHeader
 	}
-	if c.request(&request); c.err != nil {
+	c.request(&request)
+	if c.err != nil {
 		return request, fmt.Errorf("operation %d: %w", request.Operation.Op, c.err)
 	}
 	if len(c.in) > maxKeptPaddingBytes {

@@ -82,7 +82,9 @@ func (c *coder) response(response *zookeeper.Response) {
 
 // event encodes or decodes a watch event, which has the same header as a response.
 func (c *coder) event(e *zookeeper.WatchEvent) {
-	xid, code, state := int32(eventXid), int32(tree.OK), int32(stateConnected)
+	xid := int32(eventXid)
+	code := int32(tree.OK)
+	state := int32(stateConnected)
 	c.int(&xid)
 	c.long(&e.Zxid)
 	c.int(&code)

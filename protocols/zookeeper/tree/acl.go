@@ -165,7 +165,8 @@ func (c *txn) expandACL(acl []ACL) (PackedACL, bool) {
 		case a.Identity == anyone || a.Identity.isWellFormed():
 			expanded = append(expanded, a)
 		}
-		if bytes += aclSize(expanded[before:]); len(expanded) == before || bytes > maxACLBytes {
+		bytes += aclSize(expanded[before:])
+		if len(expanded) == before || bytes > maxACLBytes {
 			return PackedACL{}, false
 		}
 	}

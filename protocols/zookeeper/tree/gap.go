@@ -78,7 +78,9 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 func (t *Tree) unpackLoads(commands []protocols.Command) []protocols.Command {
 	if t.LoadStatus.InProgress() {
 		loaded := slices.Collect(t.Znodes())
-		t.Nodes, t.Owned, t.Ephemerals = New().Nodes, pages.Map{}, EphemeralIndex{}
+		t.Nodes = New().Nodes
+		t.Owned = pages.Map{}
+		t.Ephemerals = EphemeralIndex{}
 		t.addZnodes(loaded, MaxLoadedZxid, isBuiltin) // They have been accepted before.
 	}
 	commands = slices.Clone(commands)
@@ -191,7 +193,8 @@ func (r *replay) execute(batch BudgetedBatch) {
 	batch.Entries = slices.Clone(batch.Entries)
 	for i := range batch.Entries {
 		e := &batch.Entries[i]
-		switch o := &e.Operation; {
+		o := &e.Operation
+		switch {
 		case e.Session == 0 && o.Op == ExpireSession: // If this fails, that connection has been replaced.
 			r.endedAttachments[o.Session] = max(r.endedAttachments[o.Session], o.Attachment)
 		case r.firstNumbers == nil:

@@ -119,7 +119,8 @@ func (c *txn) graftZnode(g *Graft, z *Znode) (action string, fields []string) {
 	case exists && isQuota && strings.HasSuffix(z.Path, statsNode): // The usage is that of today.
 		c.recountUsage(z.Path[len(quotaRoot) : len(z.Path)-len(statsNode)])
 	case exists:
-		if fields = c.revert(g, z, n); fields != nil {
+		fields = c.revert(g, z, n)
+		if fields != nil {
 			return GraftReverts, fields
 		}
 	case c.recreate(z, g.Time):
@@ -193,7 +194,9 @@ func (c *txn) recreate(z *Znode, now int64) bool {
 	parent.Pzxid = c.Zxid
 	c.put(parentPath, parent)
 	n := nodeOf(z)
-	n.Czxid, n.Mzxid, n.Pzxid = min(z.Czxid, c.Zxid), c.Zxid, c.Zxid
+	n.Czxid = min(z.Czxid, c.Zxid)
+	n.Mzxid = c.Zxid
+	n.Pzxid = c.Zxid
 	if z.TTL > 0 {
 		n.Mtime = max(c.Time, now)
 	}

@@ -187,7 +187,8 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 		done.Refusal, done.Error = refusal, why
 		return done
 	}
-	switch same := l.Backup == t.LoadStatus.Backup && t.LoadStatus.Parts > 0; {
+	same := l.Backup == t.LoadStatus.Backup && t.LoadStatus.Parts > 0
+	switch {
 	case len(l.Backup) > maxBackupNameBytes || l.Part < 1 || l.Zxid < 0 || max(l.Zxid, floor) > MaxLoadedZxid:
 		return refused(InvalidPart, "the backup has an invalid name, part number or zxid")
 	case t.ExportStage != NotExporting:
@@ -244,7 +245,9 @@ func (t *Tree) clear() {
 	}
 	empty := New()
 	empty.PromiseEnds = t.PromiseEnds
-	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
+	empty.Zxid = t.Zxid
+	empty.Time = t.Time
+	empty.Marked = t.Marked
 	empty.Budget, empty.SessionsMax = t.Budget, t.SessionsMax
 	empty.Logins = t.Logins
 	empty.SavedBuiltins = t.SavedBuiltins
@@ -283,13 +286,16 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64, mayReplace func(path stri
 			return fmt.Errorf("the ephemeral znode %q has no session", z.Path)
 		}
 		directory, _, _ := splitPath(z.Path)
-		if directory = normalizeRoot(directory); directory != above || z.Path == "/" {
+		directory = normalizeRoot(directory)
+		if directory != above || z.Path == "/" {
 			end()
 			var found bool
-			if parent, found = t.node(directory); !found {
+			parent, found = t.node(directory)
+			if !found {
 				return fmt.Errorf("the znode %q has no parent", z.Path)
 			}
-			if above = directory; z.Path == "/" {
+			above = directory
+			if z.Path == "/" {
 				above = ""
 			}
 		}
@@ -302,7 +308,10 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64, mayReplace func(path stri
 		if z.Session != 0 {
 			n.Owner = z.Session
 		} else if n.Owner == 0 && z.Path == configPath { // The new cluster writes its own list of servers.
-			n.Data, n.NoData, n.Mzxid, n.Mtime = "", false, 0, 0
+			n.Data = ""
+			n.NoData = false
+			n.Mzxid = 0
+			n.Mtime = 0
 		}
 		t.Nodes.Set(nodeKey(z.Path), n.pack())
 		t.removeOwned(before.Owner, z.Path)

@@ -144,7 +144,8 @@ func (c *ReplayCache) sweep(validFrom uint64) {
 		client = key[:clientKeyBytes]
 		break
 	}
-	if c.Cursor = client; client != "" && c.forget(client, c.summary(client), validFrom) {
+	c.Cursor = client
+	if client != "" && c.forget(client, c.summary(client), validFrom) {
 		c.Cursor += encodeNumber(math.MaxUint64)
 	}
 }

@@ -116,7 +116,10 @@ func (d *decoder) numbers(n *node) {
 	n.Pzxid = n.Czxid + d.signed()
 	n.Ctime = d.signed()
 	n.Mtime = n.Ctime + d.signed()
-	n.Version, n.Creates, n.Aversion, n.Children = int32(d.signed()), int32(d.signed()), int32(d.signed()), int32(d.signed())
+	n.Version = int32(d.signed())
+	n.Creates = int32(d.signed())
+	n.Aversion = int32(d.signed())
+	n.Children = int32(d.signed())
 	n.Owner = d.signed()
 }
 

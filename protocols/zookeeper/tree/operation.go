@@ -366,7 +366,8 @@ func (b Batch) Abbreviate() string {
 		return display.NoOp
 	}
 	return display.List(b.Entries, func(e Entry) string {
-		switch o := &e.Operation; o.Op {
+		o := &e.Operation
+		switch o.Op {
 		case Create, CreateStat, CreateContainer, CreateTTL:
 			if o.Flags == EphemeralSequential || o.Flags == PersistentSequential || o.Flags == SequentialWithTTL {
 				return "+" + ShortName(o.Path+"N")

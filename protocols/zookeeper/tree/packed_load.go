@@ -52,7 +52,8 @@ func (t *Tree) addPacked(l *PackedLoad) error {
 func (t *Tree) indexPacked(key, packed string) bool {
 	var n node
 	d := decoder(packed)
-	if d.numbers(&n); n.Owner == 0 {
+	d.numbers(&n)
+	if n.Owner == 0 {
 		return true
 	}
 	t.addOwned(n.Owner, pathOf(key))
@@ -117,7 +118,9 @@ func (d Draft) Parts(head Load, partBytes int) iter.Seq[PackedLoad] {
 			part.Part++
 			part.Last = isLast
 			full := PackedLoad{Load: part, Packed: string(buffer)}
-			part.Sessions, buffer, bytes = nil, buffer[:0], 0
+			part.Sessions = nil
+			buffer = buffer[:0]
+			bytes = 0
 			return yield(full)
 		}
 		for key, packed := range t.Nodes.All() {

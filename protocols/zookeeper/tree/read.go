@@ -84,7 +84,8 @@ func (c *txn) read(o Operation) Result {
 		result.ACL = c.visibleACL(n.ACL)
 	case GetChildren, GetChildrenStat:
 		var fits bool
-		if result.Children, fits = c.children(o.Path, int(n.Children), maxListBytes); !fits {
+		result.Children, fits = c.children(o.Path, int(n.Children), maxListBytes)
+		if !fits {
 			return Result{Code: Throttled}
 		}
 	case CountChildren:
@@ -127,7 +128,8 @@ func (t *Tree) children(path string, childCount, maxBytes int) (names []string, 
 	var block strings.Builder
 	bytes := 0
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {
-		if bytes += len(name); bytes > maxBytes {
+		bytes += len(name)
+		if bytes > maxBytes {
 			return nil, false
 		}
 		if block.Cap()-block.Len() < len(name) {
@@ -149,7 +151,8 @@ func (t *Tree) ListExceeds(path string, maxBytes int) bool {
 	n, _ := t.metadata(path)
 	bytes := int(n.Children) * stringBytes
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {
-		if bytes += len(name); bytes > maxBytes {
+		bytes += len(name)
+		if bytes > maxBytes {
 			return true
 		}
 	}

@@ -133,7 +133,9 @@ func (c *txn) reopenSession(o Operation) Result {
 	}
 	c.updatePassword(&s, o)
 	s.Attachment++
-	s.Number, s.Timeout, s.Identities = 0, o.Timeout, slices.Clone(o.Identities)
+	s.Number = 0
+	s.Timeout = o.Timeout
+	s.Identities = slices.Clone(o.Identities)
 	c.Sessions[o.Session] = s
 	c.reopenedSession = o.Session
 	return sessionResult(o.Session, s)

@@ -167,7 +167,8 @@ func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Re
 	part, room := head, 0
 	for _, id := range slices.Sorted(maps.Keys(full.Sessions)) {
 		session := full.Sessions[id]
-		if room -= session.size(); room < 0 {
+		room -= session.size()
+		if room < 0 {
 			part.Sessions = map[int64]Session{}
 			parts = append(parts, part)
 			room = payload - session.size()
@@ -246,7 +247,10 @@ func joinParts(parts []protocols.Record) (Snapshot, error) {
 		if !ok {
 			return Snapshot{}, fmt.Errorf("tree: a part of a snapshot is a %T", record)
 		}
-		full.Zxid, full.Time, full.Nodes.Count, full.Owned.Count = part.Zxid, part.Time, part.NodeCount, part.OwnedCount
+		full.Zxid = part.Zxid
+		full.Time = part.Time
+		full.Nodes.Count = part.NodeCount
+		full.Owned.Count = part.OwnedCount
 		full.LoadStatus, full.Budget = part.LoadStatus, part.Budget
 		full.Bytes = part.Bytes
 		maps.Copy(full.Sessions, part.Sessions)

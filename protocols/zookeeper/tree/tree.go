@@ -243,7 +243,9 @@ func (c *txn) execute(e *Entry) (outcome Outcome, executed bool) {
 	c.commit()
 	outcome.Work = c.work
 	outcome.Result.Op = e.Operation.Op
-	outcome.Changes, outcome.ClosedSessions, outcome.ReopenedSession = c.changes, c.closedSessions, c.reopenedSession
+	outcome.Changes = c.changes
+	outcome.ClosedSessions = c.closedSessions
+	outcome.ReopenedSession = c.reopenedSession
 	return outcome, true
 }
 

@@ -144,7 +144,8 @@ type IDAllocator struct {
 // reserved; any lower one may have been issued before.
 func (a *IDAllocator) Init(reserved uint64) {
 	a.Next = max(reserved, 1)
-	a.Reserved, a.Requested = a.Next, a.Next
+	a.Reserved = a.Next
+	a.Requested = a.Next
 }
 
 // Allocate returns an ID for a new transaction that the given node coordinates. To avoid reusing an

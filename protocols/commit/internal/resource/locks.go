@@ -180,7 +180,8 @@ func (s *Store) Wake(now, timeout time.Duration, queueMax int) (woken []Request)
 	if !shouldWake {
 		return nil
 	}
-	reserved, lengths := KeySet{}, map[string]int{}
+	reserved := KeySet{}
+	lengths := map[string]int{}
 	isFull := func(c kv.Command) bool { return lengths[c.Key] >= queueMax }
 	for i := range s.Waiting {
 		w := &s.Waiting[i]

@@ -44,7 +44,8 @@ func AssignRanges(parameters map[string]string, nodes int) {
 // ReadOwnership returns the assignment of keys to nodes that the parameter "ranges" specifies. It
 // reports an invalid value through r.
 func ReadOwnership(r *protocols.ParameterReader) Ownership {
-	o, ranges := Ownership{Nodes: slices.Clone(r.Nodes)}, r.Parameters["ranges"]
+	o := Ownership{Nodes: slices.Clone(r.Nodes)}
+	ranges := r.Parameters["ranges"]
 	if ranges == RangesHash {
 		return o
 	}
@@ -103,7 +104,8 @@ func (o Ownership) Split(command protocols.Command) (parts []Part, conditional b
 		}
 		commands = []kv.Command{c}
 	case kv.Transaction:
-		commands, conditional = c.Commands, true
+		commands = c.Commands
+		conditional = true
 	default:
 		return nil, false, fmt.Errorf("command is a %T, not a kv.Command or kv.Transaction", command)
 	}

@@ -79,7 +79,8 @@ func (s *Store) updateSession(branch *Branch, refusal string) {
 // drops the lowest client IDs, which belong to the oldest clients.
 func (s *Store) expireOldestSessions() {
 	clients := slices.SortedFunc(maps.Keys(s.Sessions), func(x, y protocols.ClientID) int {
-		a, b := s.Sessions[x], s.Sessions[y]
+		a := s.Sessions[x]
+		b := s.Sessions[y]
 		return cmp.Or(cmp.Compare(a.Serial, b.Serial), cmp.Compare(a.StartTime, b.StartTime), cmp.Compare(x, y))
 	})
 	for _, client := range clients[:kv.SessionLimit/8] {

@@ -217,7 +217,8 @@ func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 		}
 	}
 	for _, image := range images {
-		if image.After = valueIn(s.Committed.Values, image.Key); image.Before != image.After {
+		image.After = valueIn(s.Committed.Values, image.Key)
+		if image.Before != image.After {
 			s.setValue(image.Key, image.Before)
 			branch.Images = append(branch.Images, image)
 		}

@@ -45,10 +45,12 @@ func (w Watermark) Covers(seq uint64) bool {
 
 // Union returns the watermark that covers what either covers. Messages may be reordered, so either may be the newer.
 func (w Watermark) Union(other Watermark) Watermark {
-	union, ranges := Watermark{Below: max(w.Below, other.Below)}, slices.Concat(w.Above, other.Above)
+	union := Watermark{Below: max(w.Below, other.Below)}
+	ranges := slices.Concat(w.Above, other.Above)
 	slices.SortFunc(ranges, func(a, b Range) int { return cmp.Compare(a.From, b.From) })
 	for _, r := range ranges {
-		switch last := len(union.Above) - 1; {
+		last := len(union.Above) - 1
+		switch {
 		case r.From <= union.Below:
 			union.Below = max(union.Below, r.To)
 		case last >= 0 && r.From <= union.Above[last].To:

@@ -57,7 +57,8 @@ func (s *Site) admit(p Protocol, now time.Duration, out *protocols.Effects) {
 	if len(s.Deferred) == 0 {
 		return
 	}
-	loads, claimed := s.loads(p), s.claimedKeys(p, now)
+	loads := s.loads(p)
+	claimed := s.claimedKeys(p, now)
 	kept := 0
 	for i := range s.Deferred {
 		c := &s.Deferred[i]

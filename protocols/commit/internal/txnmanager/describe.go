@@ -53,12 +53,14 @@ func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.
 			continue
 		}
 		if id != last {
-			last, decision = id, resource.Undecided
+			last = id
+			decision = resource.Undecided
 		}
 		if text == string(resource.Commit) || text == string(resource.Abort) {
 			decision = resource.Decision(text)
 		}
-		index, synced := uint64(len(d.Log)+1), i < len(disk.Synced)
+		index := uint64(len(d.Log) + 1)
+		synced := i < len(disk.Synced)
 		d.Log = append(d.Log, display.Cell{
 			Index: index, Position: fmt.Sprint(index), Text: text, Transaction: state,
 			Committed: synced && state == display.Committed, Unsynced: !synced,
@@ -67,7 +69,8 @@ func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.
 	d.Log = d.Log[display.FirstShown(len(d.Log)):]
 	for _, id := range slices.Sorted(maps.Keys(s.Store.Finished)) { // A participant that votes NO logs nothing.
 		if s.Store.Finished[id] != resource.Undecided && (last == 0 || id.Coordinator() == last.Coordinator() && id >= last) {
-			last, decision = id, s.Store.Finished[id]
+			last = id
+			decision = s.Store.Finished[id]
 		}
 	}
 	// A coordinator without keys of its own remembers nothing of a transaction that it has aborted.
@@ -93,7 +96,9 @@ func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.
 // is the argument `activity`, which says what the node is doing, and `state` is its display.Node.Transaction.
 func DescribeCoordinator(d *display.Node, decision resource.Decision, activity, state string) {
 	d.Transaction = cmp.Or(DecidedState(decision), state)
-	d.Role, d.Leads, d.State = "coordinator", true, display.Word(activity)
+	d.Role = "coordinator"
+	d.Leads = true
+	d.State = display.Word(activity)
 	if decision != resource.Undecided {
 		d.State = display.Word("decided " + string(decision))
 	}

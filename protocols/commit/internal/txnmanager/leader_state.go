@@ -51,7 +51,9 @@ func (l LeaderState) TransactionID() resource.ID { return l.Transaction }
 
 // Enter starts a phase in which the leader waits for answers from the given nodes.
 func (l *LeaderState) Enter(phase Phase, awaited []protocols.NodeID) {
-	l.Phase, l.Unanswered, l.Retries = phase, slices.Clone(awaited), 0
+	l.Phase = phase
+	l.Unanswered = slices.Clone(awaited)
+	l.Retries = 0
 }
 
 // CountRetry records that the coordinator has waited one more tick for the answers of its current
@@ -159,7 +161,8 @@ func (b *Backoff) RecordTimeout(ballot protocols.Ballot) { b.TimedOut = ballot }
 // RecordLateAnswer doubles the timeout if a reply arrives for a ballot that has timed out.
 func (b *Backoff) RecordLateAnswer(ballot protocols.Ballot) {
 	if ballot != 0 && ballot == b.TimedOut {
-		b.Doublings, b.TimedOut = min(b.Doublings+1, maxDoublings), 0
+		b.Doublings = min(b.Doublings+1, maxDoublings)
+		b.TimedOut = 0
 	}
 }
 

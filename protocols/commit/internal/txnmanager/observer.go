@@ -38,7 +38,8 @@ func (s *Site) CheckRecovery(step *steprule.Step, previous *Site) bool {
 		steprule.Require(step, steprule.Recovery, s.Store.Committed.Values[key] == previous.Store.Committed.Values[key], "steprule.forgotten-key", key, 0)
 	}
 	for _, client := range slices.Sorted(maps.Keys(previous.Store.Sessions)) {
-		after, before := s.Store.Sessions[client].RequestNumber, previous.Store.Sessions[client].RequestNumber
+		after := s.Store.Sessions[client].RequestNumber
+		before := previous.Store.Sessions[client].RequestNumber
 		steprule.RequireRecovered(step, after >= before, "Store.Sessions.RequestNumber", after, before)
 	}
 	return true
@@ -96,11 +97,13 @@ func (h *BallotHistory) Add(state BallotState) { h.after = append(h.after, state
 // ballot: the node's own ballot has not gone back, and if that was higher, nothing has changed.
 func (h *BallotHistory) CheckMessage(step *steprule.Step, id resource.ID, ballot protocols.Ballot) {
 	matches := func(state BallotState) bool { return state.Transaction == id }
-	i, k := slices.IndexFunc(h.before, matches), slices.IndexFunc(h.after, matches)
+	i := slices.IndexFunc(h.before, matches)
+	k := slices.IndexFunc(h.after, matches)
 	if i < 0 || k < 0 {
 		return
 	}
-	before, after := &h.before[i], &h.after[k]
+	before := &h.before[i]
+	after := &h.after[k]
 	steprule.RequireMonotonic(step, after.Ballot >= before.Ballot, "Ballot", after.Ballot, before.Ballot)
 	if ballot < before.Ballot {
 		steprule.RequireUnchanged(step, "Accepted", after.Accepted, before.Accepted)

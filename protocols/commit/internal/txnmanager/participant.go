@@ -91,7 +91,8 @@ func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest,
 	n.dropAbandoned(out)
 	id := m.Request.Transaction
 	p := n.Processes.Find(id)
-	switch decision, finished := n.Store.IsFinished(id); {
+	decision, finished := n.Store.IsFinished(id)
+	switch {
 	case from != id.Coordinator():
 	case p != nil && stateOf(p).State == Working && n.HasRestartedSince(&m.Request):
 		n.AbortUnprepared(id, out)
@@ -156,7 +157,8 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	if p == nil || stateOf(p).State != Working {
 		return
 	}
-	state, o := stateOf(p), n.Store.Execute(r)
+	state := stateOf(p)
+	o := n.Store.Execute(r)
 	NoteBlocked(&r, o, out)
 	if state.Task != TaskPerform {
 		n.Voter.ResetTimeout(p, out)
@@ -196,7 +198,8 @@ func (n Participant[P]) dropAbandoned(out *protocols.Effects) {
 // other participants have taken their locks by now. The parameter task says whether the coordinator
 // asked for a vote or for a one-phase commit.
 func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocols.Effects) {
-	id, release := answer.Transaction, n.Store.Release
+	id := answer.Transaction
+	release := n.Store.Release
 	n.Processes.RemoveAndCancel(id, TimerTimeout, out)
 	if task != TaskPerform {
 		NoteVote(id, resource.ReadOnly, out)
@@ -212,9 +215,12 @@ func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocol
 func (n Participant[P]) FinishOnePhase(record resource.OnePhase, out *protocols.Effects) {
 	id := record.Branch.Transaction
 	n.Processes.RemoveAndCancel(id, TimerTimeout, out)
-	done, decision := Response{Transaction: id, Vote: resource.Yes, Answer: Answer{Results: record.Branch.Results}}, resource.Commit
+	done := Response{Transaction: id, Vote: resource.Yes, Answer: Answer{Results: record.Branch.Results}}
+	decision := resource.Commit
 	if record.Refusal != "" {
-		done.Vote, done.Answer, decision = resource.No, Answer{Refusal: record.Refusal}, resource.Abort
+		done.Vote = resource.No
+		done.Answer = Answer{Refusal: record.Refusal}
+		decision = resource.Abort
 	}
 	NoteVote(id, done.Vote, out)
 	NoteDecision(id, decision, out)

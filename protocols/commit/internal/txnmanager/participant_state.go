@@ -42,7 +42,9 @@ func (s *ParticipantState) participantState() *ParticipantState { return s }
 // WithoutVolatile returns a copy of s to store in a snapshot. It clears what need not survive a
 // restart: the unsent messages, the count of timeouts and the backoff.
 func (s ParticipantState) WithoutVolatile() ParticipantState {
-	s.Outbox, s.Timeouts, s.Backoff = Outbox{}, 0, Backoff{}
+	s.Outbox = Outbox{}
+	s.Timeouts = 0
+	s.Backoff = Backoff{}
 	return s
 }
 

@@ -58,7 +58,8 @@ func (k *kafka) onKeys(m *message) {
 	merge := func(reply *body) {
 		maps.Copy(merged.Msgs, reply.Msgs)
 		maps.Copy(merged.Offsets, reply.Offsets)
-		switch waiting--; {
+		waiting--
+		switch {
 		case waiting > 0:
 		case m.Body.Type == "poll":
 			k.reply(m, fields{"msgs": merged.Msgs})

@@ -85,7 +85,9 @@ func (s *server) handle(m *message) {
 }
 
 func (s *server) onInit(m *message) {
-	s.id, s.all, s.bug = m.Body.NodeID, m.Body.NodeIDs, m.Body.Settings.Bug
+	s.id = m.Body.NodeID
+	s.all = m.Body.NodeIDs
+	s.bug = m.Body.Settings.Bug
 	if s.bug != "" && !slices.Contains(bugs(), s.bug) {
 		fmt.Fprintf(os.Stderr, "unknown bug %q; the bugs are %s\n", s.bug, strings.Join(bugs(), ", "))
 		os.Exit(2)

@@ -44,12 +44,16 @@ func (s *store) onTxn(m *message) {
 		if op[0] == "w" {
 			s.latest[key] = write{Key: key, Value: op[2], Time: s.clock, Node: s.id}
 			writes = append(writes, s.latest[key])
-		} else if m.Body.Txn[i][2] = s.latest[key].Value; s.bug == zeroForNull && s.latest[key].Value == nil {
+			continue
+		}
+		m.Body.Txn[i][2] = s.latest[key].Value
+		if s.bug == zeroForNull && s.latest[key].Value == nil {
 			m.Body.Txn[i][2] = 0
 		}
 	}
 	commit := func(*body) { s.reply(m, fields{"txn": m.Body.Txn}) }
-	switch peers := s.peers(); {
+	peers := s.peers()
+	switch {
 	case s.bug == abortedWrites && s.clock%50 == 0:
 		s.refuse(m, txnConflict, "the transaction conflicts with another")
 	case s.bug == synchronousReplication && len(peers) > 0:
