@@ -21,14 +21,14 @@ import (
 // These are the paths of the entry pages, relative to the site's folder.
 const (
 	// IndexPage is the page of the README, which links to the guide of each folder.
-	IndexPage = folder + "/index.html"
+	IndexPage = Folder + "/index.html"
 	// TutorialPage is the table of contents of the tutorial.
-	TutorialPage = folder + "/protocols/tutorial/index.html"
+	TutorialPage = Folder + "/protocols/tutorial/index.html"
 )
 
 const (
-	// folder is the folder of the generated web site that holds the documentation's HTML pages.
-	folder = "docs"
+	// Folder is the folder of the generated web site that holds the documentation's HTML pages.
+	Folder = "docs"
 	// readme is the name of the document that describes a folder.
 	readme = "README.md"
 )
@@ -89,18 +89,18 @@ func (p *publisher) pagePath(name string) (string, error) {
 	case err != nil:
 		return "", err
 	case info.IsDir():
-		return path.Join(folder, name, "index.html"), nil
+		return path.Join(Folder, name, "index.html"), nil
 	case path.Base(name) == readme:
-		return path.Join(folder, path.Dir(name), "index.html"), nil
+		return path.Join(Folder, path.Dir(name), "index.html"), nil
 	}
-	return path.Join(folder, strings.TrimSuffix(name, ".md")+".html"), nil
+	return path.Join(Folder, strings.TrimSuffix(name, ".md")+".html"), nil
 }
 
 // link returns the relative URL that leads from the web page of the source file `from` to the page
 // of the file or folder `target`. It queues the target's page for generation if necessary.
 func (p *publisher) link(from, target string) (string, error) {
 	page, err := p.publish(target)
-	return siteRoot(path.Join(folder, from)) + page, err
+	return siteRoot(path.Join(Folder, from)) + page, err
 }
 
 // siteRoot returns the relative URL that leads from the given page to the root folder of the
@@ -118,7 +118,7 @@ func (p *publisher) writePage(name string) error {
 	if err != nil {
 		return err
 	}
-	navigation := fmt.Sprintf(`<nav><a href="%[1]sindex.html">quorumlab</a> <a href="%[1]s%[2]s">Tutorial</a> <a href="%[1]s%[3]s#layout">Guides</a></nav>`,
+	navigation := fmt.Sprintf(`<nav><a href="%[1]sindex.html">quorumlab</a> <a href="%[1]s%[2]s">Tutorial</a> <a href="%[1]s%[3]s#documents">Guides</a></nav>`,
 		siteRoot(page), TutorialPage, IndexPage)
 	var content bytes.Buffer
 	err = site.Page{Title: title, Style: template.CSS(style), Body: template.HTML(navigation + "\n<main>\n" + body + "</main>\n")}.Write(&content)

@@ -55,9 +55,9 @@ type homeContent struct {
 	Demo []any
 }
 
-// Files returns the files of the site for a course, by their names. program is reports/site/wasm compiled to
-// WebAssembly, and runtime is the file wasm_exec.js of the Go release that compiled it.
-func Files(lab *scenarios.Lab, c *course.Course, program, runtime []byte) (map[string][]byte, error) {
+// Files returns the files of the site for a course, by their names. They lack SimulatorFile, whose size is
+// simulatorBytes.
+func Files(lab *scenarios.Lab, c *course.Course, simulatorBytes int) (map[string][]byte, error) {
 	h := &home{Content: map[string]*homeContent{}}
 	if c != course.Builtin() {
 		h.Course = &course.Course{Outline: c.Outline, Files: maps.Clone(c.Files)}
@@ -76,14 +76,12 @@ func Files(lab *scenarios.Lab, c *course.Course, program, runtime []byte) (map[s
 			return nil, err
 		}
 	}
-	simulator := simulatorScript(program, runtime)
-	h.SimulatorBytes = len(simulator)
+	h.SimulatorBytes = simulatorBytes
 	var index bytes.Buffer
 	if err := stagePage(pageData{Home: h}).Write(&index); err != nil {
 		return nil, err
 	}
 	files["index.html"] = index.Bytes()
-	files["simulator.js"] = simulator
 	return files, nil
 }
 
@@ -162,10 +160,13 @@ func previewScript(lab *scenarios.Lab, content *homeContent, lang string) ([]byt
 	return fmt.Appendf(nil, "const previews = %s;\n", data), err
 }
 
-// simulatorScript returns a script that defines the constant `simulator`, which holds the WebAssembly
+// SimulatorFile is the name under which a site has the result of SimulatorScript.
+const SimulatorFile = "simulator.js"
+
+// SimulatorScript returns a script that defines the constant `simulator`, which holds the WebAssembly
 // program, compressed and in base64, and the source of its runtime. They are wrapped in a script
 // because a page that is opened from disk may load nothing else.
-func simulatorScript(program, runtime []byte) []byte {
+func SimulatorScript(program, runtime []byte) []byte {
 	var packed bytes.Buffer
 	packer := gzip.NewWriter(&packed)
 	packer.Write(program) // Writing to memory cannot fail.

@@ -53,7 +53,7 @@ runs:
       distributed scheduler: "The machines share a row in a database: when one crashes, another runs its jobs and raises an alert, and none is missed."
     parameters: {late: 4}
     check: {crashes: 1} # If both are down before the job has a row, nobody knows what was due.
-    until: 39s # Whether a run is missed is judged only long after the last fault.
+    until: 39s # Whether a run is missed is decided only long after the last fault.
     timeline:
       - at: 5s
         on: {receive: ServiceResponse, node: bob}

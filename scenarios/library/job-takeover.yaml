@@ -63,7 +63,7 @@ runs:
       ZooKeeper solves data consistency: "ZooKeeper knows who runs a job, but the job's target must still make sure that it takes effect only once."
     protocol: zookeeper
     parameters: {once: on}
-    until: 39s # Whether a run is missed is judged only long after the last fault.
+    until: 39s # Whether a run is missed is decided only long after the last fault.
     timeline:
       - {at: 5300ms, pause: ann, for: 5s}
       - on: {note: performed, slot: 5000}

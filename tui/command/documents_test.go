@@ -14,7 +14,7 @@ package command
 // The tutorial's blocks build on each other, and are checked by TestTutorial instead.
 //
 // Outside the blocks, relative links must lead somewhere, and the paths and Go identifiers that a
-// README.md has in backticks must exist.
+// README.md or one of the pagesWithOurNames has in backticks must exist.
 
 import (
 	"go/scanner"
@@ -37,6 +37,12 @@ import (
 
 // topFolders lists the folders of the module, each of which has a README.md.
 var topFolders = []string{"protocols", "network", "sim", "checker", "scenarios", "reports", "tui"}
+
+// pagesWithOurNames lists the documents, besides the READMEs, that quote only this module's paths and identifiers.
+var pagesWithOurNames = []string{
+	".github/CONTRIBUTING.md", "checker/histories.md", "checker/model-checking.md", "reports/comparing.md",
+	"scenarios/courses.md", "scenarios/scenarios.md", "scenarios/sweeps.md", "tui/learning.md",
+}
 
 // realClusterCommands lists the commands that start real processes or need a running cluster. They
 // would occupy fixed ports and take many seconds, so their flags and arguments are parsed but they
@@ -81,7 +87,7 @@ func TestDocuments(t *testing.T) {
 		t.Run(file, func(t *testing.T) {
 			doc := parseDocument(t, repo.read(t, file))
 			repo.checkLinks(t, file, doc.prose)
-			if path.Base(file) == "README.md" { // The reference of settings quotes ZooKeeper's names.
+			if path.Base(file) == "README.md" || slices.Contains(pagesWithOurNames, file) { // Other pages quote the names of other programs.
 				repo.checkNames(t, doc.prose)
 			}
 			if path.Dir(file) == tutorialFolder {

@@ -2,6 +2,7 @@ package command
 
 import (
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,26 +13,25 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-const readmeFile = "../../README.md"
-
-func readme(t *testing.T) string {
+// readDocument returns the content of a file whose path is relative to the module's root.
+func readDocument(t *testing.T, file string) string {
 	t.Helper()
-	text, err := os.ReadFile(readmeFile)
+	text, err := os.ReadFile(filepath.Join("../..", file))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return string(text)
 }
 
-// TestReadmePictures runs the command that is the title of each picture in reports/README.md, and with -update
+// TestReadmePictures runs the command that is the title of each picture in reports/comparing.md, and with -update
 // stores the result. Of a plot only the text is compared, because
 // its curves change with every detail of a protocol.
 func TestReadmePictures(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../reports/README.md")
+	text, err := os.ReadFile("../../reports/comparing.md")
 	pictures := regexp.MustCompile(`<img src="(\S+)" .* title="quorumlab (.*)">`).FindAllStringSubmatch(string(text), -1)
 	if err != nil || len(pictures) == 0 {
-		t.Fatalf("reports/README.md has %d pictures (%v)", len(pictures), err)
+		t.Fatalf("reports/comparing.md has %d pictures (%v)", len(pictures), err)
 	}
 	words := func(svg string) string {
 		return regexp.MustCompile(`<[^>]*>|#[0-9a-f]{8}|\s`).ReplaceAllString(svg, "")
@@ -60,9 +60,9 @@ func TestReadmePictures(t *testing.T) {
 	}
 }
 
-// TestReadmeNamesDependencies checks that the README gives the reason of each
+// TestDependenciesHaveReasons checks that a page gives the reason of each
 // module that go.mod requires directly, and of no other.
-func TestReadmeNamesDependencies(t *testing.T) {
+func TestDependenciesHaveReasons(t *testing.T) {
 	text, err := os.ReadFile("../../go.mod")
 	if err != nil {
 		t.Fatal(err)
@@ -73,36 +73,46 @@ func TestReadmeNamesDependencies(t *testing.T) {
 			required = append(required, m[1])
 		}
 	}
-	_, section, _ := strings.Cut(readme(t), "## Dependencies\n")
+	section := readDocument(t, ".github/DEPENDENCIES.md")
 	var named []string
 	for _, m := range regexp.MustCompile("(?m)^\\| `(\\S+)` \\| .+ \\|$").FindAllStringSubmatch(section, -1) {
 		named = append(named, m[1])
 	}
 	slices.Sort(required)
 	if len(required) == 0 || !slices.Equal(named, required) {
-		t.Errorf("the README gives reasons for\n%v\nbut go.mod requires directly\n%v", named, required)
+		t.Errorf("DEPENDENCIES.md gives reasons for\n%v\nbut go.mod requires directly\n%v", named, required)
 	}
 	if text, err = os.ReadFile("../../.ci/tools.mod"); err != nil {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(text)) {
 		if m := regexp.MustCompile(`^\t(\S+?)(/cmd/\S+)?\n$`).FindStringSubmatch(line); m != nil && !strings.Contains(section, "`"+m[1]+"`") {
-			t.Errorf("the README does not name the tool %s", m[1])
+			t.Errorf("DEPENDENCIES.md does not name the tool %s", m[1])
 		}
 	}
 }
 
-// TestReadmeLayout checks that the README's table of folders is complete.
-func TestReadmeLayout(t *testing.T) {
-	entries, err := os.ReadDir("../..")
-	if err != nil {
-		t.Fatal(err)
+// TestDocumentsAreWithinTwoLinks checks that a reader can find each document from the README.
+func TestDocumentsAreWithinTwoLinks(t *testing.T) {
+	repo := openRepository(t)
+	found := []string{"README.md"}
+	for range 2 {
+		for _, file := range found {
+			if path.Ext(file) != ".md" {
+				continue
+			}
+			for _, match := range linkTarget().FindAllStringSubmatch(repo.read(t, file), -1) {
+				target, _, _ := strings.Cut(match[1], "#")
+				if target = path.Join(path.Dir(file), target); slices.Contains(repo.paths, target) {
+					found = append(found, target)
+				}
+			}
+		}
 	}
-	_, section, _ := strings.Cut(readme(t), "## Layout\n")
-	for _, entry := range entries {
-		if entry.IsDir() && !strings.HasPrefix(entry.Name(), ".") && entry.Name() != "runs" &&
-			!strings.Contains(section, "\n| ["+entry.Name()+"](") {
-			t.Errorf("the README's layout lacks %s", entry.Name())
+	for _, file := range repo.paths {
+		isTemplate := strings.Contains(file, "/testdata/") || strings.HasPrefix(file, "scenarios/scaffold/")
+		if path.Ext(file) == ".md" && !isTemplate && !slices.Contains(found, file) {
+			t.Errorf("%s is more than two links away from the README", file)
 		}
 	}
 }

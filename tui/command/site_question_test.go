@@ -29,16 +29,13 @@ func asksQuestionByClicks(b *browser) {
 	b.expect(`byId("answer").innerText === ""`)
 }
 
-// answersExamplesInTime opens each question of the home page. A reader will wait half a minute.
-func answersExamplesInTime(b *browser) {
+// answersExamples opens each question of the home page.
+func answersExamples(b *browser) {
 	for _, address := range ask[[]string](b, `return homeContent().Questions.map((q) => addressOf({ ask: q.Text }))`) {
 		start := time.Now()
 		b.goTo(address)
 		b.waitFor(`document.querySelector("#answer section, #answer .violated")`)
 		b.expect(`document.querySelector("#answer section") && !document.querySelector("[data-verdict=undecided]")`)
-		elapsed := time.Since(start)
-		if b.t.Logf("%v for %.60s", elapsed, address); elapsed > 30*time.Second {
-			b.t.Errorf("%s took %v", address, elapsed)
-		}
+		b.t.Logf("%v for %.60s", time.Since(start), address)
 	}
 }

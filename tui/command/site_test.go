@@ -29,7 +29,7 @@ func TestSiteInABrowser(t *testing.T) {
 	b.part("lesson by clicks", func() { playsLessonByClicks(b) })
 	b.part("challenge by clicks", func() { solvesChallengeByClicks(b) })
 	b.part("question by clicks", func() { asksQuestionByClicks(b) })
-	b.part("examples of questions", func() { answersExamplesInTime(b) })
+	b.part("examples of questions", func() { answersExamples(b) })
 	b.part("history by clicks", func() { drawsHistoryByClicks(b) })
 	b.part("places", func() { keepsPlaces(b) })
 	b.part("switches", func() { switchesOptions(b) })

@@ -143,13 +143,13 @@ func TestSoundnessCoversAllModels(t *testing.T) {
 // maxSoundnessStates states.
 func forEachSmallModel(t *testing.T, look func(t *testing.T, m explore.Model)) {
 	for _, modelText := range soundnessModels() {
-		t.Run(strings.ReplaceAll(strings.Replace(modelText, unsimplified, " plain", 1), " ", ","), func(t *testing.T) {
-			m := makeModel(t, modelText)
-			if r := run(t, m, explore.Options{MaxStates: *maxSoundnessStates}); !r.IsComplete() {
-				t.Skipf("more than %d states", *maxSoundnessStates)
-			}
-			look(t, m)
-		})
+		name := strings.ReplaceAll(strings.Replace(modelText, unsimplified, " plain", 1), " ", ",")
+		m := makeModel(t, modelText)
+		if run(t, m, explore.Options{MaxStates: *maxSoundnessStates}).IsComplete() {
+			t.Run(name, func(t *testing.T) { look(t, m) })
+		} else {
+			t.Logf("%s has more than %d states", name, *maxSoundnessStates)
+		}
 	}
 }
 

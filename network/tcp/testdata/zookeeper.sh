@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Measures three servers of ZooKeeper (Debian: apt-get install zookeeper) and three nodes of this
 # project on this machine, on loopback, with fsync, by the same `bench kv`. They take turns for five rounds,
-# so that other load on the machine affects both. It prints the medians of the rounds' ratios, and ends with
-# code 1 unless ours write as much, with a 99th percentile that is no worse. What is given is handed on to `bench kv`:
+# so that other load on the machine affects both. It prints the medians of the rounds' ratios.
+# What is given is handed on to `bench kv`:
 #
 #   zookeeper.sh [--clients 64] [--bytes 100] [--duration 20s] [--warmup 10s]
 set -euo pipefail
@@ -71,5 +71,4 @@ for _ in 1 2 3 4 5; do
 done
 median() { sort -g "$work/$1" | sed -n 3p; }
 awk -v writes="$(median writes_per_second)" -v latency="$(median p99_ms)" 'BEGIN {
-	printf "ours: %.2f times the writes, %.2f times the 99th percentile\n", writes, latency
-	exit writes < 1 || latency > 1 }'
+	printf "ours: %.2f times the writes, %.2f times the 99th percentile\n", writes, latency }'

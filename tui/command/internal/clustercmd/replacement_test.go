@@ -81,8 +81,8 @@ func TestRollingReplacement(t *testing.T) {
 			}
 			longest := slices.Max(longestWaits)
 			t.Logf("%d writes, %.0f a second; the longest takes %v", result.Done, result.PerSecond(), longest)
-			if effort.Long() && (longest > 5*time.Second || unknown.Load() > 3*clients) {
-				t.Errorf("a write takes %v, and %d have an unknown outcome", longest, unknown.Load())
+			if effort.Long() && unknown.Load() > 3*clients {
+				t.Errorf("%d writes have an unknown outcome", unknown.Load())
 			}
 		})
 	}

@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"maps"
 	"math"
 	"os"
 	"os/exec"
@@ -18,11 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/reports"
-	"quorumlab/reports/guides"
 	"quorumlab/reports/site"
+	"quorumlab/reports/sitebuild"
 	"quorumlab/scenarios/stepper"
-	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
 )
@@ -105,10 +101,6 @@ func FormatNames() []string {
 	return cli.Map(site.Formats(), func(f site.Format) string { return f.Name })
 }
 
-// simulatorFolder is the folder, within quorumlab's module, of the program that is compiled to
-// WebAssembly so that the simulator can run in a web page.
-const simulatorFolder = "reports/site/wasm"
-
 // newSite returns the command `site`, which writes a static web site in which users step through
 // simulations in their browser.
 func newSite(l *lab) *cobra.Command {
@@ -124,8 +116,9 @@ func newSite(l *lab) *cobra.Command {
 			"Beside the course it publishes the tutorial and the guides to the source, in FOLDER/docs.\n\n" +
 			"With --course it has your lessons, questions and challenges, and is written only if all their\n" +
 			"claims and pars are true. With --open and no FOLDER, it is written to your cache folder.\n\n" +
-			"It needs the go command and a checkout of quorumlab, from which it builds the simulator for\n" +
-			"browsers. An installed program finds the checkout that it was built from; otherwise use --lab.\n" +
+			"The program of a release takes the simulator for browsers from the folder site, which lies beside it in\n" +
+			"the archive. Any other builds it, and needs the go command and a checkout of quorumlab. It finds\n" +
+			"the checkout that it was built from; otherwise use --lab.\n" +
 			"The page has the built-in protocols only. To show a run of your own protocol, use `export`.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab site --open\n  quorumlab site public --course raft-week",
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -162,32 +155,14 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := exec.LookPath("go"); err != nil {
-		return cli.UsageError("install Go from https://go.dev/dl, and put it on your PATH", "site needs the go command, to build the simulator for browsers")
-	}
-	source, err = labcli.FindSource(ctx, source)
+	base, err := l.siteBase(ctx, source)
 	if err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(source, "README.md")); err != nil { // The copy that `new protocol` makes has none.
-		return cli.UsageError("site needs a checkout of quorumlab; name its folder with --lab", "%s has quorumlab's code, but not its documents", source)
-	}
-	files, err := guides.Pages(os.DirFS(source))
+	l.Progress.Show("preparing the lessons, and comparing the protocols")
+	files, err := sitebuild.Files(ctx, l.Lab, c, base)
 	if err != nil {
-		return cli.WithFileName(source, err)
-	}
-	l.Progress.Show("building the simulator for browsers")
-	program, support, err := buildSimulator(ctx, source)
-	if err != nil {
-		return err
-	}
-	pages, err := site.Files(l.Lab, c, program, support)
-	if err != nil {
-		return cli.InternalError(err)
-	}
-	maps.Copy(files, pages)
-	if err := l.addReportPages(ctx, files); err != nil {
-		return err
+		return cmp.Or(ctx.Err(), cli.InternalError(err))
 	}
 	if err := cli.WriteFiles(folder, files); err != nil {
 		return err
@@ -198,31 +173,46 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 	return nil
 }
 
-// addReportPages adds the built-in comparison of protocols to the files of a site, in each language. It has one seed, so
-// that a site is quick to build.
-func (l *lab) addReportPages(ctx context.Context, files map[string][]byte) error {
-	l.Progress.Show("comparing the protocols")
-	rows, err := reports.ComparisonRows(l.Lab, nil)
-	if err != nil {
-		return err
-	}
-	measurements, err := reports.Collect(ctx, l.Lab, rows, []uint64{1}, nil)
-	if err != nil {
-		return err
-	}
-	for _, lang := range render.Languages() {
-		report := measurements.Summarize(cli.CommandLine("report", "--seeds", "1", "--lang", lang), lang)
-		err := measurements.WritePages(ctx, l.Lab, report, func(name string, write func(io.Writer) error) error {
-			var content bytes.Buffer
-			err := write(&content)
-			files["report/"+lang+"/"+name] = content.Bytes()
-			return err
-		})
+// siteBase returns the simulator and the guides of the site beside this program, or else compiles them. source is the value of --lab.
+func (l *lab) siteBase(ctx context.Context, source string) (sitebuild.Base, error) {
+	if shipped := shippedSite(); source == "" && shipped != "" {
+		base, err := sitebuild.Reuse(os.DirFS(shipped))
 		if err != nil {
-			return err
+			return nil, cli.UsageError("unpack the archive again, or name a checkout of quorumlab with --lab", "%s: %w", shipped, err)
 		}
+		return base, nil
 	}
-	return nil
+	if _, err := exec.LookPath("go"); err != nil {
+		return nil, cli.UsageError("keep the folder site of the release's archive beside the program, or install Go from https://go.dev/dl",
+			"site needs the go command, to build the simulator for browsers")
+	}
+	source, err := labcli.FindSource(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Stat(filepath.Join(source, "README.md")); err != nil { // The copy that `new protocol` makes has none.
+		return nil, cli.UsageError("site needs a checkout of quorumlab; name its folder with --lab", "%s has quorumlab's code, but not its documents", source)
+	}
+	l.Progress.Show("building the simulator for browsers")
+	base, err := sitebuild.Compile(ctx, source)
+	if err != nil {
+		return nil, cli.UsageError("check that `go build .` works in that folder", "%s: %w", source, err)
+	}
+	return base, nil
+}
+
+// shippedSite returns the folder of the site that a release has beside this program, or "". A site in a checkout is its user's own.
+func shippedSite() string {
+	program, err := os.Executable()
+	if err == nil {
+		program, err = filepath.EvalSymlinks(program)
+	}
+	folder := filepath.Join(filepath.Dir(program), "site")
+	_, noModule := os.Stat(filepath.Join(filepath.Dir(program), "go.mod"))
+	if err != nil || noModule == nil || !sitebuild.IsSite(folder) {
+		return ""
+	}
+	return folder
 }
 
 // siteFolder returns the folder that the arguments of `site` name, or else one in the user's cache.
@@ -254,40 +244,4 @@ func (l *lab) offerPage(page string, opens bool) {
 	} else {
 		l.Hint("open %s in a browser", page)
 	}
-}
-
-// buildSimulator compiles the simulator to WebAssembly from the Go source code in the folder
-// `source`. It returns that program, and Go's wasm_exec.js, which a browser needs to run it.
-func buildSimulator(ctx context.Context, source string) (program, support []byte, err error) {
-	folder, err := os.MkdirTemp("", "quorumlab-site-")
-	if err != nil {
-		return nil, nil, err
-	}
-	defer os.RemoveAll(folder)
-	built := filepath.Join(folder, "lab.wasm")
-	if _, err = runGoForWasm(ctx, source, "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", built, "./"+simulatorFolder); err != nil {
-		return nil, nil, err
-	}
-	root, err := runGoForWasm(ctx, source, "env", "GOROOT")
-	if err != nil {
-		return nil, nil, err
-	}
-	support, missing := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js"))
-	program, err = os.ReadFile(built)
-	return program, support, cmp.Or(err, missing)
-}
-
-// runGoForWasm runs the go command with WebAssembly for browsers as the build target, and returns
-// its output. The argument `source` is the working directory.
-func runGoForWasm(ctx context.Context, source string, args ...string) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir = source
-	cmd.Env = append(os.Environ(), "GOWORK=off", "GOOS=js", "GOARCH=wasm")
-	var problem strings.Builder
-	cmd.Stderr = &problem
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, cli.UsageError("check that `go build .` works in that folder", "go %s in %s: %w\n%s", args[0], source, err, strings.TrimSpace(problem.String()))
-	}
-	return out, nil
 }
