@@ -1,4 +1,5 @@
-# A tag such as v1.0.0 makes a draft of a release. Set Release in network/version, and date the changelog, before you tag.
+# A tag such as v1.0.0 makes a draft of a release, once all checks have passed.
+# Set Release in network/version, and date the changelog, before you tag.
 name: release
 on:
   push:
@@ -6,7 +7,10 @@ on:
 permissions:
   contents: read
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
   release:
+    needs: test
     runs-on: ubuntu-latest
     permissions:
       contents: write
@@ -24,7 +28,7 @@ jobs:
       - run: go run golang.org/x/vuln/cmd/govulncheck@latest ./...
       - run: .ci/release "$RUNNER_TEMP/release"
       - name: Check that the programs have the tag's version
-        run: test -e "$RUNNER_TEMP/release/quorumlab-site-${GITHUB_REF_NAME#v}.tar.gz"
+        run: test -e "$RUNNER_TEMP/release/quorumlab-${GITHUB_REF_NAME#v}-linux-amd64.tar.gz"
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file CHANGELOG.md "$RUNNER_TEMP"/release/*
         env:
           GH_TOKEN: ${{ github.token }}

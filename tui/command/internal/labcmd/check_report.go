@@ -1,11 +1,8 @@
 package labcmd
 
 import (
-	"slices"
-
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -97,12 +94,7 @@ func newCheckReport(result *scenarios.CheckResult, flags checkFlags) *checkRepor
 type smallModelsReport struct {
 	Schema int    `json:"schema"`
 	Model  string `json:"model"`
-	// Status is that of the last model that does not hold, if there is one.
-	Status verdict.Status `json:"status"`
-	// Complete is true if no search ended at a limit.
-	Complete bool `json:"complete"`
-	// Properties holds one result for each property. A property is vacuous only if it is in all models.
-	Properties []scenarios.PropertyResult `json:"verdicts"`
+	scenarios.CombinedCheck
 	// Unexplored lists the timers and the kinds of event that occurred in none of the models.
 	Unexplored []checkGap `json:"unexplored,omitempty"`
 	// Models holds the result of each model that was explored.
@@ -115,31 +107,12 @@ type smallModelsReport struct {
 func (r *smallModelsReport) add(name string, result *scenarios.CheckResult, flags checkFlags) *checkReport {
 	model := newCheckReport(result, flags)
 	model.Run = name
-	if len(r.Models) == 0 {
-		r.Schema, r.Model = model.Schema, model.Model
-		r.Status, r.Complete = verdict.Holds, true
-	}
-	if result.Status() != verdict.Holds {
-		r.Status = result.Status()
-	}
-	r.Complete = r.Complete && model.Complete
+	r.Schema, r.Model = model.Schema, model.Model
+	r.Add(result)
 	r.Models = append(r.Models, model)
 	if cluster, ok := result.Model.(*nodes.Model); ok {
 		r.gaps.Add(cluster, result.Search)
 		r.Unexplored = newCheckGaps(r.gaps.List(), result.Settings)
-	}
-	for _, p := range model.Properties {
-		at := slices.IndexFunc(r.Properties, func(known scenarios.PropertyResult) bool { return known.Property == p.Property })
-		switch {
-		case at < 0:
-			r.Properties = append(r.Properties, p)
-		case p.IsOptional: // One model that reaches a goal is enough.
-			if r.Properties[at].Status != verdict.Reachable && p.Status != verdict.Unreachable {
-				r.Properties[at] = p
-			}
-		case p.Status == verdict.Violated, p.Status != verdict.Vacuous && r.Properties[at].Status != verdict.Unknown:
-			r.Properties[at] = p
-		}
 	}
 	return model
 }

@@ -16,14 +16,10 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
-	"quorumlab/checker/property"
-	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports"
-	"quorumlab/scenarios/cluster"
 	"quorumlab/scenarios/cluster/foreign"
-	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
@@ -206,71 +202,23 @@ func (l *lab) openReportServers(names []string) (servers []*foreign.Server, err 
 	return servers, nil
 }
 
-// realSeedsMax limits the runs of each real server in a report.
-const realSeedsMax = 3
-
-// isViolation reports whether a verdict fails, or denies linearizability, which the report's scenario only measures.
-func isViolation(v verdict.Verdict) bool {
-	return v.Fails() || v.Property == property.Linearizable && v.Status == verdict.Violated
-}
-
-// measureServers plays the report's partition on quorumlab's own server and on the given ones. It keeps their
-// folders after an error or a violation, which for the own server is an error.
+// measureServers adds runs of real servers to m. A violation by quorumlab's own server is an error.
 func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, servers []*foreign.Server) error {
-	if _, _, err := m.RealScenario(); err != nil {
+	_, run, err := m.RealScenario()
+	if err != nil {
 		return cli.UsageError("add it to --protocols", "%w", err)
 	}
-	work, err := os.MkdirTemp("", "quorumlab-report")
-	if err != nil {
-		return err
+	err = m.MeasureServers(ctx, l.Lab, servers, reports.ServerOptions{
+		ClusterOptions: l.clusterOptions,
+		OnViolation: func(v *reports.ServerViolation) error {
+			l.Hint("%s: %s; see %s", v.Server, l.Text(v.Verdict.Line()), v.Dir)
+			return writeHistory(filepath.Join(v.Dir, run, historyFileName), v.Result)
+		},
+	})
+	if v, ok := errors.AsType[*reports.ServerViolation](err); ok {
+		return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("bug in quorumlab's server: %s; see %s", l.Text(v.Verdict.Line()), v.Dir)}
 	}
-	isKept := false
-	for i, server := range append([]*foreign.Server{nil}, servers...) {
-		results, isViolated, err := l.playOnServer(ctx, m, server, filepath.Join(work, fmt.Sprint(i)))
-		if err != nil && (server == nil || ctx.Err() != nil) {
-			return err
-		}
-		isKept = isKept || isViolated || err != nil
-		m.AddRealRuns(ctx, cmp.Or(server, &foreign.Server{}).Name, results, err)
-	}
-	if isKept {
-		return nil
-	}
-	return os.RemoveAll(work)
-}
-
-// playOnServer plays the report's partition on one server, or on quorumlab's own if that is nil. The names of the runs'
-// folders begin with prefix.
-func (l *lab) playOnServer(ctx context.Context, m *reports.Measurements, server *foreign.Server, prefix string) (results []*runner.Result, isViolated bool, err error) {
-	scenario, run, _ := m.RealScenario()
-	for _, seed := range m.Seeds()[:min(len(m.Seeds()), realSeedsMax)] {
-		plan, err := cluster.NewPlan(l.Runner, scenario, cluster.Selection{Run: run, Seed: seed, Server: server, SkipsFinalReads: true})
-		options, failure := l.clusterOptions(fmt.Sprint(prefix, "-", seed))
-		if err = cmp.Or(err, failure); err != nil {
-			return nil, false, err
-		}
-		options.Namespaces = true
-		played, err := plan.Play(ctx, options)
-		if err != nil {
-			return nil, false, err
-		}
-		result := &played.Runs[0]
-		results = append(results, result)
-		switch at := slices.IndexFunc(result.Verdicts, isViolation); {
-		case result.Failure != nil:
-			err = fmt.Errorf("%w; see %s", result.Failure, options.Dir)
-		case at >= 0 && server == nil:
-			err = &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("bug in quorumlab's server: %s; see %s", l.Text(result.Verdicts[at].Line()), options.Dir)}
-		case at >= 0:
-			isViolated = true
-			l.Hint("%s: %s; see %s", server.Name, l.Text(result.Verdicts[at].Line()), options.Dir)
-			err = writeHistory(filepath.Join(options.Dir, run, historyFileName), result)
-		}
-		if err != nil {
-			return nil, false, err
-		}
-	}
-	return results, isViolated, nil
+	return err
 }
 
 // maxReportSeeds limits --seeds of `report`, which keeps the results of all runs in memory.
