@@ -85,6 +85,9 @@ func (p *publisher) publish(name string) (page string, err error) {
 // file or folder of the repository.
 func (p *publisher) pagePath(name string) (string, error) {
 	info, err := fs.Stat(p.source, name)
+	if name != "." {
+		name = strings.TrimPrefix(name, ".") // GitHub Pages and many servers hide a folder such as .github.
+	}
 	switch {
 	case err != nil:
 		return "", err

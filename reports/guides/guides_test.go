@@ -20,7 +20,7 @@ func TestLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wanted := []string{guides.IndexPage, guides.TutorialPage}
+	wanted := []string{guides.IndexPage, guides.TutorialPage, "docs/github/CONTRIBUTING.html"}
 	guides, _ := filepath.Glob("../../*/README.md")
 	chapters, _ := filepath.Glob("../../protocols/tutorial/[0-9]*.md")
 	if len(guides) < 7 || len(chapters) == 0 {
