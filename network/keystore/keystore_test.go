@@ -19,6 +19,7 @@ import (
 	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
 
+	"quorumlab/checker/effort"
 	"quorumlab/network/keystore"
 )
 
@@ -171,7 +172,7 @@ func TestStoresAreDecodedOnlyAfterAChange(t *testing.T) {
 
 // Which certificates a PKCS12 file with a key trusts is inferred from how keytool writes it.
 func TestStoresFromKeytoolAndOpenSSL(t *testing.T) {
-	if _, err := exec.LookPath("keytool"); err != nil || os.Getenv("QUORUMLAB_LARGE") == "" {
+	if _, err := exec.LookPath("keytool"); err != nil || !effort.Long() {
 		t.Skip("this test needs keytool, openssl and QUORUMLAB_LARGE=1")
 	}
 	t.Chdir(t.TempDir())

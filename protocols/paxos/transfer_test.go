@@ -61,8 +61,21 @@ func transferTime(t *testing.T, isLost func(*cluster, protocols.Message) bool) t
 		c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 		c.drain()
 	}
+	// A leader that has taken over by a transfer has never found its predecessor silent, and is not the first node.
+	for range 3 {
+		tickAll()
+		c.drain()
+	}
+	c.step(1, protocols.Requested{Client: 9, Request: 1, Command: protocols.TransferLeadership{To: 2}})
+	for i := 0; i < 20 && !c.nodes[2].isLeader(); i++ {
+		c.drain()
+		c.step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
+		c.drain()
+		tickAll()
+		c.drain()
+	}
 	for i := range commands {
-		c.step(1, protocols.Requested{Client: 1, Request: uint64(i + 1), Command: statemachine.Command[int]{Value: i}})
+		c.step(2, protocols.Requested{Client: 1, Request: uint64(i + 1), Command: statemachine.Command[int]{Value: i}})
 		for len(c.queue) > 0 {
 			deliver(func(*cluster, protocols.Message) bool { return true })
 		}
@@ -94,7 +107,7 @@ func TestReceiverAsksForTheFirstPartOfANewSeries(t *testing.T) {
 	var hasForgotten, hasLost bool
 	took := transferTime(t, func(c *cluster, m protocols.Message) bool {
 		if c.now >= forgetAt && !hasForgotten {
-			c.nodes[1].Outgoing, hasForgotten = OutgoingSnapshot{}, true
+			c.nodes[2].Outgoing, hasForgotten = OutgoingSnapshot{}, true
 		}
 		if part, ok := m.(SnapshotPart); ok && part.Chunk.Position == 1 && hasForgotten && !hasLost {
 			hasLost = true

@@ -5,7 +5,7 @@
 #   kubectl apply --filename statefulset.yaml
 #   kubectl exec zk-0 -- quorumlab cluster status --servers localhost:8080
 #
-# The login protects the admin port, and backups need it. Clients have no TLS and no logins here; ../README.md
+# The login protects the admin port, and backups need it. Clients have no TLS and no logins here; the operator's guide
 # shows the settings for those. Pod zk-0 is server.1. The pods meet the Pod Security Standard "restricted". The
 # NetworkPolicy is all that keeps other pods from posing as a server, so your cluster's network must enforce such
 # policies. Each night a job writes a backup to the volume zk-backups, which keeps those of a week.
