@@ -24,7 +24,7 @@ type Swarm struct {
 	// late-after-restart.
 	// They use the kinds in `faults`, and take the longest fault in `last` for the time of an election. A seed that draws gray-node, catch-up, distant-node,
 	// long-fault or unnoticed-rollback has no other fault; the last of these waives safety. Default: none, but three in four seeds of a program with
-	// `consensus` draw some of the first eight.
+	// `consensus` draw some that suit it.
 	Patterns []string `yaml:"patterns,omitempty"`
 	// Gray lists the gray failures that may affect a minority of the servers: hung-disk, and mtu
 	// (links lose messages above 1500 bytes). If `liveness` allows at least 60 ticks, most seeds

@@ -89,6 +89,31 @@ func TestNewPatternChangesOnlyTheRunsThatGetIt(t *testing.T) {
 	}
 }
 
+func TestEachPatternHasFaultsAndObeysTheLimitOnNodesThatAreDown(t *testing.T) {
+	for _, p := range patterns {
+		if p.isSole { // These have a test of their own.
+			continue
+		}
+		hasEffect := false
+		for seed := range uint64(40) {
+			run := consensusRun(sim.FaultClasses()...)
+			run.Cluster.Tick = 50 * time.Millisecond
+			run.Swarm.MaxDown = int(seed % 2 * 2)
+			s := &swarm{run: &run, protocol: withLeader, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
+			s.drawPatterns([]string{p.name})
+			hasEffect = hasEffect || len(s.entries)+len(s.bursts) > 0
+			for _, e := range s.entries {
+				if kind := e.Action.Kind(); run.Swarm.MaxDown == 0 && (kind == sim.FaultCrash || kind == sim.FaultPause) {
+					t.Errorf("%s, seed %d: no node may be down, but there is %+v", p.name, seed, e)
+				}
+			}
+		}
+		if !hasEffect {
+			t.Errorf("%s never has a fault", p.name)
+		}
+	}
+}
+
 func TestSolePatternsFitAShortPeriodAndItsFaults(t *testing.T) {
 	for _, p := range patterns {
 		for seed := uint64(0); p.isSole && seed < 50; seed++ {
