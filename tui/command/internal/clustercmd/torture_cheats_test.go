@@ -24,6 +24,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		isolation = "timeline=[{at: 3s, pause: n3, for: 3s}, {at: 7s, partition: {isolate: n1}, for: 4s}]"
 		drawn     = "swarm.faults=[partition, crash, pause, links]"
 		partition = "timeline=[{at: 6s, partition: {isolate: n3}, for: 4s}]"
+		early     = "timeline=[{at: 3s, partition: {isolate: n3}, for: 4s}]" // A counter has ten seconds to converge before its final reads.
 	)
 	for name, test := range map[string]struct {
 		cheat, workload, faults, expect string
@@ -41,7 +42,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		"recovers late":       {"recovers-late", "txn-list-append", long, "strict-serializable: holds", cli.ExitViolated, "strict-serializable: violated"},
 		"stays down":          {"stays-down", "register", outage, "", cli.ExitViolated, "has not answered a read"},
 		"reverts":             {"reverts", "txn-rw-register", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
-		"honest counter":      {"none", "g-counter", partition, "", cli.ExitOK, "the loss of some acknowledged adds"},
+		"honest counter":      {"none", "g-counter", early, "", cli.ExitOK, "the loss of some acknowledged adds"},
 		"bypasses, counter":   {"bypasses", "pn-counter", partition, "", cli.ExitInconclusive, "each side read what the other wrote"},
 		"refuses swaps":       {"refuses", "register", outage, "", cli.ExitViolated, "liveness: violated"},
 		"never swaps":         {"is-picky", "register", outage, "", cli.ExitInconclusive, "No compare-and-set took effect"},
