@@ -29,9 +29,9 @@
 // # Symmetry
 //
 // Tests compare symmetry reduction with the full search on every model of the project.
-// This command does so for all models with up to a million states:
+// This command does so for all the configurations that they list:
 //
-//	go test ./checker/explore/soundness -run Soundness -soundness-states 1000000
+//	go test ./checker/explore/soundness -run Soundness -soundness-states 1100000
 //
 // # Checkpoints
 //

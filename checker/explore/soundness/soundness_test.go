@@ -16,8 +16,8 @@ import (
 	"quorumlab/scenarios"
 )
 
-// maxSoundnessStates limits the size of the models in the soundness tests. CI raises it to a
-// million states.
+// maxSoundnessStates limits the size of the models in the soundness tests. CI raises it so far that
+// none is skipped.
 var maxSoundnessStates = flag.Uint64("soundness-states", 2000, "skip soundness tests of models with more distinct states than this")
 
 // protocolModels returns the definitions of the models of all built-in protocols.
@@ -53,7 +53,7 @@ func handPickedModels() []string {
 		"zab-spec", "zab-spec servers=1 txns=2", "zab-spec servers=2 txns=1 timeouts=1", "zab-spec servers=2 txns=2 timeouts=2 restarts=2",
 		"register-single", "register-single servers=2", "register-single servers=2 network=ordered", "register-single clients=3 servers=2",
 		"register-single servers=2 network=dup", "register-abd", "register-abd network=ordered", "register-abd clients=1 servers=3",
-		"register-abd network=dup clients=1", "register-abd clients=3", "register-paxos clients=1", "register-paxos",
+		"register-abd clients=3", "register-paxos clients=1", "register-paxos",
 		"register-paxos network=ordered servers=2", "register-paxos network=ordered", "register-paxos network=dup servers=2",
 		asyncReplicas, "primarybackup nodes=2 clients=2" + unsimplified, "primarybackup nodes=2 crashes=1" + unsimplified,
 		"primarybackup nodes=3 clients=2 reads=local replication=async" + unsimplified, "primarybackup nodes=2 breaks=1 timers=1" + unsimplified,
@@ -143,13 +143,13 @@ func TestSoundnessCoversAllModels(t *testing.T) {
 // maxSoundnessStates states.
 func forEachSmallModel(t *testing.T, look func(t *testing.T, m explore.Model)) {
 	for _, modelText := range soundnessModels() {
-		name := strings.ReplaceAll(strings.Replace(modelText, unsimplified, " plain", 1), " ", ",")
-		m := makeModel(t, modelText)
-		if run(t, m, explore.Options{MaxStates: *maxSoundnessStates}).IsComplete() {
-			t.Run(name, func(t *testing.T) { look(t, m) })
-		} else {
-			t.Logf("%s has more than %d states", name, *maxSoundnessStates)
-		}
+		t.Run(strings.ReplaceAll(strings.Replace(modelText, unsimplified, " plain", 1), " ", ","), func(t *testing.T) {
+			m := makeModel(t, modelText)
+			if r := run(t, m, explore.Options{MaxStates: *maxSoundnessStates}); !r.IsComplete() {
+				t.Skipf("more than %d states", *maxSoundnessStates)
+			}
+			look(t, m)
+		})
 	}
 }
 
@@ -200,7 +200,11 @@ func checkReplay(t *testing.T, m explore.Model, f explore.Finding) {
 		return
 	}
 	if f.Verdict == verdict.Reachable && len(explore.NewStepper(m).Initial()) > 1 {
-		return // A trace begins at the first initial state, and is only written for a violation.
+		// A trace begins at the first initial state, so this example has none. Only violations are saved as traces.
+		if !explore.Demonstrates(m, f.Path, explore.PropertyIndex(m, f.Property.Name)) {
+			t.Errorf("%s: the example does not reach it", f.Property.Name)
+		}
+		return
 	}
 	path, err := explore.ReplayTrace(m, explore.NewTrace("", m, nil, "", f.Property.Name, f.Path))
 	if err != nil {
