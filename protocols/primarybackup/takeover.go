@@ -46,17 +46,22 @@ func (n *Node) onPrimarySilent(out *protocols.Effects) {
 	n.claimTerm(n.nextUnusedTerm(n.Term), out)
 }
 
+// enterTerm moves the node to a term, and forgets how far it had followed the primary of the last one.
+func (n *Node) enterTerm(term uint64) {
+	n.Term = term
+	n.Synced = false
+	n.AwaitingSync = false
+	n.Following = false
+	n.Incoming = kv.Assembly{}
+}
+
 // claimTerm writes to disk that this node is the primary of the given term. The node must not
 // announce the term before the write completes, or after a crash it could claim the term again and
 // fill it with different entries.
 func (n *Node) claimTerm(term uint64, out *protocols.Effects) {
 	out.CancelTimer(protocols.Timer{Name: timerTakeover})
 	out.CancelTimer(retryTimer(n.Settings.primaryOf(n.Term)))
-	n.Term = term
-	n.Synced = false
-	n.AwaitingSync = false
-	n.Following = false
-	n.Incoming = kv.Assembly{}
+	n.enterTerm(term)
 	n.TermsLost = false
 	n.setRole(RoleClaiming, out)
 	n.persist(out, protocols.SetMeta{Meta: n.meta()})
@@ -146,11 +151,7 @@ func (n *Node) adoptTerm(term uint64, out *protocols.Effects) {
 		return
 	}
 	n.cancelPrimaryTimers(out)
-	n.Term = term
-	n.Synced = false
-	n.AwaitingSync = false
-	n.Following = false
-	n.Incoming = kv.Assembly{}
+	n.enterTerm(term)
 	n.Backups = nil
 	n.Deferred = nil
 	if n.Role != RoleBackup {

@@ -12,7 +12,6 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/property"
-	"quorumlab/protocols/external"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -28,26 +27,15 @@ func (o *Options) Scenario(r *runner.Runner, bin string, overrides ...string) (*
 	return r.Parse("--bin", strings.NewReader(o.document(bin).YAML()), overrides...)
 }
 
-// SaveScenario writes a result of Options.Scenario to the named file, and creates its folder. The program's path in the
-// file is absolute, because a relative one would start from that folder.
+// SaveScenario writes a result of Options.Scenario to the named file, and creates its folder.
 func SaveScenario(scenario *spec.Scenario, file string) error {
 	folder := filepath.Dir(file)
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return err
 	}
-	saved := *scenario
-	saved.Runs = slices.Clone(scenario.Runs)
-	for i, run := range saved.Runs {
-		if run.Program == nil || external.IsBuiltin(run.Program.Path) { // An override may have replaced the program.
-			continue
-		}
-		program := *run.Program
-		path, err := filepath.Abs(program.Path)
-		if err != nil {
-			return err
-		}
-		program.Path = path
-		saved.Runs[i].Program = &program
+	saved, err := scenario.WithAbsolutePaths()
+	if err != nil {
+		return err
 	}
 	return os.WriteFile(file, []byte(saved.YAML()), 0o666)
 }

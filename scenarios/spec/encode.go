@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/lazyregexp"
 )
 
@@ -24,6 +26,24 @@ func Render(s *Scenario) string { return s.toTree().render() }
 // YAML returns the same document as Render, but laid out for people to edit: with indentation, one
 // line for each fault or operation, and quotes only where they may be needed.
 func (s *Scenario) YAML() string { return s.toTree().block() }
+
+// WithAbsolutePaths returns a copy of s that can be saved in any folder. The relative path of a program would start from there.
+func (s *Scenario) WithAbsolutePaths() (*Scenario, error) {
+	result := *s
+	result.Runs = slices.Clone(s.Runs)
+	for i, run := range result.Runs {
+		if run.Program == nil || external.IsBuiltin(run.Program.Path) {
+			continue
+		}
+		path, err := filepath.Abs(run.Program.Path)
+		if err != nil {
+			return nil, err
+		}
+		result.Runs[i].Program = new(*run.Program)
+		result.Runs[i].Program.Path = path
+	}
+	return &result, nil
+}
 
 // Mapping is a YAML mapping for code that builds a scenario document and leaves the defaults to the
 // decoder. Keys and values alternate. A value is a string, a bool, an int, a time.Duration, a Mapping,

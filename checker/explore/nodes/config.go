@@ -39,7 +39,7 @@ type Config struct {
 	// NewSpec, if not nil, creates the abstract specification against which a node's steps are
 	// checked. It is called whenever a node boots.
 	NewSpec func(protocols.NodeID) Spec
-	// SpecProperty names the property that every step matches that specification.
+	// SpecProperty is the name under which a deviation from that specification is reported.
 	SpecProperty string
 	// CheckStepRules runs the observers that check each step of a node (package steprule).
 	CheckStepRules bool

@@ -13,8 +13,8 @@ import (
 )
 
 // A predicate sees all nodes at once, so it can tell apart states that no other property can. A model with
-// predicates therefore makes a step of every fsync. The other reductions lose no
-// state of the nodes, and the Limits that do are listed among the bounds.
+// predicates therefore makes a step of every fsync. The Limits that lose a
+// state of the nodes are listed among the bounds.
 
 // maxProperties is the number of bits in the result of Expander.Matches.
 const maxProperties = 64

@@ -13,7 +13,6 @@ import (
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
 )
 
@@ -152,24 +151,18 @@ func (f *Failure) SaveScenario(traceFile string, createFile func(string, func(io
 // scenarios/regressions. A comment at the top names the property, the mutant and the seed, and ends
 // with the given remarks.
 func (f *Failure) WriteScenario(w io.Writer, remarks ...string) error {
-	scenario, flags := *f.Document, fmt.Sprint("--seed ", f.Seed)
-	if program := scenario.Runs[0].Program; program != nil && !external.IsBuiltin(program.Path) {
-		path, err := filepath.Abs(program.Path) // A relative path would start from the new file's folder.
-		if err != nil {
-			return err
-		}
-		run := scenario.Runs[0]
-		run.Program = new(*program)
-		run.Program.Path = path
-		scenario.Runs = []spec.Run{run}
+	scenario, err := f.Document.WithAbsolutePaths()
+	if err != nil {
+		return err
 	}
+	flags := fmt.Sprint("--seed ", f.Seed)
 	lines := []string{"failed: " + f.Property}
 	if f.Mutant != "" {
 		lines, flags = append(lines, "mutant: "+f.Mutant), flags+" --mutant "+f.Mutant
 	}
 	lines = append(lines, fmt.Sprint("seed: ", f.Seed), "To repeat the failure, run this file with "+flags+".")
 	comment := strings.ReplaceAll(strings.Join(append(lines, remarks...), "\n"), "\n", "\n# ")
-	_, err := fmt.Fprintf(w, "# %s\n%s", comment, scenario.YAML())
+	_, err = fmt.Fprintf(w, "# %s\n%s", comment, scenario.YAML())
 	return err
 }
 

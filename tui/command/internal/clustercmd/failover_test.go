@@ -13,7 +13,7 @@ import (
 )
 
 // TestFailover checks that a cluster with default timing answers again after each of 20 kills of its leader. It logs how long
-// that takes; the simulator checks the limit.
+// that takes.
 func TestFailover(t *testing.T) {
 	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
