@@ -92,8 +92,14 @@ func TestCallerCanRepeatACommandAtAnotherReplica(t *testing.T) {
 			_, err := c.replicas[1].SubmitAs(c.ctx, 7, number, Append{Text: "x"})
 			c.must(err)
 		}
-		if _, err := c.open(3).replicas[3].SubmitAs(c.ctx, 7, 3, Append{Text: "x"}); !errors.Is(err, replica.ErrUnknown) || c.ctx.Err() != nil {
-			t.Errorf("at a replica that lags behind, an outdated command gives %v", err)
+		// A replica that catches up may apply the command 3 while the repetition waits, and then knows its result.
+		length, err := c.open(3).replicas[3].SubmitAs(c.ctx, 7, 3, Append{Text: "x"})
+		isFirstResult := err == nil && length == 3
+		if !isFirstResult && !errors.Is(err, replica.ErrUnknown) || c.ctx.Err() != nil {
+			t.Errorf("at a replica that lags behind, an outdated command gives %d, %v", length, err)
+		}
+		if text := c.read(3)[""]; text != "xxxx" {
+			t.Errorf("four commands have written %q", text)
 		}
 	})
 }
