@@ -1,10 +1,45 @@
 package scenarios
 
 import (
+	"context"
 	"slices"
 
+	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 )
+
+// Series is a list of models of one protocol, which differ only in their bounds.
+type Series struct {
+	// Definition comes from Lab.ProtocolModels.
+	Definition *explore.Definition
+	// Models gives the bounds of each search.
+	Models []protocols.CheckModel
+	// ExpectsLimits is true if the series goes on after a model that is too large to be decided.
+	ExpectsLimits bool
+	// OnStart is called before the search of Models[index].
+	OnStart func(index int)
+	// OnResult is called with each result after which the series goes on.
+	OnResult func(index int, result *CheckResult)
+}
+
+// CheckSeries searches the models in turn, until one does not hold. It returns the result and the index of that model, or nil
+// and the number of models if there is none. The errors are those of Lab.CheckModel. options.Settings and options.Situations are ignored.
+func (l *Lab) CheckSeries(ctx context.Context, series Series, options CheckOptions) (*CheckResult, int, error) {
+	for i, model := range series.Models {
+		series.OnStart(i)
+		options.Settings, options.Situations = protocols.ParseSettings(model.Bounds), model.Situations
+		result, err := l.CheckModel(ctx, series.Definition, options)
+		if err != nil {
+			return result, i, err
+		}
+		if status := result.Status(); status == verdict.Violated || status != verdict.Holds && !series.ExpectsLimits {
+			return result, i, nil
+		}
+		series.OnResult(i, result)
+	}
+	return nil, len(series.Models), nil
+}
 
 // CombinedCheck is what the searches of several models of one protocol show together. The zero value has seen none.
 type CombinedCheck struct {

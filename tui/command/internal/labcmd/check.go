@@ -155,14 +155,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		l.updateProgress(i18n.List(labcli.Count("command.count.walks", walks), labcli.Count("command.count.steps", steps)))
 	}
 	if len(models) > 0 && !flags.describesOneSearch() {
-		return l.checkSmallModels(models, flags, func(i int) (*scenarios.CheckResult, error) {
-			started = time.Now()
-			options.Settings, options.Situations = protocols.ParseSettings(models[i].Bounds), models[i].Situations
-			options.Search.Progress = func(p explore.Progress) {
-				l.updateProgress(i18n.New("command.progress.model", "Name", models[i].Name, "Index", i+1, "Total", len(models), "Progress", labcli.ExploreProgress(p, time.Since(started))))
-			}
-			return l.CheckModel(ctx, model, options)
-		})
+		return l.checkSmallModels(ctx, scenarios.Series{Definition: model, Models: models, ExpectsLimits: flags.deep}, options, flags)
 	}
 	if flags.resume != "" {
 		file, err := cli.OpenFile(flags.resume)
@@ -204,52 +197,62 @@ func (l *lab) checkGrowing(ctx context.Context, model *explore.Definition, optio
 	return result, err
 }
 
-// checkSmallModels calls search with the index of each of a protocol's small models, and prints
-// a line for each. It ends at the first model that has a violation or is not explored completely,
-// and then prints the full report of that model. With --deep, where limits are the rule, only a
-// violation ends it.
-func (l *lab) checkSmallModels(models []protocols.CheckModel, flags checkFlags, search func(int) (*scenarios.CheckResult, error)) error {
+// checkSmallModels searches a protocol's small models, and prints a line for each that holds and the full report of any other.
+func (l *lab) checkSmallModels(ctx context.Context, series scenarios.Series, options scenarios.CheckOptions, flags checkFlags) error {
 	var report smallModelsReport
-	for i, model := range models {
-		result, err := search(i)
-		if result == nil {
-			return explainCheckError(model.Name, "", err)
-		}
-		printer := &checkPrinter{lab: l, result: result, flags: flags}
-		last := report.add(model.Name, result, flags)
-		printFully := func() {
-			l.printWithSymbol(result.Status().Symbol(), i18n.Plain(model.Name), result.Status().Describe())
-			fmt.Fprintln(l.Out)
-			printer.print(last)
-		}
-		if status := result.Status(); status == verdict.Holds || flags.deep && status != verdict.Violated && err == nil {
-			if l.JSON {
-				continue
-			}
-			if l.Progress.Clear(); status == verdict.Holds {
-				printer.printSmallModel(last, len(report.Models) == 1)
-			} else {
-				printFully()
-				fmt.Fprintln(l.Out)
-			}
-			continue
-		}
-		written, writeErr := l.writeCounterexample(result, flags.trace)
-		l.PrintResult(report, printFully)
-		if written && writeErr == nil {
-			l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
-		}
-		if rest := cli.Map(models[i+1:], func(m protocols.CheckModel) string { return m.Name }); len(rest) > 0 {
-			l.Hint("%s", l.Text(i18n.New("command.check.models-left", "Names", i18n.List(rest...))))
-		}
-		l.Hint("%s", l.Text(i18n.New("command.check.one-model", "Command", cli.CommandLine("check", result.Name, "--run", model.Name))))
-		return cmp.Or(writeErr, err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{report.Status})))
+	var current int
+	var started time.Time
+	models := series.Models
+	options.Search.Progress = func(p explore.Progress) {
+		l.updateProgress(i18n.New("command.progress.model", "Name", models[current].Name, "Index", current+1, "Total", len(models), "Progress", labcli.ExploreProgress(p, time.Since(started))))
 	}
-	if flags.trace != "" {
+	series.OnStart = func(index int) { current, started = index, time.Now() }
+	series.OnResult = func(index int, result *scenarios.CheckResult) {
+		model, printer := report.add(models[index].Name, result, flags), &checkPrinter{lab: l, result: result, flags: flags}
+		if l.JSON {
+			return
+		}
+		if l.Progress.Clear(); result.Status() == verdict.Holds {
+			printer.printSmallModel(model, index == 0)
+		} else {
+			printer.printWithName(model)
+			fmt.Fprintln(l.Out)
+		}
+	}
+	result, at, err := l.CheckSeries(ctx, series, options)
+	switch {
+	case result != nil:
+		return cmp.Or(l.showLastModel(&report, result, models[at:], flags), err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{report.Status})))
+	case err != nil:
+		return explainCheckError(models[at].Name, "", err)
+	case flags.trace != "":
 		l.Hint("nothing is violated, so no trace is written")
 	}
 	l.PrintResult(report, func() { l.printSmallModelsSummary(&report) })
 	return cli.ExitWith(cli.WorstExitCode([]verdict.Status{report.Status}))
+}
+
+// showLastModel adds the result of models[0], which has ended the series, to report, and prints it. It returns an error if the
+// file of --trace cannot be written.
+func (l *lab) showLastModel(report *smallModelsReport, result *scenarios.CheckResult, models []protocols.CheckModel, flags checkFlags) error {
+	model, printer := report.add(models[0].Name, result, flags), &checkPrinter{lab: l, result: result, flags: flags}
+	written, err := l.writeCounterexample(result, flags.trace)
+	l.PrintResult(report, func() { printer.printWithName(model) })
+	if written && err == nil {
+		l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
+	}
+	if rest := cli.Map(models[1:], func(m protocols.CheckModel) string { return m.Name }); len(rest) > 0 {
+		l.Hint("%s", l.Text(i18n.New("command.check.models-left", "Names", i18n.List(rest...))))
+	}
+	l.Hint("%s", l.Text(i18n.New("command.check.one-model", "Command", cli.CommandLine("check", result.Name, "--run", models[0].Name))))
+	return err
+}
+
+// printWithName prints the name and the status of one of a protocol's small models, and then its full report.
+func (c *checkPrinter) printWithName(report *checkReport) {
+	c.lab.printWithSymbol(c.result.Status().Symbol(), i18n.Plain(report.Run), c.result.Status().Describe())
+	fmt.Fprintln(c.lab.Out)
+	c.print(report)
 }
 
 // explainCheckError turns an error of the model checker into one that refers to the flags of the
