@@ -138,6 +138,9 @@ type Lab struct {
 	// SweepTransferValues replaces some of those lists in the runs that send a snapshot over slow links. Its
 	// values should make the transfer take a round trip for every key or two, and let nothing interrupt it.
 	SweepTransferValues map[string]string
+	// SweepLightValues replaces some of those lists in the long runs and in those with a rollout, which are not about
+	// the requests. Its values should make the applications send few.
+	SweepLightValues map[string]string
 	// SweepApplications lists the sets of applications that generated runs draw from, if clients
 	// reach the protocol only through applications. A set maps each kind of application to its
 	// largest number of nodes. The clients use the applications of the kind "web".

@@ -19,7 +19,7 @@ func fuzzerRecipe() Recipe {
 		Parameters: []protocols.Parameter{
 			{Name: fuzzer.FeaturesParameter, Default: "random", Help: "the parts of the API that fuzzers use, such as multi,acl,watch; all; or random for a subset that depends on the seed"},
 			{Name: fuzzer.ActionsParameter, Default: "all", Help: "the actions that fuzzers take: all, none, or a list of node:number such as \"4:17 5:9\", as shrinking leaves it"},
-			{Name: fuzzer.RateParameter, Default: "4", Help: "mean number of actions of a fuzzer in a tick"},
+			{Name: "fuzzRate", Default: "4", Help: "mean number of actions of a fuzzer in a tick"},
 		},
 		SummaryFields: []string{"session=Session", "last zxid=LastZxid"},
 		Types:         protocols.Types{"fuzzer.Client": (*fuzzer.Client)(nil)},
@@ -32,7 +32,7 @@ func newFuzzer(env *Environment) protocols.Node {
 	env.Require(env.IsZooKeeper, "the application fuzzer needs the protocol zookeeper, zookeeper-paxos or zookeeper-primarybackup")
 	c := &fuzzer.Client{
 		Self: env.Self, Servers: env.Servers, Tick: env.Tick,
-		Interval:  env.Tick / time.Duration(max(1, env.Between(fuzzer.RateParameter, 1, 1000))),
+		Interval:  env.Tick / time.Duration(max(1, env.Between("fuzzRate", 1, 1000))),
 		IsHostile: cmp.Or(env.Parameters["requestBudget"], "0") != "0", // Without a budget, no attack is refused.
 	}
 	names := env.Parameters[fuzzer.FeaturesParameter]

@@ -47,6 +47,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), slices.Concat(invariants(), operationInvariants())...)
 	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverAwaited, TakeoverChosen, TakeoverRefused, TakeoverMissed, TakeoverDone, FileRead, ResizeRequested, CopyOffered)
 	p.Lab.SweepValues = sweepValues(replicator)
+	p.Lab.SweepLightValues = map[string]string{"fuzzRate": "1"}
 	p.Lab.SweepApplications = sweepApplications()
 	p.Lab.Guarantees = guarantees(replicator)
 	p.Lab.SweepRollouts, p.Lab.WantedVoters = sweepRollouts(replicator), wantedVoters

@@ -145,3 +145,14 @@ func (m *applicationMeter) summary(endTime time.Duration) []Event {
 	}
 	return events
 }
+
+// withUsers adds two users of a lock to a coordination service, which does nothing unless applications use it. It returns any
+// other protocol unchanged.
+func withUsers(protocol protocols.Protocol) protocols.Protocol {
+	if protocol.NewMachine == nil || protocol.Lab.Service != nil {
+		return protocol
+	}
+	combined := recipes.WithApplications(protocol, map[string]int{"lock": 2})
+	combined.Name = protocol.Name
+	return combined
+}

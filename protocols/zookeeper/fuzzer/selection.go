@@ -9,9 +9,6 @@ import (
 	"quorumlab/protocols"
 )
 
-// RateParameter is the parameter that holds the mean number of actions of a client in a tick.
-const RateParameter = "fuzzRate"
-
 // ActionsParameter is the parameter whose value is "all" or the text of a Selection. Shrinking sets it, to
 // leave out the requests that a failure does not need.
 const ActionsParameter = "fuzzActions"

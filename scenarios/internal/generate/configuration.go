@@ -10,7 +10,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/zookeeper/fuzzer"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -144,8 +143,8 @@ func (d *draft) drawParameters() {
 		if keepsDefault {
 			values = []string{p.Default}
 		}
-		if (d.isLong() || d.specialty == rollout) && p.Name == fuzzer.RateParameter { // Such a run is not about the requests.
-			values = []string{"1"}
+		if own := d.protocol.Lab.SweepLightValues[p.Name]; own != "" && (d.isLong() || d.specialty == rollout) {
+			values = strings.Fields(own)
 		}
 		fixed, isFixed := d.fixed["parameters."+p.Name]
 		value := cmp.Or(fixed, pick(d, values...))

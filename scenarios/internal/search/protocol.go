@@ -12,7 +12,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/recipes"
 )
 
 // Subject is what the model checker examines: a protocol, possibly with a planted bug, and the
@@ -57,10 +56,6 @@ func (s *Subject) mutantDefaults() map[string]string {
 // expose the bug apply as well.
 func ProtocolModel(s Subject) *explore.Definition {
 	name := s.Protocol.Name
-	if s.Protocol.NewMachine != nil && s.Protocol.Lab.Service == nil { // A coordination service does nothing unless applications use it.
-		s.Protocol = recipes.WithApplications(s.Protocol, map[string]int{"lock": 2})
-		s.Protocol.Name = name
-	}
 	defaults := []map[string]string{defaultLimits, s.Protocol.Lab.CheckBounds}
 	if s.Mutant.CheckedProtocol() == name {
 		if s.Mutant.Check.DefaultModel == "" {
