@@ -21,15 +21,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// These are the bounds on one request of a megabyte, at a server with a million znodes.
-const (
-	maxCPU   = 250 * time.Millisecond
-	maxBytes = 64 << 20
-)
-
-// busyFactor is how far the processor time may exceed maxCPU before the search fails. Unlike memory, that time
-// depends on the machine and on what else runs there. Read the log of a run on a quiet one for the real figure.
-const busyFactor = 2
+// maxBytes is the bound on the memory of one request of a megabyte, at a server with a million znodes.
+const maxBytes = 64 << 20
 
 var searchTrials = flag.Int("search-trials", 0, "make so many random trials, and let processor time guide them too")
 
@@ -49,6 +42,8 @@ func (l *instantLog) Step(_ time.Duration, event protocols.Event, _ *protocols.E
 type arena struct {
 	divisor int
 	znodes  protocols.Record
+	// maxCPU is the bound on the processor time of one request: a fifth of what this machine needs to create a million znodes.
+	maxCPU time.Duration
 }
 
 // arenaRoot is the parent of an arena's znodes, and arenaZnodes is their number if the divisor is 1.
@@ -58,13 +53,15 @@ const (
 )
 
 func newArena(divisor int) arena {
+	start := usedCPU()
 	t, data := tree.New(), strings.Repeat("d", 100)
 	load := tree.Load{Part: 1, Last: true, Nodes: []tree.Znode{{Path: arenaRoot}}}
 	for i := range arenaZnodes / divisor {
 		load.Nodes = append(load.Nodes, tree.Znode{Path: fmt.Sprintf("%s/%x", arenaRoot, i), Data: data})
 	}
 	t.Apply(load)
-	return arena{divisor, t.Snapshot()}
+	znodes := t.Snapshot()
+	return arena{divisor, znodes, (usedCPU() - start) * time.Duration(divisor) / 5}
 }
 
 func (a arena) packetBytes() int { return jute.DefaultMaxPacketBytes / a.divisor }
@@ -110,7 +107,7 @@ func (c cost) String() string {
 func (a arena) percent(c cost) int {
 	percent := int(100 * int64(c.bytes) * int64(c.scale) / maxBytes)
 	if a.divisor == 1 && *searchTrials > 0 {
-		percent = max(percent, int(100*c.cpu/maxCPU))
+		percent = max(percent, int(100*c.cpu/a.maxCPU))
 	}
 	return percent
 }
@@ -263,13 +260,13 @@ func TestSearchForExpensiveRequests(t *testing.T) {
 	var trials []trial
 	record := func(attack fuzzer.Attack) {
 		c := a.try(t, attack)
-		for retries := 0; c.cpu > maxCPU && retries < 2; retries++ { // Other processes may have emptied the caches.
+		for retries := 0; c.cpu > a.maxCPU && retries < 2; retries++ { // Other processes may have emptied the caches.
 			c.cpu = min(c.cpu, a.try(t, attack).cpu)
 		}
 		if effort.Long() {
 			t.Logf("%v: %v", c, attack)
 		}
-		if c.bytes*c.scale > maxBytes || c.cpu > busyFactor*maxCPU {
+		if c.bytes*c.scale > maxBytes || c.cpu > a.maxCPU {
 			t.Errorf("%v is too much for %+v", c, attack)
 		}
 		trials = append(trials, trial{attack, c})
@@ -287,7 +284,7 @@ func TestSearchForExpensiveRequests(t *testing.T) {
 		parent := trials[random.IntN(1+random.IntN(len(known)))]
 		record(mutate(random, parent.Attack, known[random.IntN(len(known))]))
 	}
-	t.Logf("the worst of %d: %v: %+v", len(trials), trials[0].cost, trials[0].Attack)
+	t.Logf("the bound is %v; the worst of %d: %v: %+v", a.maxCPU, len(trials), trials[0].cost, trials[0].Attack)
 }
 
 // TestLargeRequestsAreServed checks that the budget admits the large requests that applications make.
