@@ -7,7 +7,7 @@ import (
 )
 
 // Release is the number of the release, by Semantic Versioning. It has a suffix, such as -dev, while CHANGELOG.md lists it as unreleased.
-const Release = "1.0.0-rc.1"
+const Release = "1.0.0"
 
 // Commit returns the VCS revision that the program was built from, with "-modified" if files differed from it.
 // If that is unknown, it returns the module's version, or else "(devel)".
