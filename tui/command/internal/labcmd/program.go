@@ -142,6 +142,9 @@ func (f *programFlags) validate(cmd *cobra.Command, args []string) error {
 	case len(args) > 0:
 		return cli.UsageError("to test a scenario, use `quorumlab run`", "the program of --bin gets no arguments, but found %q", args[0])
 	}
+	if err := rejectEmptyFlags(cmd); err != nil {
+		return err
+	}
 	if err := f.Validate(cmd.Flags().Changed); err != nil {
 		return cli.UsageError("", "%w", err)
 	}
@@ -188,6 +191,9 @@ func (l *lab) programScenario(flags *runFlags) (*spec.Scenario, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool { return run.Program == nil }) {
+		return nil, cli.UsageError("to simulate a built-in protocol, use `quorumlab run`", "--set has replaced the program of --bin by a protocol")
 	}
 	for _, remark := range f.Remarks(isGiven) {
 		l.Hint("note: %s", remark)
@@ -264,7 +270,8 @@ const testHelp = "With --bin it takes the command line of `maelstrom test` (gith
 	"runs your program as the nodes. That speaks JSON on standard input and output. The workloads are\n" +
 	"echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append,\n" +
 	"txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso are there by default.\n" +
-	"The test is kept as runs/WORKLOAD/scenario.yaml, which the commands run, step and sweep take.\n\n" +
+	"The test is kept as runs/WORKLOAD/scenario.yaml, which the commands run, step and sweep take.\n" +
+	"With the same --seed, run and step repeat it.\n\n" +
 	"Any program or script runs as it is, in real time. A seed does not repeat such a run.\n" + wasiBuildHelp + "\n\n" +
 	"The verdict comes first, and then the messages per operation and the stable latencies. To require\n" +
 	"them, set msgs-per-op, median-latency, p95-latency, p99-latency or max-latency as in the second\n" +

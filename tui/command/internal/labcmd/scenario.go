@@ -27,7 +27,9 @@ type scenarioFlags struct {
 	sets   []string // The values of --set, each of the form path=value.
 	mutant string
 	mode   string // The value of --mode in a command with one seed, or "".
-	refine bool
+	// takesMode is true in such a command.
+	takesMode bool
+	refine    bool
 }
 
 // register adds two flags to a command: --set, which overrides a value in the scenario, and
@@ -58,10 +60,21 @@ func (p *scenarioFlags) registerSeed(cmd *cobra.Command) {
 
 // registerMode adds the flag --mode, which selects one of the runs that a sweep makes of a scenario and a seed.
 func (p *scenarioFlags) registerMode(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&p.mode, "mode", "", "which `faults` to inject: scripted (the default), swarm (random ones) or slow (slow links and disks)")
+	p.takesMode = true
+	cmd.Flags().StringVar(&p.mode, "mode", "", "which `faults` to inject: scripted, swarm (random ones) or slow (slow links and disks); default: scripted, or swarm for a program without scripted faults")
 	cli.RestrictFlag(cmd, "mode", "mode", func() []string {
 		return []string{string(scenarios.Scripted), string(scenarios.Swarm), string(scenarios.Slow)}
 	})
+}
+
+// modeFor returns the value of --mode, or its default for the scenario. The faults of `test --nemesis` are random ones,
+// and the scenario that it writes must not pass without them.
+func (p *scenarioFlags) modeFor(scenario *spec.Scenario) scenarios.Mode {
+	staysScripted := func(run spec.Run) bool { return run.Program == nil || !run.HasSwarm() || runner.HasFaults(&run) }
+	if p.mode == "" && p.takesMode && !slices.ContainsFunc(scenario.Runs, staysScripted) {
+		return scenarios.Swarm
+	}
+	return cmp.Or(scenarios.Mode(p.mode), scenarios.Scripted)
 }
 
 // refineHelp is the help text of the flag --refine, which checks that the Zab implementation
@@ -119,8 +132,9 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 		return nil, err
 	}
 	l.markRequiredExpectations(scenario, p)
-	if scenario, err = l.Variant(scenario, cmp.Or(scenarios.Mode(p.mode), scenarios.Scripted), p.seed); err != nil {
-		return nil, cli.UsageError("", "--mode %s: %w", p.mode, err)
+	mode := p.modeFor(scenario)
+	if scenario, err = l.Variant(scenario, mode, p.seed); err != nil {
+		return nil, cli.UsageError("", "--mode %s: %w", mode, err)
 	}
 	return course.Translate(scenario, l.Lang)
 }

@@ -151,7 +151,7 @@ func newSweep(l *lab) *cobra.Command {
 func rejectEmptyFlags(cmd *cobra.Command) (err error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		list, isList := f.Value.(pflag.SliceValue)
-		if f.Value.String() == "" || isList && slices.Contains(list.GetSlice(), "") {
+		if f.Value.String() == "" || isList && (len(list.GetSlice()) == 0 || slices.Contains(list.GetSlice(), "")) {
 			err = cli.UsageError("give a value or leave the flag out; is a shell variable unset?", "--%s is empty", f.Name)
 		}
 	})
@@ -396,7 +396,7 @@ func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) 
 		arguments = withFlags(generatedPrefix+f.Protocol, "--seed", seed)
 	case f.IsSlow:
 		arguments = withFlags(argument, "--seed", seed, "--mode", string(scenarios.Slow))
-	case f.Mode == scenarios.Scripted:
+	case f.Mode == scenarios.Scripted && !mayDefaultToSwarm(f, argument):
 		arguments = withFlags(argument, "--seed", seed)
 	default:
 		arguments = withFlags(argument, "--seed", seed, "--mode", string(f.Mode))
@@ -409,6 +409,15 @@ func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) 
 		arguments = stepArguments
 	}
 	return cli.CommandLine(slices.Concat([]string{"run"}, arguments, l.ChangedFlags(outputFlagNames...))...), stepArguments
+}
+
+// mayDefaultToSwarm reports whether `run` might draw faults for the failure's scenario unless it gets --mode. A failure in a merged
+// report lacks its document, but only a file can have a program.
+func mayDefaultToSwarm(f *scenarios.Failure, argument string) bool {
+	if f.Document == nil {
+		return isPath(argument)
+	}
+	return f.Document.Runs[0].Program != nil
 }
 
 // sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). If
