@@ -6,6 +6,7 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"quorumlab/checker/internal/architecture"
@@ -35,11 +36,11 @@ func readDocumentation(t *testing.T, folder string) *doc.Package {
 }
 
 // TestPublicAPI checks that each package of the promised API documents all its names and has an
-// example.
+// example that runs.
 func TestPublicAPI(t *testing.T) {
 	for _, folder := range architecture.PublicPackages {
 		p := readDocumentation(t, folder)
-		values, functions, examples := append(p.Consts, p.Vars...), p.Funcs, len(p.Examples)
+		values, functions, examples := append(p.Consts, p.Vars...), p.Funcs, p.Examples
 		requireComment := func(name, comment string) {
 			if comment == "" {
 				t.Errorf("%s: %s has no comment", folder, name)
@@ -49,14 +50,14 @@ func TestPublicAPI(t *testing.T) {
 			requireComment(typ.Name, typ.Doc)
 			values = append(append(values, typ.Consts...), typ.Vars...)
 			functions = append(functions, typ.Funcs...)
-			examples += len(typ.Examples)
+			examples = append(examples, typ.Examples...)
 			for _, method := range typ.Methods {
-				examples += len(method.Examples)
+				examples = append(examples, method.Examples...)
 			}
 		}
 		for _, function := range functions {
 			requireComment(function.Name, function.Doc)
-			examples += len(function.Examples)
+			examples = append(examples, function.Examples...)
 		}
 		for _, group := range values {
 			for _, spec := range group.Decl.Specs {
@@ -68,8 +69,9 @@ func TestPublicAPI(t *testing.T) {
 				}
 			}
 		}
-		if examples == 0 {
-			t.Errorf("%s has no example", folder)
+		// The one function of replicatest has subtests, which an example cannot run. TestQueues runs the same line.
+		if !slices.ContainsFunc(examples, func(e *doc.Example) bool { return e.Output != "" || folder == "tui/replicatest" }) {
+			t.Errorf("%s has no example with an output, and so none that runs", folder)
 		}
 	}
 }

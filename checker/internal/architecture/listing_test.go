@@ -79,7 +79,7 @@ func (l *listing) addObject(object types.Object) {
 	l.seen[name] = true
 	switch object := object.(type) {
 	case *types.Const:
-		l.addLine(name+" const", object.Type())
+		l.addLine(name+" const "+object.Val().ExactString(), object.Type())
 	case *types.TypeName:
 		if object.IsAlias() {
 			l.addLine(name+" =", types.Unalias(object.Type()))
@@ -108,12 +108,17 @@ func (l *listing) addValuesOf(typ *types.TypeName) {
 }
 
 func (l *listing) addType(name string, named *types.Named) {
+	for parameter := range named.TypeParams().TypeParams() {
+		l.addLine(fmt.Sprint(name, " parameter ", parameter.Index(), " ", parameter), parameter.Constraint())
+	}
 	receiver := types.Type(types.NewPointer(named))
 	switch underlying := named.Underlying().(type) {
 	case *types.Struct:
 		l.lines = append(l.lines, name+" struct\n")
 		for field := range underlying.Fields() {
-			if field.Exported() {
+			if field.Exported() && field.Embedded() {
+				l.addLine(name+"."+field.Name()+" embedded", field.Type())
+			} else if field.Exported() {
 				l.addLine(name+"."+field.Name(), field.Type())
 			}
 		}
@@ -124,9 +129,14 @@ func (l *listing) addType(name string, named *types.Named) {
 		l.addLine(name+" type", underlying)
 	}
 	for method := range types.NewMethodSet(receiver).Methods() {
-		if method.Obj().Exported() && len(method.Index()) == 1 { // A promoted method is listed with its own type.
-			l.addLine(name+"."+method.Obj().Name()+" method", method.Type())
+		if !method.Obj().Exported() || len(method.Index()) > 1 { // A promoted method is listed with its own type.
+			continue
 		}
+		kind := " method"
+		if types.NewMethodSet(named).Lookup(nil, method.Obj().Name()) == nil {
+			kind = " pointer method"
+		}
+		l.addLine(name+"."+method.Obj().Name()+kind, method.Type())
 	}
 }
 

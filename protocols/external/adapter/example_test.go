@@ -1,14 +1,14 @@
 package adapter_test
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"testing"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/adapter"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/labtest"
 )
 
 // replicatedLog stands for a library and its Server. Node 1 always leads, so there are no terms, and an
@@ -95,8 +95,10 @@ func Example() {
 	protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
 		return protocols.Guarantees{Waived: []string{"liveness", "convergence"}}
 	}
-	lab, _ := scenarios.NewLab(protocol) // A program would call command.Main(protocol).
-	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{Protocols: []string{"mine"}, From: 1, To: 100})
-	fmt.Println(report.Runs, "runs,", len(report.Failed), "failures,", err)
-	// Output: 100 runs, 0 failures, <nil>
+	testing.Benchmark(func(t *testing.B) { // A test would use its own t, and a program would call command.Main(protocol).
+		defer t.SkipNow() // Run only once.
+		labtest.Sweep(t, protocol, labtest.SweepOptions{Seeds: 100})
+		fmt.Println("failed:", t.Failed())
+	})
+	// Output: failed: false
 }
