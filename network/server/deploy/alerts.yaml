@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. They expect the servers of one ensemble in the scrape job "zookeeper", at
-# the admin port or at metricsProvider.httpPort. The page network/server/monitoring.md describes the metrics. The annotation runbook is a path in the repository.
-# In the archive of a release, such pages are below docs, and their names end in .html.
+# the admin port or at metricsProvider.httpPort. The page network/server/monitoring.md describes the metrics.
+# The annotation runbook is a path in the repository, and in the archive quorumlab-server.
 groups:
   - name: zookeeper
     rules:
