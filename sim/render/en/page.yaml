@@ -54,10 +54,12 @@ page.choose.restart: "Restart a node"
 page.choose.partition: "Cut or heal links"
 
 page.about.course: "Each lesson is a short run of a real implementation. You predict what happens next, and can change the run at any moment."
-page.about.guides: "For engineers who want to build and test a protocol of their own."
+page.about.guides: "For lecturers, operators, and engineers who want to test a protocol of their own."
 page.about.library: "The lessons, and the stress tests with which the implementations are checked."
 
 page.guide.tutorial: "Tutorial: write a replicated register, and find its bugs"
+page.guide.course: "Teach your own course"
+page.guide.all: "All documents, by reader"
 page.guide.folders: "How the lab is built"
 
 page.message.lost: "lost"

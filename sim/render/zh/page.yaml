@@ -54,10 +54,12 @@ page.choose.restart: "重启节点"
 page.choose.partition: "切断或恢复链路"
 
 page.about.course: "每一课都是真实实现的一次简短运行。你来预测接下来会发生什么，也可以随时改变这次运行。"
-page.about.guides: "写给想要实现并测试自己的协议的工程师（英文）。"
+page.about.guides: "写给教师、运维人员，以及想要测试自己的协议的工程师（英文）。"
 page.about.library: "所有课程，以及用来检验各个实现的压力测试。"
 
 page.guide.tutorial: "教程：实现一个多副本寄存器，并找出它的错误"
+page.guide.course: "开设你自己的课程"
+page.guide.all: "全部文档（按读者分类）"
 page.guide.folders: "实验室的构造"
 
 page.message.lost: "已丢失"

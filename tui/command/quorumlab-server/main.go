@@ -62,7 +62,7 @@ func newRoot(s cli.Streams) *cobra.Command {
 func configuredProtocol(config *nodeconfig.Config) (protocols.Protocol, error) {
 	const name = "zookeeper"
 	if config.Protocol != name {
-		return protocols.Protocol{}, config.ErrorAt("$.protocol", "write "+name+", or use the lab's program", "this program does not run the protocol %q", config.Protocol)
+		return protocols.Protocol{}, config.ErrorAt("$.protocol", "write "+name+", or use the program from the archive quorumlab, which has all protocols", "this program does not run the protocol %q", config.Protocol)
 	}
 	return zookeeper.Protocol(name, zab.Protocol()), nil
 }

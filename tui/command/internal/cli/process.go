@@ -8,6 +8,7 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"runtime/pprof"
+	"strings"
 	"syscall"
 	"time"
 
@@ -99,6 +100,9 @@ func NewRoot(root *cobra.Command, s Streams, subcommands ...*cobra.Command) *cob
 
 // Run runs the command line args, with streams that Start has prepared. It fails if the result could not be written.
 func Run(ctx context.Context, root *cobra.Command, args []string, s Streams) error {
+	if err := checkHelpTopic(root, args); err != nil {
+		return err
+	}
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
 	s.Progress.Clear()
@@ -106,6 +110,20 @@ func Run(ctx context.Context, root *cobra.Command, args []string, s Streams) err
 		return InternalError(fmt.Errorf("the result could not be written: %w", lost))
 	}
 	return err
+}
+
+// checkHelpTopic returns a usage error if args ask for the help of a command that does not exist. Cobra would print that of its parent.
+func checkHelpTopic(root *cobra.Command, args []string) error {
+	if len(args) < 2 || args[0] != "help" {
+		return nil
+	}
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	parent, rest, _ := root.Find(args[1:])
+	if len(rest) == 0 || strings.HasPrefix(rest[0], "-") || !parent.HasSubCommands() {
+		return nil
+	}
+	return UsageError(HelpHint(parent), "%s has no command %q", parent.CommandPath(), rest[0])
 }
 
 // NeedsUnix makes a command and its subcommands refuse to run on other systems, and returns it.

@@ -36,7 +36,7 @@ func FindSource(ctx context.Context, folder string) (string, error) {
 		if folder == "." {
 			folder = "this folder"
 		}
-		return "", cli.UsageError("this command needs a checkout of quorumlab; name its folder with --lab", "quorumlab's source is not in %s", folder)
+		return "", cli.UsageError("this command needs Go and a copy of quorumlab's repository; name its folder with --lab", "quorumlab's source is not in %s", folder)
 	}
 	return absolute, nil
 }

@@ -197,7 +197,7 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 		l.printParagraph(i18n.New("command.check.cost", "Duration", r.Elapsed, "Rate", cli.GroupDigits(uint64(report.PerSecond)),
 			"Workers", labcli.Count("command.count.workers", report.Workers), "Megabytes", fmt.Sprintf("%.1f", float64(r.Bytes)/1e6),
 			"BytesPerState", fmt.Sprintf("%.1f", report.BytesPerState)))
-		l.printParagraph(i18n.New("command.check.method", "Order", i18n.New("command.order."+report.Search), "Reductions", c.describeReductions(),
+		l.printParagraph(i18n.New("command.check.method", "Reductions", c.describeReductions(),
 			"Terminal", cli.GroupDigits(r.Terminal)))
 		l.printParagraph(c.describeCollisions(r.CollisionBound))
 	}

@@ -86,7 +86,8 @@ func newAssignmentExample(l *lab) *cobra.Command {
 			if err := l.writeNewFolder(folder, assignment.ExampleFiles()); err != nil {
 				return err
 			}
-			l.Hint("%s is the handout; try:\n  %s", filepath.Join(folder, "README.md"), cli.CommandLine("test", filepath.Join(folder, "go")))
+			l.Hint("%s is the handout; try one of:\n  %s\n  %s", filepath.Join(folder, "README.md"),
+				cli.CommandLine("test", filepath.Join(folder, "go")), cli.CommandLine("test", filepath.Join(folder, "python")))
 			return nil
 		},
 	}

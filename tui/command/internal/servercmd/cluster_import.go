@@ -33,7 +33,7 @@ func newClusterImport(a *App) *cobra.Command {
 			"data over by themselves, with the sessions.",
 		Example: "  quorumlab cluster import /var/lib/zookeeper old.jsonl\n" +
 			"  quorumlab cluster import /data/zookeeper old.jsonl --logs /log/zookeeper\n" +
-			"  quorumlab cluster up --dir /tmp/new --protocol zookeeper\n  quorumlab cluster restore old.jsonl --dir /tmp/new",
+			"  quorumlab cluster restore old.jsonl --servers zk1:8080",
 		RunE: func(_ *cobra.Command, args []string) error {
 			data, err := zkfolder.Read(args[0], cmp.Or(logs, args[0]))
 			if err != nil {
