@@ -317,10 +317,10 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 // ExpectOnly returns a copy of run with fewer expectations, so that unrelated ones do not interfere
 // while a violation of failedProperty is shrunk. The expected verdicts (holds or violated) are
 // always kept. The time limit for recovering from faults is kept only if failedProperty
-// needs it. The other expectations are bounds on availability, latency and in-doubt
-// transactions, and events that must occur. They are kept only if failedProperty is one of them.
+// needs it. The other expectations are bounds on availability, latency, in-doubt
+// transactions and a program's statistics, and events that must occur. They are kept only if failedProperty is one of them.
 func ExpectOnly(run spec.Run, failedProperty string) spec.Run {
-	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failedProperty)
+	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Stats, property.Happens}, failedProperty)
 	hasTimeLimit := failedProperty == property.Liveness || failedProperty == property.FinalReads
 	waive(&run, func(item expectationItem) i18n.Message {
 		if item.verdict != "" || item.key == property.Liveness && hasTimeLimit || item.key != property.Liveness && item.key != property.Timeline && boundFailed {

@@ -162,10 +162,7 @@ func (l *lab) testProgram(ctx context.Context, flags runFlags) error {
 	if err := maelstrom.SaveScenario(scenario, file); err != nil {
 		return cli.FileError(file, err)
 	}
-	mode := scenarios.Scripted
-	if scenario.HasSwarm() {
-		mode = scenarios.Swarm // This draws the faults of --nemesis.
-	}
+	mode := defaultMode(scenario)
 	if scenario, err = l.Variant(scenario, mode, flags.seed); err != nil {
 		return cli.UsageError("", "%w", err)
 	}
@@ -194,6 +191,12 @@ func (l *lab) programScenario(flags *runFlags) (*spec.Scenario, error) {
 	}
 	if slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool { return run.Program == nil }) {
 		return nil, cli.UsageError("to simulate a built-in protocol, use `quorumlab run`", "--set has replaced the program of --bin by a protocol")
+	}
+	if scenario.HasSwarm() && defaultMode(scenario) != scenarios.Swarm {
+		if isGiven("nemesis") {
+			return nil, cli.UsageError("leave out one of the two", "--nemesis draws random faults, but --set gives a timeline with faults")
+		}
+		l.Hint("note: the timeline of --set replaces the random faults, including the preemption of goroutines")
 	}
 	for _, remark := range f.Remarks(isGiven) {
 		l.Hint("note: %s", remark)

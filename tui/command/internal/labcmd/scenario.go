@@ -67,14 +67,23 @@ func (p *scenarioFlags) registerMode(cmd *cobra.Command) {
 	})
 }
 
-// modeFor returns the value of --mode, or its default for the scenario. The faults of `test --nemesis` are random ones,
-// and the scenario that it writes must not pass without them.
+// modeFor returns the value of --mode, or its default for the scenario.
 func (p *scenarioFlags) modeFor(scenario *spec.Scenario) scenarios.Mode {
-	staysScripted := func(run spec.Run) bool { return run.Program == nil || !run.HasSwarm() || runner.HasFaults(&run) }
-	if p.mode == "" && p.takesMode && !slices.ContainsFunc(scenario.Runs, staysScripted) {
-		return scenarios.Swarm
+	if p.mode == "" && p.takesMode {
+		return defaultMode(scenario)
 	}
 	return cmp.Or(scenarios.Mode(p.mode), scenarios.Scripted)
+}
+
+// defaultMode returns the faults of a single run: the scripted ones, except for a program that has only random ones. The
+// faults of `test --nemesis` are random, and the scenario that it writes must not pass without them.
+func defaultMode(scenario *spec.Scenario) scenarios.Mode {
+	for _, run := range scenario.Runs {
+		if run.Program == nil || !run.HasSwarm() || runner.HasFaults(&run) {
+			return scenarios.Scripted
+		}
+	}
+	return scenarios.Swarm
 }
 
 // refineHelp is the help text of the flag --refine, which checks that the Zab implementation

@@ -57,7 +57,7 @@ var conditionTexts = map[condition]struct{ message, hint string }{
 	noQuorum:            {"the server runs, but has no quorum", "a majority of the servers must run and reach each other, and the ensemble must not be exported; see `quorumlab cluster status`"},
 	silent:              {"no answer in time", "the server may be paused or overloaded, or a firewall may drop the packets"},
 	closesConnections:   {"the server closes connections without an answer", "it may be starting, or at its limit of connections per client address (maxClientCnxns)"},
-	refused:             {"connection refused", "check the port, and that the server runs; its log says why it has ended"},
+	refused:             {"connection refused", "check the port, and that the server runs; `quorumlab cluster status` shows which do"},
 	unreachable:         {"the host cannot be reached", "check the address and the network"},
 	resolverFailed:      {"the host name cannot be resolved", "check the name, and this machine's DNS servers"},
 	unknownHost:         {"unknown host", "check the name in --servers"},
