@@ -24,7 +24,20 @@ const minLatency = 500 * time.Microsecond
 // Scenario returns the scenario that tests the program in the file bin. o must be valid.
 // Each override has the form path=value.
 func (o *Options) Scenario(r *runner.Runner, bin string, overrides ...string) (*spec.Scenario, error) {
-	return r.Parse("--bin", strings.NewReader(o.document(bin).YAML()), overrides...)
+	text := o.document(bin).YAML()
+	scenario, err := r.Parse("--bin", strings.NewReader(text), overrides...)
+	if err != nil || !scenario.HasSwarm() || !o.fixesTiming(overrides) {
+		return scenario, err
+	}
+	return r.Parse("--bin", strings.NewReader(text), append(slices.Clone(overrides), "swarm.fixed-timing=true")...)
+}
+
+// fixesTiming reports whether the user has chosen latencies, which random faults must then not replace, and has not said otherwise.
+func (o *Options) fixesTiming(overrides []string) bool {
+	sets := func(path string) bool {
+		return slices.ContainsFunc(overrides, func(override string) bool { return strings.HasPrefix(override, path) })
+	}
+	return (o.Latency > 0 || sets("links") || sets("cluster.disk")) && !sets("swarm.fixed-timing")
 }
 
 // SaveScenario writes a result of Options.Scenario to the named file, and creates its folder.
@@ -119,7 +132,7 @@ func (o *Options) swarm() spec.Mapping {
 	if o.Disk {
 		down = len(o.nodeNames()) // Without a disk, no program could survive that.
 	}
-	return spec.Mapping{"faults", kinds, "from", min(time.Second, limit/2), "until", limit, "down", down, "fixed-timing", o.Latency > 0}
+	return spec.Mapping{"faults", kinds, "from", min(time.Second, limit/2), "until", limit, "down", down}
 }
 
 // isolationLevels returns our names for ConsistencyModels, which has Elle's.

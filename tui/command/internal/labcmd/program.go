@@ -21,7 +21,6 @@ import (
 	"quorumlab/protocols/external"
 	wire "quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios"
 	"quorumlab/scenarios/assignment"
 	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
@@ -166,10 +165,15 @@ func (l *lab) testProgram(ctx context.Context, flags runFlags) error {
 	if scenario, err = l.Variant(scenario, mode, flags.seed); err != nil {
 		return cli.UsageError("", "%w", err)
 	}
+	stepArguments := []string{file, "--seed", seed, "--mode", string(mode), "--set", "protocol.log=true"}
+	for _, override := range flags.sets {
+		if runner.OverridesExpectation(override) { // Random faults waive some expectations, unless the command line has them.
+			stepArguments = append(stepArguments, "--set", override)
+		}
+	}
 	return l.simulate(ctx, simulation{
-		scenario: scenario, saveFolder: folder,
+		scenario: scenario, saveFolder: folder, stepArguments: stepArguments,
 		repeatCommand: l.repeatCommand("test", "", slices.Concat([]string{"--seed", seed}, l.ChangedFlags(programFlagNames...))...),
-		stepArguments: []string{file, "--seed", seed, "--mode", string(mode), "--set", "protocol.log=true"},
 	}, flags)
 }
 
@@ -192,11 +196,9 @@ func (l *lab) programScenario(flags *runFlags) (*spec.Scenario, error) {
 	if slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool { return run.Program == nil }) {
 		return nil, cli.UsageError("to simulate a built-in protocol, use `quorumlab run`", "--set has replaced the program of --bin by a protocol")
 	}
-	if scenario.HasSwarm() && defaultMode(scenario) != scenarios.Swarm {
-		if isGiven("nemesis") {
-			return nil, cli.UsageError("leave out one of the two", "--nemesis draws random faults, but --set gives a timeline with faults")
-		}
-		l.Hint("note: the timeline of --set replaces the random faults, including the preemption of goroutines")
+	if slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool { return run.HasSwarm() && len(run.Timeline) > 0 }) {
+		return nil, cli.UsageError("give --nemesis none, which also turns off the preemption of goroutines, and set no swarm",
+			"random faults would replace the timeline of --set")
 	}
 	for _, remark := range f.Remarks(isGiven) {
 		l.Hint("note: %s", remark)
@@ -274,7 +276,8 @@ const testHelp = "With --bin it takes the command line of `maelstrom test` (gith
 	"echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append,\n" +
 	"txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso are there by default.\n" +
 	"The test is kept as runs/WORKLOAD/scenario.yaml, which the commands run, step and sweep take.\n" +
-	"With the same --seed, run and step repeat it.\n\n" +
+	"With the same --seed, run and step repeat it. Give them any --set expect… again, or they may list\n" +
+	"that expectation as not checked.\n\n" +
 	"Any program or script runs as it is, in real time. A seed does not repeat such a run.\n" + wasiBuildHelp + "\n\n" +
 	"The verdict comes first, and then the messages per operation and the stable latencies. To require\n" +
 	"them, set msgs-per-op, median-latency, p95-latency, p99-latency or max-latency as in the second\n" +

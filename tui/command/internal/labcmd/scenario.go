@@ -61,7 +61,7 @@ func (p *scenarioFlags) registerSeed(cmd *cobra.Command) {
 // registerMode adds the flag --mode, which selects one of the runs that a sweep makes of a scenario and a seed.
 func (p *scenarioFlags) registerMode(cmd *cobra.Command) {
 	p.takesMode = true
-	cmd.Flags().StringVar(&p.mode, "mode", "", "which `faults` to inject: scripted, swarm (random ones) or slow (slow links and disks); default: scripted, or swarm for a program without scripted faults")
+	cmd.Flags().StringVar(&p.mode, "mode", "", "which `faults` to inject: scripted, swarm (random ones) or slow (slow links and disks); default: scripted, or swarm for a program without a timeline")
 	cli.RestrictFlag(cmd, "mode", "mode", func() []string {
 		return []string{string(scenarios.Scripted), string(scenarios.Swarm), string(scenarios.Slow)}
 	})
@@ -79,7 +79,7 @@ func (p *scenarioFlags) modeFor(scenario *spec.Scenario) scenarios.Mode {
 // faults of `test --nemesis` are random, and the scenario that it writes must not pass without them.
 func defaultMode(scenario *spec.Scenario) scenarios.Mode {
 	for _, run := range scenario.Runs {
-		if run.Program == nil || !run.HasSwarm() || runner.HasFaults(&run) {
+		if run.Program == nil || !run.HasSwarm() || len(run.Timeline) > 0 {
 			return scenarios.Scripted
 		}
 	}
