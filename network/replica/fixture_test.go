@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -75,11 +76,12 @@ func forEachProtocol(t *testing.T, test func(*testing.T, replica.Protocol)) {
 }
 
 // lastPort keeps the tests' ports apart, and below those that the kernel gives to outgoing connections.
+// Each process begins at another port, because a second run of these tests would take those of a closed replica.
 var lastPort atomic.Int32
 
 func freeAddress() string {
 	for {
-		address := fmt.Sprint("127.0.0.1:", 21000+lastPort.Add(1))
+		address := fmt.Sprint("127.0.0.1:", 21000+os.Getpid()%36*300+int(lastPort.Add(1)))
 		if listener, err := net.Listen("tcp", address); err == nil {
 			listener.Close()
 			return address

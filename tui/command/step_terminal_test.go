@@ -45,7 +45,9 @@ func onTmux(t *testing.T, width, height int, environment []string, commandLine s
 
 func (t *terminal) tmux(args ...string) string {
 	t.Helper()
-	out, err := exec.Command("tmux", append([]string{"-S", t.socket}, args...)...).CombinedOutput()
+	tmux := exec.Command("tmux", append([]string{"-S", t.socket}, args...)...)
+	tmux.Env = append(os.Environ(), "SHELL=/bin/sh") // A service account has no login shell.
+	out, err := tmux.CombinedOutput()
 	if err != nil {
 		t.Fatalf("tmux %q: %v\n%s", args, err, out)
 	}
