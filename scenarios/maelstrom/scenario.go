@@ -37,7 +37,7 @@ func (o *Options) fixesTiming(overrides []string) bool {
 	sets := func(path string) bool {
 		return slices.ContainsFunc(overrides, func(override string) bool { return strings.HasPrefix(override, path) })
 	}
-	return (o.Latency > 0 || sets("links") || sets("cluster.disk")) && !sets("swarm.fixed-timing")
+	return (o.Latency > 0 || sets("links") || sets("cluster.disk") || sets("cluster=")) && !sets("swarm.fixed-timing")
 }
 
 // SaveScenario writes a result of Options.Scenario to the named file, and creates its folder.
