@@ -6,8 +6,8 @@ import (
 	"runtime/debug"
 )
 
-// Release is the number of the release, by Semantic Versioning. It has a suffix, such as -dev, while CHANGELOG.md lists it as unreleased.
-const Release = "1.0.0"
+// Release is the number of the release, by Semantic Versioning. It has a suffix, such as -rc.2, while CHANGELOG.md lists it as unreleased.
+const Release = "1.0.0-rc.2"
 
 // Commit returns the VCS revision that the program was built from, with "-modified" if files differed from it.
 // If that is unknown, it returns the module's version, or else "(devel)".
