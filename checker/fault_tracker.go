@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 	"quorumlab/sim"
 )
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )

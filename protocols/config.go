@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 )
 
 // Parameter describes a setting of a protocol that scenarios and configuration files can change.

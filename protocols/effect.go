@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/protocols/box"
+	"quorumlab/protocols/support/box"
 )
 
 // Effect is an action that a node asks the simulator or server that runs it to perform: one of

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 )
 
 // TestNumbers shows terms and slots as people know them from the protocols.

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"slices"
 
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 )
 
 // Service describes what clients may ask of a protocol that is not a key-value store, and which answers are

@@ -9,7 +9,7 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/testdata/simplepaxos"

@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/box"
+	"quorumlab/protocols/support/box"
 )
 
 // deliver passes the packet that c names to the receiving node. If the link is cut, a packet on a

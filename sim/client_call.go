@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/box"
+	"quorumlab/protocols/support/box"
 )
 
 // invoke makes a simulated client start the next of its planned operations, by sending the request

@@ -9,8 +9,8 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/box"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/support/box"
 )
 
 // Setup is the part of a simulated system that never changes: its nodes and clients, and how nodes

@@ -10,8 +10,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/stepper"
 )
 

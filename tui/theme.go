@@ -4,7 +4,7 @@ import (
 	"charm.land/lipgloss/v2"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 )
 
 // The symbols for a property that holds, is violated or is still undecided.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 )
 
 // Definition describes a family of models that users select by name and configure with parameters.

@@ -9,8 +9,8 @@ import (
 
 	"quorumlab/checker/internal/depgraph"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/hint"
 )
 
 // Isolation levels are defined as by Adya ("Weak consistency", 1999), and inferred from the

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/hint"
 )
 
 // Description explains an invariant to people.

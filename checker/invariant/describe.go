@@ -5,9 +5,9 @@ import (
 	"reflect"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/display"
 	"quorumlab/sim/narrate"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 )
 
 // This file holds the invariants of Paxos in all its forms: single-decree Paxos, Multi-Paxos, and

@@ -1,8 +1,8 @@
 package invariant
 
 import (
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 )
 
 // This file holds the invariants that distinguish primary-order broadcast from ordinary atomic

@@ -6,7 +6,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 )
 
 // stepRuleMonitor holds the verdict on one rule of package steprule. The protocol's observers do the

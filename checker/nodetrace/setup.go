@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 )
 
 // Picture is a goal that gives the states of some nodes, such as their logs. Besides testing for them, it

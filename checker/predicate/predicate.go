@@ -8,9 +8,9 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/hint"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // State is what a predicate sees of a cluster.

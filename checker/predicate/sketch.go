@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/display"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // Context holds what is needed to read a condition or the description of a node.

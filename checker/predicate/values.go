@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 )
 
 // This file holds the conditions on the values of Paxos and on the outcome of a transaction.

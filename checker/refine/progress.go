@@ -2,8 +2,8 @@ package refine
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/grayfailure"
 	"quorumlab/protocols/zab"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/grayfailure"
 	"quorumlab/protocols/zab"
 )
 

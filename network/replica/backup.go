@@ -15,7 +15,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/statemachine"
+	"quorumlab/protocols/support/statemachine"
 )
 
 // A backup is a line with backupPrefix and the name of the cluster, followed by frames. A frame has a length of four bytes,

@@ -14,7 +14,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/statemachine"
+	"quorumlab/protocols/support/statemachine"
 )
 
 // Replica is one node of a cluster that replicates a state machine of the type M, with commands of the type C and results of

@@ -12,8 +12,8 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
-	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/support/display"
+	"quorumlab/protocols/support/grayfailure"
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
 )

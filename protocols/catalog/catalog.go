@@ -18,7 +18,6 @@ import (
 	"quorumlab/protocols/commit/paxoscommit"
 	"quorumlab/protocols/commit/threepc"
 	"quorumlab/protocols/commit/twopc"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/paxos"
@@ -26,6 +25,7 @@ import (
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/protocols/raft"
 	"quorumlab/protocols/recipes"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // Journal is the key-value state machine for real servers. It executes the same commands as KV, the

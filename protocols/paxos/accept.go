@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/internal/queue"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Phase 2 must let a value be chosen only if a quorum of the slot's configuration has it on disk in

@@ -88,7 +88,7 @@
 //   - durability: every later leader has applied every acknowledged write.
 //   - force-order: no promise or vote is sent before it is on disk.
 //   - one-leader-an-epoch, epoch-established-once: ballots are unique.
-//   - the rules of package steprule, which observer.go checks at each step of a node.
+//   - the rules of package steprule, which lab_observer.go checks at each step of a node.
 //
 // # Premises of the proof
 //

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // A degraded minority must not stop a healthy majority. Heartbeats are small and need no disk, so

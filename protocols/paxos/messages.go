@@ -2,9 +2,9 @@ package paxos
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Messages may be lost, duplicated, delayed and reordered. Each message therefore names its ballot,

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Deposed is the kind of trace note that a leader or candidate emits when it steps down. The note's

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/grayfailure"
+	"quorumlab/protocols/support/steprule"
 )
 
 // Protocol returns the description of Multi-Paxos that the simulator, the model checker and the

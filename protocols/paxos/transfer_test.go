@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/statemachine"
+	"quorumlab/protocols/support/statemachine"
 )
 
 // texts is a state machine that gains 20 kB with each command.

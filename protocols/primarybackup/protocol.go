@@ -7,7 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 )
 
 // These are the allowed values of the parameters "replication", "wait", "reads", "takeover" and

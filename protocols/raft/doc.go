@@ -30,10 +30,10 @@
 //   - state.go and messages.go have the plain data. Messages that depend on the disk are
 //     [protocols.DurableClaim]s, which the checker compares with the sender's disk as they are sent.
 //   - protocol.go has the description that the catalogue lists.
-//   - invariants.go checks election safety, log matching, leader completeness and state
+//   - lab_invariants.go checks election safety, log matching, leader completeness and state
 //     machine safety, from the notes that nodes emit.
-//   - observer.go checks each step of a node against the thesis's rules for one server.
-//   - mutants.go has well-known bugs, which prove that the checks can fail.
+//   - lab_observer.go checks each step of a node against the thesis's rules for one server.
+//   - lab_mutants.go has well-known bugs, which prove that the checks can fail.
 //   - testdata has script tests: small scripted runs with their expected output.
 //
 // # Premises of the proof

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // A gray failure of a minority must not stop a healthy majority. Check-quorum only notices a leader

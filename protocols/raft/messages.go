@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Messages may be lost, duplicated, delayed and reordered. A node that waits for a reply repeats

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // These are the timers of a node.

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Replication (section 3.5) must keep any two logs identical up to every position that they

@@ -4,11 +4,11 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/display"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Node is one Raft server. Its fields are exported plain data, so that the simulator and the model

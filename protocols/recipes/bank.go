@@ -9,9 +9,9 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/display"
 )
 
 // Bank is a node that stores some accounts on its own disk, and takes part in no distributed

@@ -2,8 +2,8 @@ package zab
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Broadcast must commit a transaction only when a quorum has it on disk, and in zxid order;

@@ -153,7 +153,7 @@
 // # Premises of the proof
 //
 // The proofs in the papers rest on these premises. Each is followed by what checks it at the step that
-// would break it: an assertion, a step rule (observer.go), an invariant, or the refinement check, which
+// would break it: an assertion, a step rule (lab_observer.go), an invariant, or the refinement check, which
 // compares each step with Zab.tla (package checker/refine).
 //
 //   - A new epoch is above all that a quorum has accepted: refinement; assertion in chooseEpoch.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // A gray failure of a minority must not stop a healthy majority. Fast leader election prefers the

@@ -4,9 +4,9 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Every message names what it belongs to, so that leftovers from an earlier role or attempt

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // These are the kinds of note (an event that a node reports for traces and checkers) that Zab adds

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // These tests show rules on which random runs seldom depend.

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/display"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Node is one server of a Zab ensemble. All votes have the same weight, and a node's ID is

@@ -1,7 +1,7 @@
 package zookeeper
 
 import (
-	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/support/grayfailure"
 	"quorumlab/protocols/zookeeper/tree"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/yuin/goldmark/parser"
 	goldmarkhtml "github.com/yuin/goldmark/renderer/html"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // These patterns match parts of the HTML that goldmark writes. They cannot match inside code, where

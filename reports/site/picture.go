@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"quorumlab/network"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/stepper"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios"
 	"quorumlab/sim/narrate"
 )

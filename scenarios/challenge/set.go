@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"quorumlab/protocols/hint"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/hint"
+	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // Submission is what a student hands in for a challenge, a puzzle whose goal is to make a protocol

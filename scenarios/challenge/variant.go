@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/scenarios"
 	"quorumlab/sim"
 )

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"slices"
 
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 )

@@ -8,8 +8,8 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/predicate"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 )
 
 // Verdict is the short answer to a question.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 )

@@ -14,8 +14,8 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/predicate"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios"
 	"quorumlab/sim"
 )

@@ -10,8 +10,8 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/predicate"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/narrate"
 )

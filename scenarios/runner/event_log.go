@@ -7,10 +7,10 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/recipes"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"

@@ -14,7 +14,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/external"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/internal/workload"

@@ -14,7 +14,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // Render encodes a scenario as a JSON document on one line, with all defaults written out. Use it

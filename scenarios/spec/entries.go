@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // actionForm is implemented by helper structs into which the YAML of a scheduled action, such as a

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // Event describes something that can happen in a run, such as the arrival of a message. An entry of

@@ -10,7 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // MaxFileSize is the maximum size of a scenario in bytes. Handwritten scenarios take a few

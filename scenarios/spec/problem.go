@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 )
 
 // Problem is one error in a scenario file, described for the file's author.

@@ -11,7 +11,7 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/network"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/sim"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )

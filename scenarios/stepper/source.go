@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"quorumlab/checker/expect"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"

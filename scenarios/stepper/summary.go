@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // jsonTokens matches the parts of the codec's JSON that FormatJSON rewrites: the opening of an

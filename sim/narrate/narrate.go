@@ -5,8 +5,8 @@ import (
 	"reflect"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/sim"
 )
 

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/display"
+	"quorumlab/protocols/support/grayfailure"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // noteMessageIDs gives the translatable description for each common kind of note. A note is a

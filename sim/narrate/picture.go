@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/display"
 	"quorumlab/sim"
 )
 

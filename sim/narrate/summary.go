@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/hint"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // FieldByPath returns the value that a path of field names and method calls leads to, such as

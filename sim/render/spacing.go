@@ -4,7 +4,7 @@ import (
 	"maps"
 	"strings"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // seam marks a place in a Chinese text where the value of a placeholder begins or ends. It is a

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/sim"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 	"quorumlab/sim"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )

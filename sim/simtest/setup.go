@@ -11,8 +11,8 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )

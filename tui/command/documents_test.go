@@ -31,7 +31,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/tui/command/internal/cli"
 )
 

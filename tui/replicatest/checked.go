@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/statemachine"
+	"quorumlab/protocols/support/statemachine"
 )
 
 // numbered is a command with a number that no other command of its run has.

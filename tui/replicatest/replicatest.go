@@ -14,7 +14,7 @@ import (
 
 	"quorumlab/network/replica"
 	"quorumlab/protocols"
-	"quorumlab/protocols/statemachine"
+	"quorumlab/protocols/support/statemachine"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/sim"
 	"quorumlab/tui/command"

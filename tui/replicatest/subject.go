@@ -13,7 +13,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/statemachine"
+	"quorumlab/protocols/support/statemachine"
 )
 
 // These are the names of the checks on a state machine.

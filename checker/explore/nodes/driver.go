@@ -6,7 +6,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 	"quorumlab/sim"
 )
 

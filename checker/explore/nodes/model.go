@@ -14,7 +14,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )

@@ -9,7 +9,7 @@ import (
 	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 	"quorumlab/sim"
 )
 

@@ -11,7 +11,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 	"quorumlab/sim"
 )
 

@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 )
 
 // With Config.CheckStepRules, what a node's observer remembers is part of the node's state. The rules

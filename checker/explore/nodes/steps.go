@@ -4,8 +4,8 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 )
 
 // The kinds of step that the model can take. A step is identified by its kind and three operands a,

@@ -11,7 +11,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/jepsen"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // EncodeTransactionsEDN writes a history of the model append, rw-register or set as Jepsen's

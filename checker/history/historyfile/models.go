@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 )
 
 // mutex is the name of Knossos's model of a lock. Unlike the model lock, it has no owner: any

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // nemesis is the process that injects faults in Jepsen's histories.

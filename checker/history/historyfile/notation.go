@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/display/textwidth"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/display/textwidth"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // This file reads a history as it is drawn on a blackboard: a line for each client, and time from left to right.

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // textReader reads events as Jepsen prints them: process, type, function, value and error,

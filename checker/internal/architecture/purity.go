@@ -49,7 +49,7 @@ func (m *module) checkLoaded(p *packages.Package) {
 			strings.HasPrefix(base, ".") || strings.HasPrefix(base, "_") {
 			continue
 		}
-		if base == "mutants_none.go" { // The tag nomutants chooses it on any machine.
+		if base == "lab_mutants_none.go" { // The tag nomutants chooses it on any machine.
 			continue
 		}
 		m.addFinding(m.relative(ignored), 0, Pure, "only some machines compile this file", "write one code for every machine")

@@ -30,7 +30,7 @@ var PublicPackages = []string{
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
 var commonImports = []string{
-	"protocols", "protocols/i18n", "protocols/hint", "protocols/display", "protocols/steprule", "protocols/lazyregexp",
+	"protocols", "protocols/i18n", "protocols/support/hint", "protocols/support/display", "protocols/support/steprule", "protocols/support/lazyregexp",
 	"protocols/internal/flow", "protocols/internal/ordered", "protocols/internal/queue",
 }
 
@@ -49,33 +49,33 @@ var commonImports = []string{
 //	ranges      The package may range over a map, and its results must not depend on the order.
 const table = `
 # The contract, and the libraries from which nodes are built.
-protocols pure: protocols/box io/fs
-protocols/box pure: unsafe
+protocols pure: protocols/support/box io/fs
+protocols/support/box pure: unsafe
 protocols/i18n pure:
-protocols/hint pure:
-protocols/lazyregexp pure: sync
-protocols/display pure:
-protocols/display/textwidth pure: golang.org/x/text
-protocols/steprule pure:
-protocols/grayfailure pure:
+protocols/support/hint pure:
+protocols/support/lazyregexp pure: sync
+protocols/support/display pure:
+protocols/support/display/textwidth pure: golang.org/x/text
+protocols/support/steprule pure:
+protocols/support/grayfailure pure:
 protocols/mutant pure:
 protocols/codec pure reflection: sync unsafe
 protocols/codec/codectest pure tests reflection: protocols/codec pgregory.net/rapid testing
-protocols/pages pure:
+protocols/support/pages pure:
 protocols/internal/ordered pure ranges:
 protocols/internal/queue pure:
 protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
-protocols/kv pure: protocols/codec protocols/pages
-protocols/statemachine pure: protocols/codec protocols/kv
+protocols/kv pure: protocols/codec protocols/support/pages
+protocols/support/statemachine pure: protocols/codec protocols/kv
 
 # The protocols. None imports another; only the catalog knows them all.
 protocols/primarybackup pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction
 protocols/quorumstore pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction
-protocols/paxos pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
-protocols/raft pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
-protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
-protocols/simulation tests:
+protocols/paxos pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/compaction
+protocols/raft pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/compaction
+protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/compaction
+protocols/internal/simulation tests:
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
 	protocols/internal/compaction
 protocols/skeleton pure: protocols/kv protocols/mutant embed
@@ -88,7 +88,7 @@ protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
 protocols/external/... pure: protocols/codec protocols/external/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip crypto/sha256 hash/adler32 hash/crc32 io/fs github.com/golang/snappy
-protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/pages
+protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/support/grayfailure protocols/support/pages
 	protocols/zookeeper/... net/netip
 protocols/recipes pure: protocols/commit protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
 	protocols/zookeeper/fuzzer
@@ -107,7 +107,7 @@ network/tcp: protocols/codec protocols/bootstrap network network/keystore networ
 	network/internal/socketio unsafe golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/privatefile network/wasi/wasidisk
 network/internal/realnode: protocols/codec protocols/bootstrap protocols/kv network/tcp network/wal
-network/replica: protocols/codec protocols/statemachine protocols/paxos protocols/raft protocols/zab
+network/replica: protocols/codec protocols/support/statemachine protocols/paxos protocols/raft protocols/zab
 	network/internal/realnode network/keystore network/privatefile network/tcp network/wal
 network/replica/replicabench: network/replica scenarios/cluster/load github.com/lni/dragonboat/v4
 	github.com/hashicorp/raft github.com/hashicorp/raft-wal github.com/hashicorp/go-hclog
@@ -125,9 +125,9 @@ network/server/...: protocols/... network network/keystore network/tcp network/w
 	github.com/KimMachineGun/automemlimit github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.
-sim pure: protocols/box protocols/codec network runtime runtime/debug
+sim pure: protocols/support/box protocols/codec network runtime runtime/debug
 sim/trace pure: protocols/codec network sim github.com/cespare/xxhash/v2
-sim/narrate pure reflection: protocols/grayfailure protocols/kv network sim
+sim/narrate pure reflection: protocols/support/grayfailure protocols/kv network sim
 sim/render: github.com/nicksnyder/go-i18n/v2 github.com/goccy/go-yaml golang.org/x/text
 sim/render/rendertest tests: sim/render github.com/goccy/go-yaml
 sim/simtest tests: protocols/codec protocols/kv network sim sim/narrate sim/render sim/watchdog github.com/rogpeppe/go-internal
@@ -144,7 +144,7 @@ checker/effort tests:
 checker/history/elements pure:
 checker/history pure: protocols/codec checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
 checker/history/linearizability: checker/history checker/verdict github.com/anishathalye/porcupine
-checker/history/historyfile pure: protocols/external/... network checker/history/... checker/verdict protocols/display/textwidth
+checker/history/historyfile pure: protocols/external/... network checker/history/... checker/verdict protocols/support/display/textwidth
 	compress/bzip2 compress/gzip
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...

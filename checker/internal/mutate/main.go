@@ -31,7 +31,7 @@ import (
 )
 
 // labFile matches the files of a protocol that no running node executes.
-var labFile = regexp.MustCompile(`_test\.go$|^(mutants|observer|describe|blackboard|guarantees|invariants|protocol|models)\w*\.go$`)
+var labFile = regexp.MustCompile(`_test\.go$|^(lab_|mutants|protocol|models)\w*\.go$`)
 
 // A check hangs if it takes hangFactor times as long as without a mutant, and hangMargin more.
 const hangFactor, hangMargin = 4, 5 * time.Second

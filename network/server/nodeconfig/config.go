@@ -19,8 +19,8 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/hint"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // Config is the configuration of one node.

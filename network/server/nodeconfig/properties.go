@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // property is one key and its value, from a Java properties file or a -D flag.

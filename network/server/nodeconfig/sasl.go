@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"quorumlab/network/tcp"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // SASL configures the logins of ZooKeeper's clients by SASL, with the mechanism DIGEST-MD5 or GSSAPI.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/protocols/hint"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/hint"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // Support says how the server treats a setting in ZooKeeper's configuration file, zoo.cfg: for

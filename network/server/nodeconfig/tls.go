@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/network/keystore"
 	"quorumlab/network/tcp"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 )
 
 // PeerTLS holds the options of TLS between the nodes.

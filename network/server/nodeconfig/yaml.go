@@ -18,8 +18,8 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/hint"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // decode fills in c from its source, which is in YAML.

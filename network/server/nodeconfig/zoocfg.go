@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"quorumlab/network/tcp"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 // ZooCfg holds the information from a zoo.cfg that has no place in the other fields of a Config.

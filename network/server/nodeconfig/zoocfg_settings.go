@@ -14,8 +14,8 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/hint"
+	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/protocols/zookeeper"
 )
 

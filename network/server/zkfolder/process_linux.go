@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"quorumlab/protocols/lazyregexp"
+	"quorumlab/protocols/support/lazyregexp"
 )
 
 var (

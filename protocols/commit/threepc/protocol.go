@@ -7,7 +7,7 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 )
 
 // These are the values of the parameter "termination", which selects how participants decide a

@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/support/steprule"
 )
 
 // These are the values of the parameters "presume", "inquiry" and "heuristic".

@@ -7,8 +7,8 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/display"
 )
 
 // opaqueMessage is a message in the library's own encoding.

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 )
 
 // This file finds mistakes in Library.IgnoredFields.

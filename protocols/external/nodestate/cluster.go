@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 )
 
 // cluster is what the nodes have reported so far. A node that has crashed keeps its last report, as if it were only slow.

@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // An unreadable part of the log may have opened and moved sessions, and has taken an unknown number of zxids.

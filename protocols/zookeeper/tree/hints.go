@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // A search in a large tree consists of cache misses, unless the previous one was for a nearby path. A

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // Whoever has recorded a one-sided Kerberos login can send it again, to any server with the same principal. So a server

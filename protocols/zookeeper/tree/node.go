@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"strings"
 
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // node is a znode in unpacked form. The tree stores it packed into a string, which takes about 20

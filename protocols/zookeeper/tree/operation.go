@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 )
 
 // Op is the opcode of an Operation. The numbers are ZooKeeper's, except for ReopenSession,

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols/internal/ordered"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // PackedLoad is a Load whose znodes are in the form and the order in which a tree stores them. It is about ten

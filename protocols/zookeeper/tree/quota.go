@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // These constants form the paths of the two znodes that store a quota, as ZooKeeper's tools expect.

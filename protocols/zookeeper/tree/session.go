@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // Session is the replicated state of one client session.

@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // Snapshot is a copy of a tree's state, as returned by Tree.Snapshot.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // A large subtree takes many log entries, and nobody may be left with half of it. So all its znodes are first

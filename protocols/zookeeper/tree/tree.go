@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // Tree is the replicated state machine: all znodes and sessions. Other packages may read its

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // txn holds the state of one operation while it is executed on a Tree. The operation changes only

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/support/pages"
 )
 
 // A peer's snapshot with any one byte of its pages changed is either refused or safe to use.

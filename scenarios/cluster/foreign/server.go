@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/history/workloads"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/spec"
 )
 

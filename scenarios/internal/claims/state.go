@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/internal/events"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"

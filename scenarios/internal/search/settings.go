@@ -17,7 +17,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/spec"
 )
 

@@ -1,4 +1,4 @@
-# Violations of the rules that are checked at each step of a node (package protocols/steprule).
+# Violations of the rules that are checked at each step of a node (package protocols/support/steprule).
 steprule.broken: "{{.Node}}: {{.Detail}}"
 steprule.forgotten: "After the restart {{.Field}} is {{.Actual}}, but the state before the crash requires {{.Expected}}."
 steprule.not-written: "All writes are synced, yet {{.Field}} is {{.Actual}} in memory and {{.Expected}} on disk, so a restart would lose it."

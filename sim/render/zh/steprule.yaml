@@ -1,4 +1,4 @@
-# Violations of the rules that are checked at each step of a node (package protocols/steprule).
+# Violations of the rules that are checked at each step of a node (package protocols/support/steprule).
 steprule.broken: "{{.Node}}：{{.Detail}}"
 steprule.forgotten: "重启后 {{.Field}} 为 {{.Actual}}，但崩溃前的状态要求它是 {{.Expected}}。"
 steprule.not-written: "所有写入都已落盘，但 {{.Field}} 在内存中是 {{.Actual}}，在磁盘上是 {{.Expected}}，重启后将会丢失。"

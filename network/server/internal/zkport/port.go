@@ -22,7 +22,7 @@ import (
 	"quorumlab/network/server/internal/metric"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 )
 
 // Group adds subcommands to cmd and returns cmd, which by itself then only prints its help.

@@ -8,7 +8,7 @@ import (
 
 	"quorumlab/network/server/ensemble"
 	"quorumlab/network/server/nodeconfig"
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/servercmd"

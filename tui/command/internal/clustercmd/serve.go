@@ -11,7 +11,7 @@ import (
 	"quorumlab/network/server"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"quorumlab/protocols/hint"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/assignment"
 	"quorumlab/tui/command/internal/cli"
 )

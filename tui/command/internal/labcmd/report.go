@@ -16,8 +16,8 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/reports"
 	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/sim/render"

@@ -17,7 +17,7 @@ import (
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/tui/command/internal/cli"
 )

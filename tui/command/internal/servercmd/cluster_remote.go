@@ -12,7 +12,7 @@ import (
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/ensemble"
-	"quorumlab/protocols/display"
+	"quorumlab/protocols/support/display"
 	"quorumlab/tui/command/internal/cli"
 )
 

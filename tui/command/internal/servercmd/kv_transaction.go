@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/hint"
 	"quorumlab/tui/command/internal/cli"
 )
 
