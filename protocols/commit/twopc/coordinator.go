@@ -13,58 +13,6 @@ import (
 // unless it is a presumed abort. It must not forget a decision while a participant could still
 // inquire and get a different answer from the presumption.
 
-// HandleDuplicate reports whether the client's request r is a retry that needs no new transaction,
-// because the original is in progress or has committed. It implements txnmanager.Protocol.
-//
-// If the original has committed, the coordinator repeats the reply from n.Replies. That table is
-// logged with each commit, so it survives a restart. The participants could not supply the reply:
-// they keep only the answer to a client's last request, and none if they only read.
-//
-// If r is new, the client has given up its previous request. The coordinator then forgets that
-// request's transaction, if the transaction has a single participant.
-func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool {
-	active, busy := n.ActiveRequests[r.Client]
-	switch {
-	case !busy || r.Client == 0:
-	case r.Request <= active.Number:
-		return true // The transaction in progress will reply.
-	default:
-		if t := n.Transactions.Find(active.Transaction); t != nil && t.Stage == StagePerforming {
-			n.forget(active.Transaction, out)
-		}
-	}
-	result, answered, _ := n.Replies.CachedResult(r.Client, r.Request)
-	if answered {
-		out.Reply(r.Client, r.Request, result)
-	}
-	return answered
-}
-
-// VisitUndecided implements txnmanager.Protocol.
-func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)) {
-	for i := range n.Transactions {
-		if t := &n.Transactions[i]; t.Stage != StageAnnouncing {
-			visit(t.ID, &t.ClientRequest)
-		}
-	}
-}
-
-// CountOverdue implements txnmanager.Protocol.
-func (n *Node) CountOverdue(node protocols.NodeID) (count int) {
-	for i := range n.Transactions {
-		t := &n.Transactions[i]
-		if t.AckWait >= n.Settings.VoteTimeout && t.awaitsAck(node) {
-			count++
-		}
-	}
-	return count
-}
-
-// awaitsAck reports whether the node has yet to acknowledge the decision on t.
-func (t *Transaction) awaitsAck(node protocols.NodeID) bool {
-	return slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.Node == node && p.NeedsDecision && !p.Acked })
-}
-
 // Begin starts coordinating a transaction. Under presumed commit it first force-writes (fsyncs) the
 // list of participants. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {
@@ -96,82 +44,6 @@ func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
 	}
 	txnmanager.NoteStarted(t.ID, &t.ClientRequest, out)
 	n.setTimer(timerVote, t.ID, n.Settings.VoteTimeout, out)
-	n.sendRequests(t, out)
-}
-
-// sendRequests asks all participants of t to execute or to prepare, and sets the retry timer.
-func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
-	watermark := n.watermark()
-	for i := range t.Participants {
-		n.sendRequest(t, t.Participants[i].Node, watermark, out)
-	}
-	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
-}
-
-// sendRequest sends one participant Execute or Prepare, depending on how far t has got.
-func (n *Node) sendRequest(t *Transaction, to protocols.NodeID, watermark resource.Watermark, out *protocols.Effects) {
-	if t.Stage == StageExecuting {
-		n.Send(to, txnmanager.Execute{Request: t.requestFor(to), Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
-		return
-	}
-	executed := t.ClientRequest.NeedsExecuteRound()
-	n.Send(to, Prepare{Request: t.requestFor(to), Executed: executed, Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
-}
-
-// requestFor returns the request that asks the given participant to execute its part of transaction
-// t. The request also lists all participants that write, so that the receiver can ask them for the
-// decision if the coordinator fails.
-func (t *Transaction) requestFor(node protocols.NodeID) resource.Request {
-	r := t.ClientRequest.RequestFor(t.ID, node)
-	r.Writers = resource.Writers(t.ClientRequest.Parts)
-	return r
-}
-
-// watermark covers the transactions that this coordinator no longer tracks. Participants may forget them.
-func (n *Node) watermark() resource.Watermark {
-	var open []uint64
-	for i := range n.Transactions {
-		open = append(open, n.Transactions[i].ID.Seq())
-	}
-	return resource.NewWatermark(n.IDs.Next, open)
-}
-
-// setTimer sets the timer called name for transaction id. It fires after a random delay between
-// minDelay and twice that.
-func (n *Node) setTimer(name string, id resource.ID, minDelay time.Duration, out *protocols.Effects) {
-	out.SetTimer(txnmanager.TimerOf(name, id), minDelay, 2*minDelay)
-}
-
-// findParticipant returns this coordinator's state for the given transaction, and what the
-// coordinator knows about one of its participants, the given node. It returns two nils if the
-// transaction or the participant is unknown.
-func (n *Node) findParticipant(id resource.ID, node protocols.NodeID) (*Transaction, *ParticipantStatus) {
-	t := n.Transactions.Find(id)
-	for i := 0; t != nil && i < len(t.Participants); i++ {
-		if t.Participants[i].Node == node {
-			return t, &t.Participants[i]
-		}
-	}
-	return nil, nil
-}
-
-// onExecuted records that a participant has executed its part. The coordinator requests the votes
-// when all have, and aborts if one could not.
-func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *protocols.Effects) {
-	t, p := n.findParticipant(m.Transaction, from)
-	if p == nil || t.Stage != StageExecuting || p.Executed {
-		return
-	}
-	if m.Vote == resource.No {
-		n.abortOnRefusal(t, p, m.Answer, out)
-		return
-	}
-	p.Executed = true
-	t.ClientRequest.RecordExecuted(from, m)
-	if slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return !p.Executed }) {
-		return
-	}
-	t.Stage = StageVoting
 	n.sendRequests(t, out)
 }
 
@@ -225,31 +97,11 @@ func (n *Node) countVotes(t *Transaction, out *protocols.Effects) {
 	}
 }
 
-// abortOnRefusal records a participant's NO and its reason, and aborts the transaction.
-func (n *Node) abortOnRefusal(t *Transaction, p *ParticipantStatus, answer txnmanager.Answer, out *protocols.Effects) {
-	p.Vote = resource.No
-	t.ClientRequest.RecordAnswer(p.Node, answer)
-	n.decide(t, resource.Abort, out)
-}
-
 // onVoteTimeout aborts a transaction whose participants have not all answered in time.
 func (n *Node) onVoteTimeout(id resource.ID, out *protocols.Effects) {
 	if t := n.Transactions.Find(id); t != nil && (t.Stage == StageVoting || t.Stage == StageExecuting) {
 		n.decide(t, resource.Abort, out)
 	}
-}
-
-// mustLog reports whether participants must write, fsync and acknowledge the given decision. They
-// must unless it is the presumed outcome, that is, an abort under presumed abort or a commit under
-// presumed commit.
-func (s *Settings) mustLog(decision resource.Decision) bool {
-	switch s.Presume {
-	case presumeAbort:
-		return decision == resource.Commit
-	case presumeCommit:
-		return decision == resource.Abort
-	}
-	return true
 }
 
 // decide sets the outcome of transaction t and writes it to the coordinator's log. The participants
@@ -286,22 +138,6 @@ func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols
 	n.Journal.Force(record, t.ID, reasonDecision, out)
 }
 
-// needsDecision reports whether the coordinator must send its decision to participant p. A
-// read-only participant never needs the decision.
-//
-// A participant that voted NO needs it only in the variant presumed commit, so that it logs the
-// abort. Without that record, a late duplicate of Prepare could make the participant vote YES. The
-// coordinator, having forgotten the transaction, would then tell it to commit.
-func (n *Node) needsDecision(p *ParticipantStatus) bool {
-	switch p.Vote {
-	case resource.ReadOnly:
-		return false
-	case resource.No:
-		return n.Settings.Presume == presumeCommit
-	}
-	return true
-}
-
 // announce sends the decision to the client and the participants, and forgets the transaction if no
 // acknowledgement is needed.
 func (n *Node) announce(t *Transaction, out *protocols.Effects) {
@@ -331,53 +167,6 @@ func (n *Node) sendDecision(t *Transaction, out *protocols.Effects) {
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
-// resendDecision repeats the decision on t to the participants for which it is the oldest unacknowledged one. One that
-// is down may owe hundreds of acknowledgements, so the other decisions wait until it answers.
-func (n *Node) resendDecision(t *Transaction, out *protocols.Effects) {
-	t.AckWait = min(t.AckWait+n.Settings.Retry, n.Settings.VoteTimeout)
-	at, _ := n.Transactions.Search(t.ID)
-	for i := range t.Participants {
-		if p := &t.Participants[i]; p.NeedsDecision && !p.Acked {
-			p.IsResendDue = slices.ContainsFunc(n.Transactions[:at], func(older Transaction) bool {
-				return older.Stage == StageAnnouncing && older.awaitsAck(p.Node)
-			})
-			if !p.IsResendDue {
-				n.Send(p.Node, n.decideMessage(t), out)
-			}
-		}
-	}
-	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
-}
-
-// resendDueDecisions sends a participant the decisions that resendDecision has held back.
-func (n *Node) resendDueDecisions(node protocols.NodeID, out *protocols.Effects) {
-	for i := range n.Transactions {
-		t := &n.Transactions[i]
-		for k := range t.Participants {
-			if p := &t.Participants[k]; p.Node == node && p.IsResendDue && !p.Acked {
-				p.IsResendDue = false
-				n.Send(node, n.decideMessage(t), out)
-			}
-		}
-	}
-}
-
-// decideMessage returns the message that announces the decision on t.
-func (n *Node) decideMessage(t *Transaction) Decide {
-	return Decide{Transaction: t.ID, Decision: t.Decision, Logged: n.Settings.mustLog(t.Decision) || t.Decision == resource.Commit}
-}
-
-// replyToClient sends the outcome of t to its client, if the client is still waiting for that
-// request.
-func (n *Node) replyToClient(t *Transaction, decision resource.Decision, out *protocols.Effects) {
-	e := &t.ClientRequest
-	if active := n.ActiveRequests[e.Client]; e.Client == 0 || active.Number != e.Request {
-		return
-	}
-	delete(n.ActiveRequests, e.Client)
-	n.Reply(e, decision, out)
-}
-
 // onAck records a participant's acknowledgement of the decision. It reports in the trace if that
 // participant had unilaterally decided the opposite (heuristic damage). After the last
 // acknowledgement the coordinator logs that the transaction has ended, and forgets it.
@@ -398,26 +187,6 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	n.forget(m.Transaction, out)
 }
 
-// onRetryTimer repeats the unanswered messages of a transaction's current stage.
-func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
-	t := n.Transactions.Find(id)
-	switch {
-	case t == nil || t.Stage == StageDeciding || t.Stage == StageCollecting:
-	case t.Stage == StagePerforming && n.AllowResend(n, id, &t.ClientRequest, t.ClientRequest.Parts[0].Node, now, out):
-		n.sendPerform(t, out)
-	case t.Stage == StageAnnouncing:
-		n.resendDecision(t, out)
-	default:
-		for _, p := range t.Participants {
-			isAwaited := t.Stage == StageExecuting && !p.Executed || t.Stage == StageVoting && p.Vote == ""
-			if isAwaited && n.AllowResend(n, id, &t.ClientRequest, p.Node, now, out) {
-				n.sendRequest(t, p.Node, n.watermark(), out)
-			}
-		}
-		n.setTimer(timerRetry, id, n.Settings.Retry, out)
-	}
-}
-
 // forget removes transaction id from n.Transactions, the transactions that this node coordinates,
 // and cancels its timers.
 func (n *Node) forget(id resource.ID, out *protocols.Effects) {
@@ -428,4 +197,63 @@ func (n *Node) forget(id resource.ID, out *protocols.Effects) {
 	n.Transactions.Remove(id)
 	out.CancelTimer(txnmanager.TimerOf(timerRetry, id))
 	out.CancelTimer(txnmanager.TimerOf(timerVote, id))
+}
+
+// abortOnRefusal records a participant's NO and its reason, and aborts the transaction.
+func (n *Node) abortOnRefusal(t *Transaction, p *ParticipantStatus, answer txnmanager.Answer, out *protocols.Effects) {
+	p.Vote = resource.No
+	t.ClientRequest.RecordAnswer(p.Node, answer)
+	n.decide(t, resource.Abort, out)
+}
+
+// sendRequests asks all participants of t to execute or to prepare, and sets the retry timer.
+func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
+	watermark := n.watermark()
+	for i := range t.Participants {
+		n.sendRequest(t, t.Participants[i].Node, watermark, out)
+	}
+	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+}
+
+// sendRequest sends one participant Execute or Prepare, depending on how far t has got.
+func (n *Node) sendRequest(t *Transaction, to protocols.NodeID, watermark resource.Watermark, out *protocols.Effects) {
+	if t.Stage == StageExecuting {
+		n.Send(to, txnmanager.Execute{Request: t.requestFor(to), Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
+		return
+	}
+	executed := t.ClientRequest.NeedsExecuteRound()
+	n.Send(to, Prepare{Request: t.requestFor(to), Executed: executed, Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
+}
+
+// requestFor returns the request that asks the given participant to execute its part of transaction
+// t. The request also lists all participants that write, so that the receiver can ask them for the
+// decision if the coordinator fails.
+func (t *Transaction) requestFor(node protocols.NodeID) resource.Request {
+	r := t.ClientRequest.RequestFor(t.ID, node)
+	r.Writers = resource.Writers(t.ClientRequest.Parts)
+	return r
+}
+
+// decideMessage returns the message that announces the decision on t.
+func (n *Node) decideMessage(t *Transaction) Decide {
+	return Decide{Transaction: t.ID, Decision: t.Decision, Logged: n.Settings.mustLog(t.Decision) || t.Decision == resource.Commit}
+}
+
+// findParticipant returns this coordinator's state for the given transaction, and what the
+// coordinator knows about one of its participants, the given node. It returns two nils if the
+// transaction or the participant is unknown.
+func (n *Node) findParticipant(id resource.ID, node protocols.NodeID) (*Transaction, *ParticipantStatus) {
+	t := n.Transactions.Find(id)
+	for i := 0; t != nil && i < len(t.Participants); i++ {
+		if t.Participants[i].Node == node {
+			return t, &t.Participants[i]
+		}
+	}
+	return nil, nil
+}
+
+// setTimer sets the timer called name for transaction id. It fires after a random delay between
+// minDelay and twice that.
+func (n *Node) setTimer(name string, id resource.ID, minDelay time.Duration, out *protocols.Effects) {
+	out.SetTimer(txnmanager.TimerOf(name, id), minDelay, 2*minDelay)
 }

@@ -2,7 +2,6 @@ package twopc
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"quorumlab/protocols"
@@ -13,95 +12,6 @@ import (
 // This file holds the participant. It must force everything that it needs to commit before it votes
 // YES. From then on it must keep its locks and must not decide unilaterally, however long it waits.
 // The only exception is a heuristic decision: see resource.Heuristic.
-
-// execute runs r, this participant's part of a transaction, against the local store. m is the
-// message that carried r. If r has to wait for locks, m is kept and handled again when the locks
-// are released.
-func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.Request, out *protocols.Effects) resource.ExecResult {
-	waited := n.Store.IsWaiting(r.Transaction)
-	outcome := n.Store.Execute(*r)
-	delete(n.LockWaiters, r.Transaction)
-	if outcome.Wait {
-		n.LockWaiters[r.Transaction] = protocols.Received{From: from, Message: m}
-	}
-	if !waited {
-		txnmanager.NoteBlocked(r, outcome, out)
-	}
-	return outcome
-}
-
-// Resume handles again the message whose request has waited for locks. It implements txnmanager.Protocol.
-func (n *Node) Resume(r resource.Request, out *protocols.Effects) {
-	if waiter, waits := n.LockWaiters[r.Transaction]; waits {
-		n.Receive(waiter.From, waiter.Message, out)
-	}
-}
-
-// advanceWatermark discards this participant's state for old transactions. The given coordinator
-// has forgotten the transactions that watermark covers, so the participant can forget them too.
-func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark resource.Watermark) {
-	n.Store.AdvanceWatermark(coordinator, watermark)
-	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && watermark.Covers(id.Seq()) }
-	for _, id := range slices.Sorted(maps.Keys(n.LockWaiters)) {
-		if forgotten(id) { // Nobody waits for the answer.
-			n.cancelWait(id)
-		}
-	}
-	n.releaseAbandoned(forgotten)
-	maps.DeleteFunc(n.Rejected, func(id resource.ID, _ bool) bool { return forgotten(id) })
-}
-
-// releaseAbandoned frees the locks of the transactions that have ended without this participant's vote. A presumed
-// abort is sent only once, so its loss would otherwise block their keys until onUnpreparedTimeout.
-func (n *Node) releaseAbandoned(hasEnded func(resource.ID) bool) {
-	for _, id := range slices.Sorted(maps.Keys(n.Store.Branches)) {
-		if _, isOnePhase := n.OnePhase[id]; hasEnded(id) && !isOnePhase && !n.Store.Branches[id].Prepared {
-			n.Store.Release(id)
-		}
-	}
-}
-
-// cancelWait discards a transaction's request if it is waiting for locks.
-func (n *Node) cancelWait(id resource.ID) {
-	n.Store.CancelWait(id)
-	delete(n.LockWaiters, id)
-}
-
-// onExecute executes this participant's commands of a transaction and reports the result to the
-// coordinator. The participant keeps its locks and does not vote yet.
-func (n *Node) onExecute(from protocols.NodeID, m txnmanager.Execute, out *protocols.Effects) {
-	id := m.Request.Transaction
-	if !n.MayExecute() {
-		return // The coordinator will repeat its request.
-	}
-	n.advanceWatermark(id.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
-	if _, finished := n.Store.IsFinished(id); finished || n.Rejected[id] {
-		n.cancelWait(id)
-		if !finished { // The first NO may have been lost.
-			n.SendExecuted(txnmanager.Response{Transaction: id, Vote: resource.No, Answer: n.AbortedAnswer(&m.Request)}, out)
-		}
-		return
-	}
-	outcome := n.execute(from, m, &m.Request, out)
-	if outcome.Wait {
-		return
-	}
-	if outcome.Vote == resource.No {
-		n.Rejected[id] = true // No abort would release the locks that a repeated Execute took.
-	} else if !n.Store.Branches[id].Prepared {
-		n.setTimer(timerUnprepared, id, 2*n.Settings.VoteTimeout, out)
-	}
-	n.SendExecuted(txnmanager.NewResponse(id, outcome), out)
-}
-
-// onUnpreparedTimeout aborts a transaction that this participant executed but was never asked to
-// prepare. That is safe because the participant has not voted.
-func (n *Node) onUnpreparedTimeout(id resource.ID) {
-	if branch, executed := n.Store.Branches[id]; executed && !branch.Prepared {
-		n.Rejected[id] = true
-		n.Store.Release(id)
-	}
-}
 
 // onPrepare handles the coordinator's request for a vote. The participant executes its part of the
 // transaction, unless it has already done so. It sends a NO or read-only vote at once, and
@@ -148,18 +58,6 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	}
 }
 
-// voteNo sends this participant's NO on transaction id to the coordinator, with the reason in
-// answer. The vote is not logged. After a restart the participant may therefore vote YES on a
-// repeated Prepare, which is safe because the coordinator counts only the first vote that it
-// receives.
-func (n *Node) voteNo(to protocols.NodeID, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
-	_, isInDoubt := n.InDoubt[id]
-	protocols.Assert(!isInDoubt, "a participant that has voted YES never votes NO")
-	n.Rejected[id] = true
-	txnmanager.NoteVote(id, resource.No, out)
-	n.Send(to, Vote{Transaction: id, Vote: resource.No, Answer: answer}, out)
-}
-
 // onPreparedForced votes YES now that the prepared record is durable. The participant is in doubt
 // from here on.
 func (n *Node) onPreparedForced(id resource.ID, out *protocols.Effects) {
@@ -182,6 +80,18 @@ func (n *Node) voteYes(id resource.ID, out *protocols.Effects) {
 	}
 	answer := txnmanager.Answer{Results: n.Store.Branches[id].Results}
 	n.Send(id.Coordinator(), Vote{Transaction: id, Vote: resource.Yes, Answer: answer}, out)
+}
+
+// voteNo sends this participant's NO on transaction id to the coordinator, with the reason in
+// answer. The vote is not logged. After a restart the participant may therefore vote YES on a
+// repeated Prepare, which is safe because the coordinator counts only the first vote that it
+// receives.
+func (n *Node) voteNo(to protocols.NodeID, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
+	_, isInDoubt := n.InDoubt[id]
+	protocols.Assert(!isInDoubt, "a participant that has voted YES never votes NO")
+	n.Rejected[id] = true
+	txnmanager.NoteVote(id, resource.No, out)
+	n.Send(to, Vote{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // onDecide applies a decision at once, since a decision never changes. Unless the decision is the
@@ -232,14 +142,6 @@ func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocol
 	}
 }
 
-// isForcing reports whether a log record about transaction id is still waiting for its fsync.
-// reason is the tag with which that kind of record is written, such as reasonPrepared.
-func (n *Node) isForcing(id resource.ID, reason string) bool {
-	return slices.ContainsFunc(n.Journal.Forcing, func(a resource.PendingForce) bool {
-		return a.Transaction == id && a.Reason == reason
-	})
-}
-
 // onResolvedForced runs when this participant's commit or abort record for a transaction has been
 // fsynced. It acknowledges the decision to the coordinator, and passes the decision on to any
 // participants that have asked for it. Nothing is sent if the coordinator has meanwhile said that
@@ -268,72 +170,39 @@ func (n *Node) ack(id resource.ID, decision resource.Decision, out *protocols.Ef
 	}
 }
 
-// In one-phase commit the only participant makes the decision. The coordinator just relays the
-// request and the response, and must never decide in the participant's place.
+// execute runs r, this participant's part of a transaction, against the local store. m is the
+// message that carried r. If r has to wait for locks, m is kept and handled again when the locks
+// are released.
+func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.Request, out *protocols.Effects) resource.ExecResult {
+	waited := n.Store.IsWaiting(r.Transaction)
+	outcome := n.Store.Execute(*r)
+	delete(n.LockWaiters, r.Transaction)
+	if outcome.Wait {
+		n.LockWaiters[r.Transaction] = protocols.Received{From: from, Message: m}
+	}
+	if !waited {
+		txnmanager.NoteBlocked(r, outcome, out)
+	}
+	return outcome
+}
 
-// sendPerform asks the only participant of the transaction t to execute and commit it in one phase,
-// and sets the retry timer.
-func (n *Node) sendPerform(t *Transaction, out *protocols.Effects) {
-	node := t.ClientRequest.Parts[0].Node
-	request := t.ClientRequest.RequestFor(t.ID, node)
-	request.Writers = request.Participants
-	watermark := n.watermark()
-	n.Send(node, txnmanager.Perform{Request: request, Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
-	if node != n.Self { // A message to the node itself cannot be lost.
-		n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+// Resume handles again the message whose request has waited for locks. It implements txnmanager.Protocol.
+func (n *Node) Resume(r resource.Request, out *protocols.Effects) {
+	if waiter, waits := n.LockWaiters[r.Transaction]; waits {
+		n.Receive(waiter.From, waiter.Message, out)
 	}
 }
 
-// onPerformed handles the reply of a transaction's only participant, which has executed and decided
-// the transaction in one phase. The coordinator passes the outcome on to the client, and forgets
-// the transaction.
-func (n *Node) onPerformed(m txnmanager.Performed, out *protocols.Effects) {
-	t := n.Transactions.Find(m.Transaction)
-	if t == nil || t.Stage != StagePerforming {
-		return
-	}
-	e := t.ClientRequest
-	n.forget(m.Transaction, out)
-	if n.ActiveRequests[e.Client].Transaction == m.Transaction {
-		delete(n.ActiveRequests, e.Client)
-	}
-	e.ReplyOnePhase(m.Answer, out)
+// cancelWait discards a transaction's request if it is waiting for locks.
+func (n *Node) cancelWait(id resource.ID) {
+	n.Store.CancelWait(id)
+	delete(n.LockWaiters, id)
 }
 
-// onPerform executes a transaction that has no other participant. If the transaction writes,
-// onPerform force-writes (fsyncs) its commit or refusal before responding.
-func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *protocols.Effects) {
-	id := m.Request.Transaction
-	n.advanceWatermark(id.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
-	_, executed := n.Store.Branches[id]
-	if _, finishing := n.OnePhase[id]; executed || finishing {
-		return // The transaction's record is being forced.
-	}
-	outcome := n.execute(from, m, &m.Request, out)
-	switch {
-	case outcome.Wait:
-	case outcome.Superseded:
-		n.Send(from, txnmanager.Performed{Transaction: id, Answer: txnmanager.Answer{Superseded: true}}, out)
-	case outcome.Duplicate, m.Request.IsReadOnly():
-		n.Store.Release(id)
-		answer := txnmanager.Answer{Results: outcome.Results, Refusal: outcome.Refusal, Reply: outcome.Reply}
-		n.Send(from, txnmanager.Performed{Transaction: id, Answer: answer}, out)
-	case outcome.Vote == resource.No:
-		n.OnePhase[id] = resource.RefuseOnePhase(&m.Request, outcome.Refusal)
-		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
-	default:
-		n.OnePhase[id] = n.Store.PrepareOnePhase(id)
-		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
-	}
-}
-
-// onOnePhaseForced commits or aborts transaction id, which has no other participant, now that its
-// log record has been fsynced. It then reports the outcome to the coordinator. An earlier report
-// would be unsafe, because after a crash a retry could end differently.
-func (n *Node) onOnePhaseForced(id resource.ID, out *protocols.Effects) {
-	record := n.OnePhase[id]
-	delete(n.OnePhase, id)
-	n.Store.ApplyOnePhase(record)
-	answer := txnmanager.Answer{Results: record.Branch.Results, Refusal: record.Refusal}
-	n.Send(id.Coordinator(), txnmanager.Performed{Transaction: id, Answer: answer, Logged: true}, out)
+// isForcing reports whether a log record about transaction id is still waiting for its fsync.
+// reason is the tag with which that kind of record is written, such as reasonPrepared.
+func (n *Node) isForcing(id resource.ID, reason string) bool {
+	return slices.ContainsFunc(n.Journal.Forcing, func(a resource.PendingForce) bool {
+		return a.Transaction == id && a.Reason == reason
+	})
 }

@@ -21,3 +21,12 @@ func (n *Node) Witnesses(id resource.ID) []protocols.NodeID {
 func (n *Node) TellOutcome(to protocols.NodeID, id resource.ID, out *protocols.Effects) {
 	n.onInquire(to, Inquire{Transaction: id}, out)
 }
+
+// startHeuristicTimer starts the timeout after which a participant in doubt decides unilaterally,
+// if that is enabled. A coordinator never does so for its own part of a transaction, because that
+// part waits for no other node.
+func (n *Node) startHeuristicTimer(id resource.ID, out *protocols.Effects) {
+	if n.Settings.Heuristic != resource.Undecided && !n.Coordinates(id) && !n.Store.HasGuessed(id) {
+		n.setTimer(timerHeuristic, id, n.Settings.HeuristicAfter, out)
+	}
+}

@@ -1,0 +1,76 @@
+package twopc
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
+)
+
+// onRetryTimer repeats the unanswered messages of a transaction's current stage.
+func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
+	t := n.Transactions.Find(id)
+	switch {
+	case t == nil || t.Stage == StageDeciding || t.Stage == StageCollecting:
+	case t.Stage == StagePerforming && n.AllowResend(n, id, &t.ClientRequest, t.ClientRequest.Parts[0].Node, now, out):
+		n.sendPerform(t, out)
+	case t.Stage == StageAnnouncing:
+		n.resendDecision(t, out)
+	default:
+		for _, p := range t.Participants {
+			isAwaited := t.Stage == StageExecuting && !p.Executed || t.Stage == StageVoting && p.Vote == ""
+			if isAwaited && n.AllowResend(n, id, &t.ClientRequest, p.Node, now, out) {
+				n.sendRequest(t, p.Node, n.watermark(), out)
+			}
+		}
+		n.setTimer(timerRetry, id, n.Settings.Retry, out)
+	}
+}
+
+// resendDecision repeats the decision on t to the participants for which it is the oldest unacknowledged one. One that
+// is down may owe hundreds of acknowledgements, so the other decisions wait until it answers.
+func (n *Node) resendDecision(t *Transaction, out *protocols.Effects) {
+	t.AckWait = min(t.AckWait+n.Settings.Retry, n.Settings.VoteTimeout)
+	at, _ := n.Transactions.Search(t.ID)
+	for i := range t.Participants {
+		if p := &t.Participants[i]; p.NeedsDecision && !p.Acked {
+			p.IsResendDue = slices.ContainsFunc(n.Transactions[:at], func(older Transaction) bool {
+				return older.Stage == StageAnnouncing && older.awaitsAck(p.Node)
+			})
+			if !p.IsResendDue {
+				n.Send(p.Node, n.decideMessage(t), out)
+			}
+		}
+	}
+	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+}
+
+// resendDueDecisions sends a participant the decisions that resendDecision has held back.
+func (n *Node) resendDueDecisions(node protocols.NodeID, out *protocols.Effects) {
+	for i := range n.Transactions {
+		t := &n.Transactions[i]
+		for k := range t.Participants {
+			if p := &t.Participants[k]; p.Node == node && p.IsResendDue && !p.Acked {
+				p.IsResendDue = false
+				n.Send(node, n.decideMessage(t), out)
+			}
+		}
+	}
+}
+
+// CountOverdue implements txnmanager.Protocol.
+func (n *Node) CountOverdue(node protocols.NodeID) (count int) {
+	for i := range n.Transactions {
+		t := &n.Transactions[i]
+		if t.AckWait >= n.Settings.VoteTimeout && t.awaitsAck(node) {
+			count++
+		}
+	}
+	return count
+}
+
+// awaitsAck reports whether the node has yet to acknowledge the decision on t.
+func (t *Transaction) awaitsAck(node protocols.NodeID) bool {
+	return slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.Node == node && p.NeedsDecision && !p.Acked })
+}
