@@ -1,9 +1,6 @@
 package threepc
 
 import (
-	"cmp"
-	"time"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
@@ -11,40 +8,6 @@ import (
 
 // This file holds the coordinator. It collects the votes, tells all processes that all have voted
 // YES, and only then commits, which takes three round trips.
-
-// watermark covers the transactions that this node has begun and no longer coordinates. Participants may
-// forget them.
-//
-// Forgetting is safe even for a transaction that the coordinator lost in a crash. The coordinator's
-// own YES vote was then not on disk, so no participant can have precommitted.
-func (n *Node) watermark() resource.Watermark {
-	var open []uint64
-	for i := range n.Leaders {
-		if id := n.Leaders[i].Transaction; n.Coordinates(id) {
-			open = append(open, id.Seq())
-		}
-	}
-	return resource.NewWatermark(n.IDs.Next, open)
-}
-
-// VisitUndecided implements txnmanager.Protocol.
-func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)) {
-	for i := range n.Leaders {
-		if l := &n.Leaders[i]; l.Phase != Announcing {
-			visit(l.Transaction, &l.ClientRequest)
-		}
-	}
-}
-
-// CountOverdue implements txnmanager.Protocol.
-func (n *Node) CountOverdue(node protocols.NodeID) (count int) {
-	for i := range n.Leaders {
-		if n.Leaders[i].IsOverdue(node) {
-			count++
-		}
-	}
-	return count
-}
 
 // Begin starts coordinating a transaction. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {
@@ -59,122 +22,6 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 		n.enterPhase(leader, phase, resource.Nodes(request.Parts), out)
 	} else {
 		n.enterPhase(leader, Voting, leader.Cohort, out)
-	}
-}
-
-// enterPhase starts the given phase of a transaction for which this node is the coordinator or
-// backup coordinator; l is the node's state for that transaction. It sends the phase's request to
-// the nodes listed in awaited, whose answers the node then waits for. For the phase Idle it only
-// cancels the retry timer.
-func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
-	l.Enter(phase, awaited)
-	if phase == Idle {
-		out.CancelTimer(txnmanager.TimerOf(txnmanager.TimerRetry, l.Transaction))
-		return
-	}
-	n.sendRequests(l, out)
-}
-
-// sendRequests sends the request of l's current phase, such as CanCommit or PreCommit, to all nodes
-// that have not answered it, and sets the timer to resend it. l is this node's state as the
-// coordinator or backup coordinator of one transaction.
-func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
-	for _, to := range l.Unanswered {
-		n.sendRequest(l, to, out)
-	}
-	l.SetRetryTimer(n.Settings.Timing, out)
-}
-
-// sendRequest sends one participant the message for the current phase of a transaction, such as
-// CanCommit, PreCommit or DoCommit. l is this node's state as the transaction's coordinator or
-// backup coordinator.
-func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effects) {
-	id := l.Transaction
-	switch l.Phase {
-	case Performing, Executing:
-		n.Send(to, l.ExecuteMessage(to, n.watermark()), out)
-	case Voting:
-		watermark := n.watermark()
-		executed := l.ClientRequest.NeedsExecuteRound() && l.ClientRequest.PartIndex(to) >= 0
-		n.Send(to, CanCommit{
-			Request: l.ClientRequest.RequestFor(id, to), Watermark: watermark.Below, AboveWatermark: watermark.Above, Cohort: l.Cohort, Executed: executed,
-		}, out)
-	case Polling:
-		if to == n.Self || !n.isForcingBallot(l) {
-			n.Send(to, Poll{Transaction: id, Ballot: l.Ballot}, out)
-		}
-	case Predeciding:
-		if l.Target == Precommitted {
-			n.Send(to, PreCommit{Transaction: id, Ballot: l.Ballot, Up: l.Group}, out)
-		} else {
-			n.Send(to, PreAbort{Transaction: id, Ballot: l.Ballot}, out)
-		}
-	case Announcing:
-		if l.Decision == resource.Commit {
-			n.Send(to, DoCommit{Transaction: id, NeedsDone: n.Coordinates(id)}, out)
-		} else {
-			n.Send(to, DoAbort{Transaction: id, NeedsDone: n.Coordinates(id)}, out)
-		}
-	}
-}
-
-// onRetryTimer resends the unanswered requests for the transaction with the given ID, of which this
-// node is the coordinator or backup coordinator. Once the participants have timed out, the node
-// stops resending. If votes are missing it then aborts; in later phases it tries to decide from the
-// answers that it has.
-func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
-	l := n.Leaders.Find(id)
-	if l == nil || n.isForcingBallot(l) { // The leader's own report starts the timer again.
-		return
-	}
-	if l.CountRetry(n.Settings.Timing) {
-		switch l.Phase {
-		case Executing, Voting:
-			l.ClientRequest.Refusal = cmp.Or(l.ClientRequest.Refusal, protocols.Aborted)
-			n.decide(l, resource.Abort, out)
-			return
-		case Polling:
-			n.terminate(l, out)
-			return
-		case Predeciding:
-			if n.onPredecideTimeout(l, out) {
-				return
-			}
-		}
-	}
-	hasCommands := l.Phase == Performing || l.Phase == Executing || l.Phase == Voting
-	for _, to := range l.Unanswered {
-		if n.IsCongested() && l.MayBeQueued(n.Settings.Timing) || txnmanager.IsResendDeferred(n.Leaders, id, to) {
-			continue
-		}
-		if !hasCommands || n.AllowResend(n, id, &l.ClientRequest, to, now, out) {
-			n.sendRequest(l, to, out)
-		}
-	}
-	l.SetRetryTimer(n.Settings.Timing, out)
-}
-
-// onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
-// transaction.
-func (n *Node) onPerformed(from protocols.NodeID, m txnmanager.Performed, out *protocols.Effects) {
-	if l := n.Leaders.Find(m.Transaction); l != nil && l.ForwardPerformed(from, m, out) {
-		n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
-	}
-}
-
-// onExecuted handles a participant's report that it has executed its part of a transaction. Once
-// all participants have done so and hold their locks, the coordinator requests their votes. If one
-// could not execute its part, the coordinator aborts the transaction.
-func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *protocols.Effects) {
-	l := n.Leaders.Find(m.Transaction)
-	if l == nil {
-		return
-	}
-	switch l.RecordExecuted(from, m) {
-	case txnmanager.MustAbort:
-		n.decide(l, resource.Abort, out)
-	case txnmanager.AllSucceeded:
-		n.enterPhase(l, Voting, txnmanager.Union(resource.Nodes(l.ClientRequest.Parts), l.Cohort...), out)
 	}
 }
 
@@ -286,18 +133,6 @@ func (n *Node) announce(id resource.ID, decision resource.Decision, out *protoco
 	}
 }
 
-// stopAnnouncing stops sending the decision on a transaction, and discards l, the state that this
-// node kept in order to coordinate that transaction. If this node is the transaction's original
-// coordinator, it also logs an End record, so that it does not announce the decision again after a
-// restart.
-func (n *Node) stopAnnouncing(l *Leader, out *protocols.Effects) {
-	id := l.Transaction
-	if n.Coordinates(id) && len(l.Cohort) > 0 {
-		n.Journal.Append(End{Transaction: id})
-	}
-	n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)
-}
-
 // onDone records a node's acknowledgement of the decision on a transaction. The coordinator forgets
 // the transaction once all acknowledgements have arrived.
 func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
@@ -310,5 +145,73 @@ func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
 	}
 	if len(l.Unanswered) == 0 {
 		n.stopAnnouncing(l, out)
+	}
+}
+
+// stopAnnouncing stops sending the decision on a transaction, and discards l, the state that this
+// node kept in order to coordinate that transaction. If this node is the transaction's original
+// coordinator, it also logs an End record, so that it does not announce the decision again after a
+// restart.
+func (n *Node) stopAnnouncing(l *Leader, out *protocols.Effects) {
+	id := l.Transaction
+	if n.Coordinates(id) && len(l.Cohort) > 0 {
+		n.Journal.Append(End{Transaction: id})
+	}
+	n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)
+}
+
+// enterPhase starts the given phase of a transaction for which this node is the coordinator or
+// backup coordinator; l is the node's state for that transaction. It sends the phase's request to
+// the nodes listed in awaited, whose answers the node then waits for. For the phase Idle it only
+// cancels the retry timer.
+func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
+	l.Enter(phase, awaited)
+	if phase == Idle {
+		out.CancelTimer(txnmanager.TimerOf(txnmanager.TimerRetry, l.Transaction))
+		return
+	}
+	n.sendRequests(l, out)
+}
+
+// sendRequests sends the request of l's current phase, such as CanCommit or PreCommit, to all nodes
+// that have not answered it, and sets the timer to resend it. l is this node's state as the
+// coordinator or backup coordinator of one transaction.
+func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
+	for _, to := range l.Unanswered {
+		n.sendRequest(l, to, out)
+	}
+	l.SetRetryTimer(n.Settings.Timing, out)
+}
+
+// sendRequest sends one participant the message for the current phase of a transaction, such as
+// CanCommit, PreCommit or DoCommit. l is this node's state as the transaction's coordinator or
+// backup coordinator.
+func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effects) {
+	id := l.Transaction
+	switch l.Phase {
+	case Performing, Executing:
+		n.Send(to, l.ExecuteMessage(to, n.watermark()), out)
+	case Voting:
+		watermark := n.watermark()
+		executed := l.ClientRequest.NeedsExecuteRound() && l.ClientRequest.PartIndex(to) >= 0
+		n.Send(to, CanCommit{
+			Request: l.ClientRequest.RequestFor(id, to), Watermark: watermark.Below, AboveWatermark: watermark.Above, Cohort: l.Cohort, Executed: executed,
+		}, out)
+	case Polling:
+		if to == n.Self || !n.isForcingBallot(l) {
+			n.Send(to, Poll{Transaction: id, Ballot: l.Ballot}, out)
+		}
+	case Predeciding:
+		if l.Target == Precommitted {
+			n.Send(to, PreCommit{Transaction: id, Ballot: l.Ballot, Up: l.Group}, out)
+		} else {
+			n.Send(to, PreAbort{Transaction: id, Ballot: l.Ballot}, out)
+		}
+	case Announcing:
+		if l.Decision == resource.Commit {
+			n.Send(to, DoCommit{Transaction: id, NeedsDone: n.Coordinates(id)}, out)
+		} else {
+			n.Send(to, DoAbort{Transaction: id, NeedsDone: n.Coordinates(id)}, out)
+		}
 	}
 }

@@ -13,12 +13,6 @@ import (
 // Precommitted, so no state is adjacent to both decisions (Skeen, "Nonblocking Commit Protocols",
 // 1981).
 
-// participant returns this node wrapped in txnmanager.Participant. That type implements what a
-// participant does until it votes, which is the same in three-phase commit and Paxos Commit.
-func (n *Node) participant() txnmanager.Participant[Process] {
-	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
-}
-
 // onCanCommit handles the coordinator's request for this participant's vote. It executes the
 // participant's commands of the transaction, unless that has been done, and votes.
 func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
@@ -34,18 +28,6 @@ func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Ef
 		return
 	}
 	n.participant().Execute(m.Request, out)
-}
-
-// Resume executes a request that has waited for locks. It implements txnmanager.Protocol.
-func (n *Node) Resume(r resource.Request, out *protocols.Effects) { n.participant().Execute(r, out) }
-
-// RepeatVote sends this participant's YES vote on a transaction again, if it has voted and has not
-// yet precommitted, preaborted or decided. p is the participant's state for that transaction.
-// RepeatVote implements txnmanager.Voter.
-func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
-	if p.State == Waiting {
-		n.SendWhenDurable(&p.Outbox, p.Transaction.Coordinator(), n.yesMessage(p.Transaction), out)
-	}
 }
 
 // Vote casts this participant's vote on a transaction whose commands it has executed successfully.
@@ -64,20 +46,6 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 	default:
 		n.participant().FinishReadOnly(p.Task, answer, out)
 	}
-}
-
-// Refuse aborts the transaction with the given ID at this participant, without a log record, and
-// votes NO. The argument `answer` holds the reason. The argument `task` says what the coordinator
-// asked for: a one-phase commit, execution only, or a vote. Refuse implements txnmanager.Voter.
-func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
-	if n.Processes.Find(id) != nil {
-		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
-		if task == txnmanager.TaskVote {
-			txnmanager.NoteVote(id, resource.No, out)
-		}
-		n.Store.Resolve(id, resource.Abort)
-	}
-	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // voteYes writes this node's YES vote on p's transaction to disk, and sends it once it is durable.
@@ -99,15 +67,18 @@ func (n *Node) voteYes(p *Process, noWrites bool, out *protocols.Effects) {
 	n.SendWhenDurable(&p.Outbox, id.Coordinator(), n.yesMessage(id), out)
 }
 
-// yesMessage returns this node's YES vote on a transaction, with the results of its commands.
-func (n *Node) yesMessage(id resource.ID) Vote {
-	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
-}
-
-// ResetTimeout restarts the time for which a participant waits for the transaction's coordinator,
-// or for a node that has taken over. It implements txnmanager.Voter.
-func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
-	n.ResetLeaderTimeout(&p.ParticipantState, p.Cohort, n.Settings.Timing, out)
+// Refuse aborts the transaction with the given ID at this participant, without a log record, and
+// votes NO. The argument `answer` holds the reason. The argument `task` says what the coordinator
+// asked for: a one-phase commit, execution only, or a vote. Refuse implements txnmanager.Voter.
+func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
+	if n.Processes.Find(id) != nil {
+		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
+		if task == txnmanager.TaskVote {
+			txnmanager.NoteVote(id, resource.No, out)
+		}
+		n.Store.Resolve(id, resource.Abort)
+	}
+	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // onPreCommit moves the participant to Precommitted, if the sender's ballot is current.
@@ -182,11 +153,6 @@ func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []pro
 	return p.State == Waiting || !slices.Equal(p.Up, up)
 }
 
-// stateRecord returns the log record of the participant's current state.
-func (p *Process) stateRecord() StateChange {
-	return StateChange{Transaction: p.Transaction, State: p.State, LastElected: p.LastElected, LastAttempt: p.LastAttempt, Up: p.Up}
-}
-
 // onDoCommit commits the transaction at this node.
 func (n *Node) onDoCommit(from protocols.NodeID, m DoCommit, out *protocols.Effects) {
 	n.onDecision(from, m.Transaction, resource.Commit, m.NeedsDone, out)
@@ -255,4 +221,29 @@ func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 	n.Store.Resolve(id, decision)
 	n.NoteOutcome(id, decision, out)
 	n.announce(id, decision, out)
+}
+
+// yesMessage returns this node's YES vote on a transaction, with the results of its commands.
+func (n *Node) yesMessage(id resource.ID) Vote {
+	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
+}
+
+// stateRecord returns the log record of the participant's current state.
+func (p *Process) stateRecord() StateChange {
+	return StateChange{Transaction: p.Transaction, State: p.State, LastElected: p.LastElected, LastAttempt: p.LastAttempt, Up: p.Up}
+}
+
+// ResetTimeout restarts the time for which a participant waits for the transaction's coordinator,
+// or for a node that has taken over. It implements txnmanager.Voter.
+func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
+	n.ResetLeaderTimeout(&p.ParticipantState, p.Cohort, n.Settings.Timing, out)
+}
+
+// Resume executes a request that has waited for locks. It implements txnmanager.Protocol.
+func (n *Node) Resume(r resource.Request, out *protocols.Effects) { n.participant().Execute(r, out) }
+
+// participant returns this node wrapped in txnmanager.Participant. That type implements what a
+// participant does until it votes, which is the same in three-phase commit and Paxos Commit.
+func (n *Node) participant() txnmanager.Participant[Process] {
+	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }

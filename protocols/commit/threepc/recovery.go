@@ -12,64 +12,6 @@ import (
 // its own state, because the others may have decided without it, so it asks them. After a total
 // failure, the recovered processes wait until the last process to fail is among them.
 
-// Joined is a log record. It says that this node takes part in the decision on a transaction. A
-// node that changes keys writes it together with its prepared record, and any other node writes it
-// alone.
-type Joined struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
-	// Cohort lists the nodes that must agree on the decision, in increasing order.
-	Cohort []protocols.NodeID
-	// NoWrites is true if the node changes no keys, and so writes no prepared record. This record
-	// is then its YES vote.
-	NoWrites bool
-}
-
-// StateChange is the log record with which a participant in three-phase commit saves its progress
-// on a transaction. It is written when the participant precommits, preaborts, or agrees to take
-// part in a new attempt to decide the transaction.
-type StateChange struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
-	// State is the participant's state from this record on: waiting, precommitted or preaborted.
-	State State
-	// LastElected is the highest ballot (attempt to decide the transaction) that the participant
-	// has agreed to take part in.
-	LastElected Ballot
-	// LastAttempt is the ballot in which the participant last precommitted or preaborted, or 0.
-	LastAttempt Ballot
-	// Up lists the participants that were not known to have failed when the participant last
-	// precommitted (Skeen's UP set).
-	Up []protocols.NodeID
-}
-
-// End is the coordinator's log record that all nodes have acknowledged a decision. It needs no
-// fsync: if it is lost, the coordinator announces the decision again.
-type End struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
-}
-
-// Checkpoint is the state of three-phase commit that a snapshot holds in addition to the key-value
-// store.
-type Checkpoint struct {
-	// Processes holds the node's state for each transaction on which it has voted YES and has no
-	// durable decision.
-	Processes []Process
-	// Open holds the transactions that the node coordinates and whose decision not all participants
-	// have acknowledged.
-	Open []OpenTransaction
-}
-
-// OpenTransaction describes a transaction whose coordinator may still have to announce the
-// decision.
-type OpenTransaction struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
-	// Cohort lists the nodes that must learn the decision.
-	Cohort []protocols.NodeID
-}
-
 // Recover rebuilds the node's state as a participant and as a coordinator from the snapshot and the
 // log, and resumes the unfinished transactions. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects) {
@@ -87,6 +29,67 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 	n.Store.AdvanceWatermark(n.Self, n.watermark())
 	n.ReserveIDs(out)
 	n.resumeTransactions(out)
+}
+
+// resumeTransactions continues unfinished transactions after a restart. It announces again the
+// commit and abort decisions that the node has recovered from disk, and asks the other participants
+// about each transaction in doubt.
+func (n *Node) resumeTransactions(out *protocols.Effects) {
+	for i := range n.Leaders {
+		l := &n.Leaders[i]
+		if decision, _ := n.Store.IsFinished(l.Transaction); decision != resource.Undecided {
+			l.Decision = decision
+			n.enterPhase(l, Announcing, n.Others(l.Cohort), out)
+		}
+	}
+	n.Leaders = slices.DeleteFunc(n.Leaders, func(l Leader) bool { return l.Phase == Announcing && len(l.Unanswered) == 0 })
+	for i := range n.Processes {
+		p := &n.Processes[i]
+		p.Recovered = true
+		n.ResetTimeout(p, out)
+		n.poll(p, 0, out)
+	}
+}
+
+// terminateAfterRecovery lets a restarted participant decide a transaction after a total failure,
+// from the states that the others have reported in l.Reports. If some participant has not crashed
+// since it voted, the decision is left to that one.
+//
+// Otherwise the participant that failed last determines the decision (Skeen, "Determining the last
+// process to fail", 1985). Each report lists the nodes that its sender had not seen fail, so the
+// last to fail is in every list. Once all nodes that are in every list have reported, the
+// transaction commits if one of them has precommitted, and aborts if none has.
+//
+// With quorum-based termination this function decides nothing.
+func (n *Node) terminateAfterRecovery(l *Leader, out *protocols.Effects) {
+	if n.Settings.Termination != terminationSimple {
+		n.stopLeading(l, out)
+		return
+	}
+	last := slices.Clone(l.Cohort)
+	precommitted := false
+	for _, received := range l.Reports {
+		if !received.Report.Recovered {
+			n.stopLeading(l, out)
+			return
+		}
+		last = slices.DeleteFunc(last, func(node protocols.NodeID) bool { return !slices.Contains(received.Report.Up, node) })
+	}
+	answered := 0
+	for _, received := range l.Reports {
+		if slices.Contains(last, received.From) {
+			answered++
+			precommitted = precommitted || received.Report.State == Precommitted
+		}
+	}
+	switch {
+	case answered < len(last):
+		n.abandonBallot(l, lastToFailIsDown, out)
+	case precommitted:
+		n.decide(l, resource.Commit, out)
+	default:
+		n.decide(l, resource.Abort, out)
+	}
 }
 
 // restoreProcess restores p, this node's state as a participant in one transaction, as read from
@@ -152,67 +155,6 @@ func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 		decision, _ := n.Store.IsFinished(l.Transaction)
 		return decision == resource.Undecided && n.Processes.Find(l.Transaction) == nil
 	})
-}
-
-// resumeTransactions continues unfinished transactions after a restart. It announces again the
-// commit and abort decisions that the node has recovered from disk, and asks the other participants
-// about each transaction in doubt.
-func (n *Node) resumeTransactions(out *protocols.Effects) {
-	for i := range n.Leaders {
-		l := &n.Leaders[i]
-		if decision, _ := n.Store.IsFinished(l.Transaction); decision != resource.Undecided {
-			l.Decision = decision
-			n.enterPhase(l, Announcing, n.Others(l.Cohort), out)
-		}
-	}
-	n.Leaders = slices.DeleteFunc(n.Leaders, func(l Leader) bool { return l.Phase == Announcing && len(l.Unanswered) == 0 })
-	for i := range n.Processes {
-		p := &n.Processes[i]
-		p.Recovered = true
-		n.ResetTimeout(p, out)
-		n.poll(p, 0, out)
-	}
-}
-
-// terminateAfterRecovery lets a restarted participant decide a transaction after a total failure,
-// from the states that the others have reported in l.Reports. If some participant has not crashed
-// since it voted, the decision is left to that one.
-//
-// Otherwise the participant that failed last determines the decision (Skeen, "Determining the last
-// process to fail", 1985). Each report lists the nodes that its sender had not seen fail, so the
-// last to fail is in every list. Once all nodes that are in every list have reported, the
-// transaction commits if one of them has precommitted, and aborts if none has.
-//
-// With quorum-based termination this function decides nothing.
-func (n *Node) terminateAfterRecovery(l *Leader, out *protocols.Effects) {
-	if n.Settings.Termination != terminationSimple {
-		n.stopLeading(l, out)
-		return
-	}
-	last := slices.Clone(l.Cohort)
-	precommitted := false
-	for _, received := range l.Reports {
-		if !received.Report.Recovered {
-			n.stopLeading(l, out)
-			return
-		}
-		last = slices.DeleteFunc(last, func(node protocols.NodeID) bool { return !slices.Contains(received.Report.Up, node) })
-	}
-	answered := 0
-	for _, received := range l.Reports {
-		if slices.Contains(last, received.From) {
-			answered++
-			precommitted = precommitted || received.Report.State == Precommitted
-		}
-	}
-	switch {
-	case answered < len(last):
-		n.abandonBallot(l, lastToFailIsDown, out)
-	case precommitted:
-		n.decide(l, resource.Commit, out)
-	default:
-		n.decide(l, resource.Abort, out)
-	}
 }
 
 // Checkpoint returns the commit protocol's own durable state, which a snapshot must hold in

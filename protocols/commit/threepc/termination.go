@@ -1,7 +1,6 @@
 package threepc
 
 import (
-	"cmp"
 	"slices"
 
 	"quorumlab/protocols"
@@ -40,30 +39,6 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	n.takeOver(p, p.LastElected, out)
 }
 
-// needsPreVote reports whether the process must hear a quorum in ballot 0, which binds nobody, before it takes over.
-// It must after its first attempt. One that can send but not receive would otherwise preempt every other leader
-// (compare Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 9.6).
-func (n *Node) needsPreVote(p *Process) bool {
-	return n.Settings.Termination != terminationSimple && p.Timeouts > 1
-}
-
-// isPreVoting reports whether l is collecting pre-votes. It does so until the next timeout of its process p.
-func (n *Node) isPreVoting(l *Leader, p *Process) bool {
-	return l.Phase == Polling && l.Ballot == 0 && p != nil && n.needsPreVote(p)
-}
-
-// countPreVotes takes over the transaction if the reports that l has would allow a decision.
-func (n *Node) countPreVotes(l *Leader, p *Process, out *protocols.Effects) {
-	if p.State.IsDecided() || n.chooseTarget(l) == "" {
-		return
-	}
-	highest := p.LastElected
-	for _, received := range l.Reports {
-		highest = max(highest, received.Report.LastElected)
-	}
-	n.takeOver(p, highest, out)
-}
-
 // takeOver makes this node the backup coordinator of p's transaction, in a ballot above the given one.
 func (n *Node) takeOver(p *Process, highest Ballot, out *protocols.Effects) {
 	ballot := highest.After(n.Self)
@@ -85,13 +60,6 @@ func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	l.InTarget = nil
 	l.Group = nil
 	n.enterPhase(l, Polling, l.Cohort, out)
-}
-
-// isForcingBallot reports whether a backup coordinator of E3PC still waits for its own report, which shows that its
-// ballot is on its disk. Until then it polls nobody else: after a crash it would lead the same ballot again, perhaps
-// with the opposite proposal.
-func (n *Node) isForcingBallot(l *Leader) bool {
-	return n.Settings.Termination == terminationE3PC && l.Phase == Polling && l.Ballot != 0 && slices.Contains(l.Unanswered, n.Self)
 }
 
 // onPoll answers a backup coordinator's request for this participant's state in a transaction. The
@@ -196,15 +164,6 @@ func (n *Node) onReport(from protocols.NodeID, m Report, out *protocols.Effects)
 	}
 }
 
-// onLateAnswer handles a reply that arrives for a ballot which this node, as a coordinator of the
-// transaction, has already given up. If it gave up because of a timeout, its next ballot gets a
-// longer timeout.
-func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
-	if p := n.Processes.Find(id); p != nil {
-		p.Backoff.RecordLateAnswer(ballot)
-	}
-}
-
 // terminate lets a backup coordinator try to decide a transaction, by applying the configured
 // termination rule to the states that the participants have reported. None of those states is
 // Committed or Aborted, because a reported decision is adopted at once.
@@ -226,18 +185,6 @@ func (n *Node) terminate(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// processesIn returns the participants that have told this backup coordinator that they are in the
-// given state, such as Precommitted.
-func (l *Leader) processesIn(state State) []protocols.NodeID {
-	var nodes []protocols.NodeID
-	for _, received := range l.Reports {
-		if received.Report.State == state {
-			nodes = append(nodes, received.From)
-		}
-	}
-	return nodes
-}
-
 // terminateSimple lets a backup coordinator decide a transaction by Skeen's original rule, which
 // assumes that silent participants have failed. If a responding participant has precommitted, none
 // can have aborted, so the coordinator has the rest precommit and then commits. If none has
@@ -252,85 +199,6 @@ func (n *Node) terminateSimple(l *Leader, out *protocols.Effects) {
 	}
 	l.Target, l.Group = Precommitted, txnmanager.Union(l.processesIn(Waiting), l.processesIn(Precommitted)...)
 	n.enterPhase(l, Predeciding, l.Group, out)
-}
-
-// terminateByQuorum lets a backup coordinator move the participants to Precommitted or Preaborted, if that can
-// complete a quorum. Otherwise the transaction stays blocked.
-func (n *Node) terminateByQuorum(l *Leader, out *protocols.Effects) {
-	l.Target = n.chooseTarget(l)
-	switch {
-	case l.Target == "":
-		n.abandonBallot(l, noQuorum, out)
-	case n.Settings.Termination == terminationQuorum:
-		l.InTarget = l.processesIn(l.Target)
-		n.startPredeciding(l, l.processesIn(Waiting), out)
-	default:
-		latest := slices.MaxFunc(l.Reports, func(a, b ReceivedReport) int { return cmp.Compare(a.Report.LastAttempt, b.Report.LastAttempt) }).Report
-		isLatest := latest.LastAttempt == 0 || latest.State == l.Target
-		protocols.Assert(2*len(l.Reports) > len(l.Cohort) && isLatest, "a leader proposes the latest attempt that a majority reports")
-		n.startPredeciding(l, slices.Concat(l.processesIn(Waiting), l.processesIn(Precommitted), l.processesIn(Preaborted)), out)
-	}
-}
-
-// chooseTarget returns the state, Precommitted or Preaborted, for which the processes that have reported to l can
-// form a quorum, or "". With termination=quorum no process ever switches between those two states, so only one of the
-// two quorums can form (Skeen, "A quorum-based commit protocol", 1982).
-func (n *Node) chooseTarget(l *Leader) State {
-	if n.Settings.Termination == terminationE3PC {
-		return n.chooseLatestAttempt(l)
-	}
-	waiting := len(l.processesIn(Waiting))
-	precommitted := len(l.processesIn(Precommitted))
-	switch {
-	case precommitted > 0 && precommitted+waiting >= n.Settings.quorum(Precommitted, len(l.Cohort)):
-		return Precommitted
-	case len(l.processesIn(Preaborted))+waiting >= n.Settings.quorum(Preaborted, len(l.Cohort)):
-		return Preaborted
-	}
-	return ""
-}
-
-// chooseLatestAttempt applies the rule of enhanced three-phase commit (Keidar and Dolev, 1998). It returns "" unless
-// a majority has reported to l. Otherwise it returns the state that a process has entered in the highest ballot, or
-// Preaborted if all are waiting. A process may switch sides, because a later ballot overrides earlier ones.
-func (n *Node) chooseLatestAttempt(l *Leader) State {
-	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
-		return ""
-	}
-	latest := Ballot(0)
-	target := Preaborted
-	for _, received := range l.Reports {
-		if r := &received.Report; r.LastAttempt > latest {
-			latest = r.LastAttempt
-			target = r.State
-		}
-	}
-	return target
-}
-
-// startPredeciding begins the last round before the decision in three-phase commit. It asks the
-// given nodes to precommit or to preabort, as l.Target says, and decides at once if enough
-// participants are in that state already. l is this node's state as the transaction's coordinator
-// or backup coordinator.
-func (n *Node) startPredeciding(l *Leader, nodes []protocols.NodeID, out *protocols.Effects) {
-	slices.Sort(nodes)
-	l.Group = nodes
-	n.enterPhase(l, Predeciding, nodes, out)
-	n.decideIfReady(l, out)
-}
-
-// quorum returns the size of the commit quorum if target is Precommitted, and of the abort quorum
-// if target is Preaborted. That many participants must be in the state target before the
-// transaction may be decided. cohortSize is the number of nodes that must agree on the decision.
-func (s *Settings) quorum(target State, cohortSize int) int {
-	commit := cohortSize/2 + 1
-	if s.CommitQuorum > 0 && s.Termination == terminationQuorum {
-		commit = min(s.CommitQuorum, cohortSize)
-	}
-	if target == Precommitted || s.Termination == terminationE3PC {
-		return commit
-	}
-	return cohortSize + 1 - commit
 }
 
 // onPredecideTimeout handles a timeout on the acknowledgements of PreCommit or PreAbort, and
@@ -371,4 +239,16 @@ func (n *Node) stopLeading(l *Leader, out *protocols.Effects) {
 	} else {
 		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
 	}
+}
+
+// processesIn returns the participants that have told this backup coordinator that they are in the
+// given state, such as Precommitted.
+func (l *Leader) processesIn(state State) []protocols.NodeID {
+	var nodes []protocols.NodeID
+	for _, received := range l.Reports {
+		if received.Report.State == state {
+			nodes = append(nodes, received.From)
+		}
+	}
+	return nodes
 }
