@@ -12,12 +12,6 @@ import (
 // instance, after forcing its prepared record, or votes NO, after making sure that it will not
 // prepare even if it restarts.
 
-// participant wraps this node in a txnmanager.Participant. That type executes a transaction's
-// commands and votes on it, and is shared with three-phase commit.
-func (n *Node) participant() txnmanager.Participant[Process] {
-	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
-}
-
 // onPrepare handles the coordinator's request for this participant's vote. It executes the
 // participant's commands of the transaction, unless that has been done, and votes.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
@@ -40,35 +34,6 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	n.participant().Execute(m.Request, out)
 }
 
-// Resume executes a request that has waited for locks. It implements txnmanager.Protocol.
-func (n *Node) Resume(r resource.Request, out *protocols.Effects) { n.participant().Execute(r, out) }
-
-// reader is the node as a participant that only reads in a transaction. It replaces Node.Refuse for
-// a Prepare that is refused before the node has a Process, which would say that it only reads.
-type reader struct{ *Node }
-
-// Refuse answers NO without deciding anything. A reader does not log its vote, so after a restart a
-// late duplicate of Prepare may be about a transaction that has committed with that vote.
-func (r reader) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
-	r.participant().AbortUnprepared(id, out)
-	r.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
-}
-
-// RepeatVote answers a repeated request to prepare. If this participant is durably prepared, it
-// sends its YES vote to all acceptors. The original vote went only to a quorum of the acceptors,
-// and some of those may have failed. RepeatVote implements txnmanager.Voter.
-func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
-	if p.State == StatePrepared && p.Mark <= n.DurableMark {
-		n.ResetTimeout(p, out) // The coordinator is alive, and will start a ballot itself.
-		n.proposePrepared(p, n.Settings.acceptors(p.Transaction), out)
-	}
-}
-
-// VoteMessage returns the Vote that carries a NO or read-only vote. It implements txnmanager.Voter.
-func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message {
-	return Vote{Transaction: vote.Transaction, Vote: vote.Vote, Answer: vote.Answer}
-}
-
 // Vote casts this participant's vote after it has executed its commands. A read-only vote is sent
 // at once. For a YES it first writes and fsyncs the prepared record; the vote goes to the acceptors
 // when that is durable. It implements txnmanager.Voter.
@@ -86,6 +51,26 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 		n.ResetTimeout(p, out)
 		n.Journal.Append(Joined{Transaction: p.Transaction, Managers: p.Managers})
 		n.Force(&p.Outbox, p.Transaction, n.Store.Prepare(p.Transaction), reasonPrepared, out)
+	}
+}
+
+// onPreparedForced sends this participant's YES vote to the given acceptors, now that its prepared
+// record is durable.
+func (n *Node) onPreparedForced(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
+	txnmanager.NoteVote(p.Transaction, resource.Yes, out)
+	out.Note(protocols.Note{Kind: protocols.Proposed, Slot: instanceSlot(p.Transaction, n.Self), Value: Prepared})
+	n.proposePrepared(p, acceptors, out)
+}
+
+// proposePrepared sends this participant's YES vote to the given acceptors, as a Paxos proposal in
+// ballot 0.
+func (n *Node) proposePrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
+	protocols.Assert(p.State == StatePrepared, "a resource manager proposes Prepared only when it is prepared")
+	for _, acceptor := range acceptors {
+		n.Send(acceptor, ProposePrepared{
+			Transaction: p.Transaction, Managers: p.Managers, Watermark: p.Watermark, AboveWatermark: p.AboveWatermark, FirstSeq: p.FirstSeq,
+			Answer: txnmanager.Answer{Results: n.Store.Branches[p.Transaction].Results},
+		}, out)
 	}
 }
 
@@ -110,57 +95,6 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.An
 		txnmanager.NoteVote(id, resource.No, out)
 	}
 	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
-}
-
-// onPreparedForced sends this participant's YES vote to the given acceptors, now that its prepared
-// record is durable.
-func (n *Node) onPreparedForced(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
-	txnmanager.NoteVote(p.Transaction, resource.Yes, out)
-	out.Note(protocols.Note{Kind: protocols.Proposed, Slot: instanceSlot(p.Transaction, n.Self), Value: Prepared})
-	n.proposePrepared(p, acceptors, out)
-}
-
-// proposePrepared sends this participant's YES vote to the given acceptors, as a Paxos proposal in
-// ballot 0.
-func (n *Node) proposePrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
-	protocols.Assert(p.State == StatePrepared, "a resource manager proposes Prepared only when it is prepared")
-	for _, acceptor := range acceptors {
-		n.Send(acceptor, ProposePrepared{
-			Transaction: p.Transaction, Managers: p.Managers, Watermark: p.Watermark, AboveWatermark: p.AboveWatermark, FirstSeq: p.FirstSeq,
-			Answer: txnmanager.Answer{Results: n.Store.Branches[p.Transaction].Results},
-		}, out)
-	}
-}
-
-// ResetTimeout restarts the time for which a participant waits for the transaction's coordinator,
-// or for a node that has taken over. It implements txnmanager.Voter.
-func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
-	n.ResetLeaderTimeout(&p.ParticipantState, p.Managers, n.Settings.Timing, out)
-}
-
-// onLeaderTimeout runs when a participant has not heard in time from a transaction's coordinator,
-// or from a node that has taken over. A participant that has not voted aborts; a prepared one
-// starts a ballot of its own.
-func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
-	p := n.Processes.Find(id)
-	if p == nil || p.State.IsDecided() {
-		return
-	}
-	n.OnStalled(n, id, out)
-	if n.Store.HasGuessed(id) { // The acceptors may never return to expose a wrong guess.
-		n.AskWitnesses(n, id, out)
-	}
-	switch {
-	case n.Leaders.Find(id) != nil:
-		n.ResetTimeout(p, out) // This node is the leader.
-	case p.State == txnmanager.Working:
-		// The participant has not voted, so it may abort unilaterally.
-		n.participant().AbortUnprepared(id, out)
-	default:
-		p.Timeouts++
-		n.ResetTimeout(p, out)
-		n.startBallot(n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Backoff: p.Backoff}, Managers: p.Managers}), out)
-	}
 }
 
 // onDecide handles an announced decision. A prepared participant writes and fsyncs it, unless it is
@@ -245,33 +179,22 @@ func (n *Node) applyDecision(p *Process, decision resource.Decision, out *protoc
 	}
 }
 
-// Closed is the log record that a transaction has finished at a resource manager which no longer knows
-// the decision, or never knew it, because its coordinator's watermark covers the transaction.
-type Closed struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
+// VoteMessage returns the Vote that carries a NO or read-only vote. It implements txnmanager.Voter.
+func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message {
+	return Vote{Transaction: vote.Transaction, Vote: vote.Vote, Answer: vote.Answer}
 }
 
-// onAskFinished answers an acceptor that asks whether a transaction has finished here, so that it
-// can discard its state. The node stays silent while the transaction is in progress.
-//
-// A resource manager's answer must stay true after a crash: if it were prepared again, by a lost abort
-// record or by a late Prepare, it would lead a ballot among acceptors that have forgotten the decision.
-// Only a commit is known to be on disk. An abort need not be, and a watermark is saved only by a snapshot.
-func (n *Node) onAskFinished(from protocols.NodeID, m AskFinished, out *protocols.Effects) {
-	id := m.Transaction
-	answer := Finished(m)
-	if n.Processes.Find(id) != nil || n.Leaders.Find(id) != nil {
-		return
-	}
-	decision, finished := n.Store.IsFinished(id)
-	switch {
-	case !m.IsManager || decision == resource.Commit:
-		n.Send(from, answer, out)
-	case !finished || decision == resource.Abort:
-		n.participant().AbortDurably(id, from, answer, out)
-	case !slices.ContainsFunc(n.Closing.Messages, func(d txnmanager.DeferredMessage) bool { return d.Message == answer }):
-		n.Force(&n.Closing, id, Closed{Transaction: id}, reasonClosed, out)
-		n.SendWhenDurable(&n.Closing, from, answer, out)
-	}
+// ResetTimeout restarts the time for which a participant waits for the transaction's coordinator,
+// or for a node that has taken over. It implements txnmanager.Voter.
+func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
+	n.ResetLeaderTimeout(&p.ParticipantState, p.Managers, n.Settings.Timing, out)
+}
+
+// Resume executes a request that has waited for locks. It implements txnmanager.Protocol.
+func (n *Node) Resume(r resource.Request, out *protocols.Effects) { n.participant().Execute(r, out) }
+
+// participant wraps this node in a txnmanager.Participant. That type executes a transaction's
+// commands and votes on it, and is shared with three-phase commit.
+func (n *Node) participant() txnmanager.Participant[Process] {
+	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }

@@ -300,21 +300,6 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	n.Site.Step(n, now, event, out)
 }
 
-// HandleDuplicate reports whether the node is already coordinating an undecided transaction for the
-// client's request. It also forgets a transaction that the client has given up. It implements txnmanager.Protocol.
-func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool {
-	for i := len(n.Leaders) - 1; i >= 0; i-- {
-		l := &n.Leaders[i]
-		if l.Serves(r) {
-			return true
-		}
-		if l.IsAbandonedBy(r) {
-			n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
-		}
-	}
-	return false
-}
-
 // OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
 func (n *Node) OnTimer(timer protocols.Timer, now time.Duration, out *protocols.Effects) {
 	id := resource.ID(timer.Key)
