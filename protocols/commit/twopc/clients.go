@@ -44,6 +44,22 @@ func (n *Node) replyToClient(t *Transaction, decision resource.Decision, out *pr
 	n.Reply(e, decision, out)
 }
 
+// rememberResult keeps the result of t, if it has committed, for a retry of its request.
+func (n *Node) rememberResult(t *Transaction) {
+	if t.Decision != resource.Commit {
+		return
+	}
+	if result := t.ClientRequest.Result(); result != nil {
+		n.Replies.Remember(t.ClientRequest.Client, t.ClientRequest.Request, result)
+	}
+}
+
+// collectsEarlierResults reports whether a NO with this answer only says that the client's request was executed
+// before, and the coordinator needs the other votes to put the original results together.
+func (t *Transaction) collectsEarlierResults(answer txnmanager.Answer) bool {
+	return answer.Duplicate && !t.ClientRequest.NeedsExecuteRound()
+}
+
 // VisitUndecided implements txnmanager.Protocol.
 func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)) {
 	for i := range n.Transactions {

@@ -25,7 +25,7 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	for i := range request.Parts {
 		t.Participants = append(t.Participants, ParticipantStatus{Node: request.Parts[i].Node})
 	}
-	if n.Settings.Presume == presumeCommit && len(resource.Writers(request.Parts)) > 0 {
+	if n.Settings.mustCollect(request.Parts) {
 		t.Stage = StageCollecting
 		n.Journal.Force(Collecting{Transaction: id, Participants: resource.Nodes(request.Parts)}, id, reasonCollecting, out)
 		return
@@ -47,19 +47,17 @@ func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
 	n.sendRequests(t, out)
 }
 
-// onVote records a participant's vote at the coordinator. A NO normally aborts the transaction at
-// once. If the NO only says that the client's request was executed before, the coordinator may wait
-// for the other votes, to collect the original results for the client.
+// onVote records a participant's first vote. A NO aborts the transaction at once.
 func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	t, p := n.findParticipant(m.Transaction, from)
-	if p == nil || p.Vote != "" || t.Stage != StageVoting && t.Stage != StageExecuting {
+	if p == nil || p.Vote != "" || !t.awaitsVotes() {
 		return
 	}
-	switch {
-	case m.Vote == resource.No && (!m.Answer.Duplicate || t.ClientRequest.NeedsExecuteRound()):
+	if m.Vote == resource.No && !t.collectsEarlierResults(m.Answer) {
 		n.abortOnRefusal(t, p, m.Answer, out)
 		return
-	case t.Stage == StageExecuting, m.Vote != resource.Yes && m.Vote != resource.No && m.Vote != resource.ReadOnly:
+	}
+	if t.Stage == StageExecuting || !m.isValid() {
 		return
 	}
 	p.Vote = m.Vote
@@ -99,17 +97,13 @@ func (n *Node) countVotes(t *Transaction, out *protocols.Effects) {
 
 // onVoteTimeout aborts a transaction whose participants have not all answered in time.
 func (n *Node) onVoteTimeout(id resource.ID, out *protocols.Effects) {
-	if t := n.Transactions.Find(id); t != nil && (t.Stage == StageVoting || t.Stage == StageExecuting) {
+	if t := n.Transactions.Find(id); t != nil && t.awaitsVotes() {
 		n.decide(t, resource.Abort, out)
 	}
 }
 
 // decide sets the outcome of transaction t and writes it to the coordinator's log. The participants
 // are told once the record is durable.
-//
-// An abort is announced without a log record in the variant presumed abort, or if no participant
-// needs to be told. A commit is logged even in the variant presumed commit, because recovery would
-// otherwise find only the list of participants, and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	protocols.Assert(t.Decision == resource.Undecided, "a coordinator's decision never changes")
 	t.Decision = decision
@@ -124,18 +118,11 @@ func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols
 		}
 	}
 	out.CancelTimer(txnmanager.TimerOf(timerVote, t.ID))
-	if decision == resource.Abort && (n.Settings.Presume == presumeAbort || len(recipients) == 0) {
+	if n.Settings.mayAnnounceUnlogged(decision, recipients) {
 		n.announce(t, out)
 		return
 	}
-	record := Decision{Transaction: t.ID, Decision: decision, Recipients: recipients}
-	if decision == resource.Commit {
-		e := &t.ClientRequest
-		record.Client = e.Client
-		record.Request = e.Request
-		record.Result = e.Result()
-	}
-	n.Journal.Force(record, t.ID, reasonDecision, out)
+	n.Journal.Force(t.decisionRecord(recipients), t.ID, reasonDecision, out)
 }
 
 // announce sends the decision to the client and the participants, and forgets the transaction if no
@@ -144,14 +131,10 @@ func (n *Node) announce(t *Transaction, out *protocols.Effects) {
 	protocols.Assert(t.Decision.IsFinal(), "a coordinator decides before it announces")
 	t.Stage = StageAnnouncing
 	txnmanager.Note(protocols.Decided, t.ID, string(t.Decision), out)
-	if t.Decision == resource.Commit {
-		if result := t.ClientRequest.Result(); result != nil {
-			n.Replies.Remember(t.ClientRequest.Client, t.ClientRequest.Request, result)
-		}
-	}
+	n.rememberResult(t)
 	n.replyToClient(t, t.Decision, out)
 	n.sendDecision(t, out)
-	if !n.Settings.mustLog(t.Decision) || !slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision }) {
+	if !n.Settings.mustLog(t.Decision) || !t.awaitsAcks() {
 		n.forget(t.ID, out)
 	}
 }
@@ -167,20 +150,17 @@ func (n *Node) sendDecision(t *Transaction, out *protocols.Effects) {
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
-// onAck records a participant's acknowledgement of the decision. It reports in the trace if that
-// participant had unilaterally decided the opposite (heuristic damage). After the last
-// acknowledgement the coordinator logs that the transaction has ended, and forgets it.
+// onAck records a participant's acknowledgement of the decision. After the last one the coordinator
+// logs that the transaction has ended, and forgets it.
 func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
-	if m.Global != resource.Undecided && m.Global != m.Decision {
-		txnmanager.Note(protocols.HeuristicDamage, m.Transaction, string(m.Global), out)
-	}
+	noteReportedDamage(m, out)
 	t, p := n.findParticipant(m.Transaction, from)
 	if p == nil || t.Stage != StageAnnouncing || p.Acked {
 		return
 	}
 	p.Acked = true
 	n.resendDueDecisions(from, out)
-	if slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision && !p.Acked }) {
+	if t.awaitsAcks() {
 		return
 	}
 	n.Journal.Append(End{Transaction: m.Transaction})
@@ -191,12 +171,19 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 // and cancels its timers.
 func (n *Node) forget(id resource.ID, out *protocols.Effects) {
 	if t := n.Transactions.Find(id); t != nil && n.Settings.mustLog(t.Decision) {
-		isAwaited := slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision && !p.Acked })
-		protocols.Assert(!isAwaited, "a decision is forgotten only if it is presumed or acknowledged")
+		protocols.Assert(!t.awaitsAcks(), "a decision is forgotten only if it is presumed or acknowledged")
 	}
 	n.Transactions.Remove(id)
 	out.CancelTimer(txnmanager.TimerOf(timerRetry, id))
 	out.CancelTimer(txnmanager.TimerOf(timerVote, id))
+}
+
+// awaitsVotes reports whether the participants have been asked, and the coordinator has not decided.
+func (t *Transaction) awaitsVotes() bool { return t.Stage == StageVoting || t.Stage == StageExecuting }
+
+// awaitsAcks reports whether some participant has yet to acknowledge the decision.
+func (t *Transaction) awaitsAcks() bool {
+	return slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision && !p.Acked })
 }
 
 // abortOnRefusal records a participant's NO and its reason, and aborts the transaction.
@@ -232,6 +219,17 @@ func (t *Transaction) requestFor(node protocols.NodeID) resource.Request {
 	r := t.ClientRequest.RequestFor(t.ID, node)
 	r.Writers = resource.Writers(t.ClientRequest.Parts)
 	return r
+}
+
+// decisionRecord returns the log record of the decision on t. That of a commit has the client's result, for a retry.
+func (t *Transaction) decisionRecord(recipients []protocols.NodeID) Decision {
+	record := Decision{Transaction: t.ID, Decision: t.Decision, Recipients: recipients}
+	if t.Decision == resource.Commit {
+		record.Client = t.ClientRequest.Client
+		record.Request = t.ClientRequest.Request
+		record.Result = t.ClientRequest.Result()
+	}
+	return record
 }
 
 // decideMessage returns the message that announces the decision on t.

@@ -6,20 +6,34 @@
 //
 // A transaction over several nodes runs as follows:
 //
-//	coordinator                         participants
-//	Prepare, with the commands    ──→   execute, take locks, force Prepared
-//	                              ←──   Vote: YES, NO or read-only
-//	force Decision, reply to the client
-//	Decide                        ──→   commit or abort, unlock, force Resolved
-//	forget after the last Ack     ←──   Ack
+//	coordinator.go    message         participant.go     what happens
+//	Begin             ── Prepare ─▶   onPrepare          execute, take locks, force Prepared
+//	onVote            ◀─ Vote ─────   voteYes, voteNo
+//	countVotes, decide                                   force Decision: commit if all voted YES
+//	announce          ── Decide ──▶   onDecide           commit or abort, unlock, force Resolved
+//	onAck, forget     ◀─ Ack ──────   ack                forget after the last Ack
 //
 // From its YES vote until it learns the decision, a participant is in doubt: it can neither commit
 // nor abort, and keeps its locks, even across restarts. While the coordinator is down, such a
 // participant is blocked. Three-phase commit and Paxos Commit exist to avoid this.
 //
-// If a participant is read-only, all participants execute first (Execute, Executed), because a
-// read-only participant releases its locks when it votes: see package resource. A transaction with
-// a single participant commits in one phase (Perform, Performed).
+// # Files
+//
+// The textbook's protocol is in coordinator.go, participant.go and these two:
+//
+//	termination.go  A participant in doubt asks for the decision: onDoubtTimeout, onInquire.
+//	                A coordinator that lacks a vote aborts instead: onVoteTimeout in coordinator.go.
+//	recovery.go     A node restarts: Recover.
+//
+// The others hold what a database adds. Step is in state.go, and only the lab uses lab_*.go.
+//
+//	presumption.go  Presumed abort and presumed commit.
+//	read_only.go    If a participant only reads, all execute before any votes (Execute, Executed).
+//	one_phase.go    A single participant commits in one phase (Perform, Performed).
+//	retries.go      Lost and duplicated messages.
+//	clients.go      Replies, and requests that a client repeats.
+//	forgetting.go   The watermark, below which participants forget transactions.
+//	resolution.go   Decisions by an operator or a heuristic.
 //
 // # Parameters
 //

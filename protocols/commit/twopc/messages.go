@@ -30,6 +30,10 @@ type Prepare struct {
 // Vote is a participant's response to Prepare.
 type Vote txnmanager.Response
 
+func (m Vote) isValid() bool {
+	return m.Vote == resource.Yes || m.Vote == resource.No || m.Vote == resource.ReadOnly
+}
+
 // CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the
 // transaction's prepared record if m is a YES. It returns a description of what is missing, or an
 // empty text.

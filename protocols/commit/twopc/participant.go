@@ -15,27 +15,15 @@ import (
 
 // onPrepare handles the coordinator's request for a vote. The participant executes its part of the
 // transaction, unless it has already done so. It sends a NO or read-only vote at once, and
-// force-writes (fsyncs) the prepared record before a YES. A repeated Prepare gets the same vote.
+// force-writes (fsyncs) the prepared record before a YES.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advanceWatermark(id.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
-	branch, executed := n.Store.Branches[id]
-	decision, finished := n.Store.IsFinished(id)
-	switch {
-	case executed && branch.Prepared:
-		if _, durable := n.InDoubt[id]; durable && !n.Store.HasGuessed(id) { // A YES promises locks, which a guess has released.
-			n.voteYes(id, out)
-		}
+	if _, finished := n.Store.IsFinished(id); finished || n.Store.Branches[id].Prepared {
+		n.repeatVote(from, m, out)
 		return
-	case finished:
-		n.cancelWait(id)
-		if decision == resource.Abort {
-			n.voteNo(from, id, n.AbortedAnswer(&m.Request), out)
-		} else if m.Executed && m.Request.IsReadOnly() {
-			n.Send(from, Vote{Transaction: id, Vote: resource.ReadOnly}, out)
-		}
-		return
-	case n.Rejected[id], m.Executed && !executed, n.HasRestartedSince(&m.Request):
+	}
+	if n.hasGivenUp(&m) {
 		n.cancelWait(id)
 		n.Store.Release(id)
 		n.voteNo(from, id, n.AbortedAnswer(&m.Request), out)
@@ -48,10 +36,7 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	case outcome.Vote == resource.No:
 		n.voteNo(from, id, response.Answer, out)
 	case outcome.Vote == resource.ReadOnly:
-		txnmanager.NoteVote(id, resource.ReadOnly, out)
-		n.Send(from, Vote(response), out)
-		out.CancelTimer(txnmanager.TimerOf(timerUnprepared, id))
-		n.Store.ReleaseReadOnly(id)
+		n.voteReadOnly(from, response, out)
 	default:
 		out.CancelTimer(txnmanager.TimerOf(timerUnprepared, id))
 		n.Journal.Force(n.Store.Prepare(id), id, reasonPrepared, out)
@@ -98,7 +83,7 @@ func (n *Node) voteNo(to protocols.NodeID, id resource.ID, answer txnmanager.Ans
 // presumed one, the participant force-writes (fsyncs) it and then acknowledges it.
 func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	id := m.Transaction
-	branch, executed := n.Store.Branches[id]
+	isPrepared := n.Store.Branches[id].Prepared
 	decision, finished := n.Store.IsFinished(id)
 	switch {
 	case !m.Decision.IsFinal() || n.isForcing(id, reasonOnePhase):
@@ -106,15 +91,9 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	case n.IsGuessing(id):
 		return // The coordinator will repeat the decision, or this node will inquire.
 	case finished:
-		// Repeat the acknowledgement if the decision is durable. A different decision is ignored:
-		// it is the presumed answer to a late inquiry, sent after the coordinator had forgotten the
-		// transaction. If this node has forgotten it instead, it has acknowledged it before, and the
-		// coordinator has lost its end record in a crash.
-		if (decision == m.Decision || decision == resource.Undecided) && n.Settings.mustLog(m.Decision) && !n.isForcing(id, reasonResolved) {
-			n.ack(id, decision, out)
-		}
+		n.repeatAck(m, decision, out)
 		return
-	case m.Decision == resource.Commit && (!executed || !branch.Prepared):
+	case m.Decision == resource.Commit && !isPrepared:
 		return // This node has not voted YES, so it has nothing to commit.
 	}
 	n.resolve(id, m.Decision, out)
@@ -122,7 +101,7 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	switch {
 	case n.Settings.mustLog(m.Decision) || n.Store.HasGuessed(id):
 		n.Journal.Force(record, id, reasonResolved, out)
-	case executed && branch.Prepared:
+	case isPrepared:
 		n.Journal.Append(record)
 	}
 }
@@ -168,6 +147,13 @@ func (n *Node) ack(id resource.ID, decision resource.Decision, out *protocols.Ef
 	} else if decision == resource.Undecided || n.Settings.mustLog(decision) {
 		n.Send(id.Coordinator(), Ack{Transaction: id, Decision: decision}, out)
 	}
+}
+
+// hasGivenUp reports whether the participant has refused the transaction before, or has lost what it had executed.
+func (n *Node) hasGivenUp(m *Prepare) bool {
+	_, executed := n.Store.Branches[m.Request.Transaction]
+	hasLostLocks := m.Executed && !executed
+	return n.Rejected[m.Request.Transaction] || hasLostLocks || n.HasRestartedSince(&m.Request)
 }
 
 // execute runs r, this participant's part of a transaction, against the local store. m is the

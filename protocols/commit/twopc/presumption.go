@@ -1,6 +1,12 @@
 package twopc
 
-import "quorumlab/protocols/commit/internal/resource"
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
+)
+
+// A coordinator answers with a presumed decision about a transaction that it does not know, so that decision
+// needs fewer forced writes and no acknowledgements (Mohan, Lindsay and Obermarck, 1986).
 
 // presumedDecision returns the decision that a coordinator reports for a transaction that it does
 // not know.
@@ -24,6 +30,19 @@ func (s *Settings) mustLog(decision resource.Decision) bool {
 		return decision == resource.Abort
 	}
 	return true
+}
+
+// mustCollect reports whether the coordinator must log the participants before it asks them. Under presumed
+// commit it must, or a transaction that it forgets in a crash would count as committed.
+func (s *Settings) mustCollect(parts []resource.Part) bool {
+	return s.Presume == presumeCommit && len(resource.Writers(parts)) > 0
+}
+
+// mayAnnounceUnlogged reports whether the coordinator needs no record of its decision. That holds for an abort
+// that is presumed, or that no participant needs. A commit is logged even if it is presumed, because recovery
+// would otherwise find only the list of participants, and abort.
+func (s *Settings) mayAnnounceUnlogged(decision resource.Decision, recipients []protocols.NodeID) bool {
+	return decision == resource.Abort && (s.Presume == presumeAbort || len(recipients) == 0)
 }
 
 // needsDecision reports whether the coordinator must send its decision to participant p. A

@@ -8,6 +8,9 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
+// A read-only participant releases its locks when it votes, which is safe only once all others hold theirs. So
+// in a transaction with such a participant, all execute in a round before the votes.
+
 // onExecute executes this participant's commands of a transaction and reports the result to the
 // coordinator. The participant keeps its locks and does not vote yet.
 func (n *Node) onExecute(from protocols.NodeID, m txnmanager.Execute, out *protocols.Effects) {
@@ -53,6 +56,15 @@ func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *pro
 	}
 	t.Stage = StageVoting
 	n.sendRequests(t, out)
+}
+
+// voteReadOnly sends a read-only vote and releases the locks. The participant needs no decision.
+func (n *Node) voteReadOnly(to protocols.NodeID, response txnmanager.Response, out *protocols.Effects) {
+	id := response.Transaction
+	txnmanager.NoteVote(id, resource.ReadOnly, out)
+	n.Send(to, Vote(response), out)
+	out.CancelTimer(txnmanager.TimerOf(timerUnprepared, id))
+	n.Store.ReleaseReadOnly(id)
 }
 
 // onUnpreparedTimeout aborts a transaction that this participant executed but was never asked to

@@ -30,3 +30,10 @@ func (n *Node) startHeuristicTimer(id resource.ID, out *protocols.Effects) {
 		n.setTimer(timerHeuristic, id, n.Settings.HeuristicAfter, out)
 	}
 }
+
+// noteReportedDamage reports in the trace if the sender of m had unilaterally decided the opposite.
+func noteReportedDamage(m Ack, out *protocols.Effects) {
+	if m.Global != resource.Undecided && m.Global != m.Decision {
+		txnmanager.Note(protocols.HeuristicDamage, m.Transaction, string(m.Global), out)
+	}
+}

@@ -8,6 +8,9 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 )
 
+// Links may lose and duplicate messages. So the coordinator repeats a request until it is answered, and a
+// participant repeats its answer.
+
 // onRetryTimer repeats the unanswered messages of a transaction's current stage.
 func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
 	t := n.Transactions.Find(id)
@@ -73,4 +76,33 @@ func (n *Node) CountOverdue(node protocols.NodeID) (count int) {
 // awaitsAck reports whether the node has yet to acknowledge the decision on t.
 func (t *Transaction) awaitsAck(node protocols.NodeID) bool {
 	return slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.Node == node && p.NeedsDecision && !p.Acked })
+}
+
+// repeatVote answers a Prepare for a transaction that this participant has prepared or finished.
+func (n *Node) repeatVote(from protocols.NodeID, m Prepare, out *protocols.Effects) {
+	id := m.Request.Transaction
+	if n.Store.Branches[id].Prepared {
+		if _, durable := n.InDoubt[id]; durable && !n.Store.HasGuessed(id) { // A YES promises locks, which a guess has released.
+			n.voteYes(id, out)
+		}
+		return
+	}
+	n.cancelWait(id)
+	if decision, _ := n.Store.IsFinished(id); decision == resource.Abort {
+		n.voteNo(from, id, n.AbortedAnswer(&m.Request), out)
+	} else if m.Executed && m.Request.IsReadOnly() {
+		n.Send(from, Vote{Transaction: id, Vote: resource.ReadOnly}, out)
+	}
+}
+
+// repeatAck answers a Decide for a transaction that has finished here with the decision known, if that is durable.
+//
+// A different decision is ignored: it is the presumed answer to a late inquiry, sent after the coordinator had
+// forgotten the transaction. If this node has forgotten it instead, it has acknowledged it before, and the
+// coordinator has lost its end record in a crash.
+func (n *Node) repeatAck(m Decide, known resource.Decision, out *protocols.Effects) {
+	agrees := known == m.Decision || known == resource.Undecided
+	if agrees && n.Settings.mustLog(m.Decision) && !n.isForcing(m.Transaction, reasonResolved) {
+		n.ack(m.Transaction, known, out)
+	}
 }
