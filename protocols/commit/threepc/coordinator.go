@@ -1,6 +1,8 @@
 package threepc
 
 import (
+	"cmp"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
@@ -40,11 +42,8 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	case progress == txnmanager.KeepWaiting:
 	case progress == txnmanager.MustAbort:
 		n.decide(l, resource.Abort, out)
-	case len(l.Cohort) == 0: // All participants were read-only.
-		txnmanager.NoteDecision(l.Transaction, resource.Commit, out)
-		l.Decision = resource.Commit
-		n.Reply(&l.ClientRequest, l.Decision, out)
-		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
+	case len(l.Cohort) == 0:
+		n.commitReadOnly(l, out)
 	default:
 		protocols.Assert(len(l.Unanswered) == 0 && m.Vote != resource.No, "a coordinator precommits only after all votes")
 		l.Target = Precommitted
@@ -57,7 +56,8 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 // participants have.
 func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Predeciding || l.Ballot != m.Ballot || l.Target != m.State || !l.MarkAnswered(from) {
+	isCurrent := l != nil && l.Phase == Predeciding && l.Ballot == m.Ballot
+	if !isCurrent || l.Target != m.State || !l.MarkAnswered(from) {
 		n.onLateAnswer(m.Transaction, m.Ballot)
 		return
 	}
@@ -158,6 +158,23 @@ func (n *Node) stopAnnouncing(l *Leader, out *protocols.Effects) {
 		n.Journal.Append(End{Transaction: id})
 	}
 	n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)
+}
+
+// onPhaseTimeout handles a timeout on the answers that a leader waits for, and reports whether the phase has
+// ended. If votes are missing it aborts. In later phases it tries to decide from the answers that it has.
+func (n *Node) onPhaseTimeout(l *Leader, out *protocols.Effects) bool {
+	switch l.Phase {
+	case Executing, Voting:
+		l.ClientRequest.Refusal = cmp.Or(l.ClientRequest.Refusal, protocols.Aborted)
+		n.decide(l, resource.Abort, out)
+		return true
+	case Polling:
+		n.terminate(l, out)
+		return true
+	case Predeciding:
+		return n.onPredecideTimeout(l, out)
+	}
+	return false
 }
 
 // enterPhase starts the given phase of a transaction for which this node is the coordinator or

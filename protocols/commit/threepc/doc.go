@@ -6,13 +6,13 @@
 // participants have committed or aborted. Three-phase commit adds a state in between: no process
 // commits until the processes know that all have voted YES.
 //
-//	coordinator            all processes, including the coordinator
-//	CanCommit ───────────▶ execute, lock, force the YES          waiting
-//	          ◀─────────── Vote
-//	PreCommit ───────────▶ force                                 precommitted
-//	          ◀─────────── Ack
-//	DoCommit  ───────────▶ force, commit, unlock                 committed
-//	          ◀─────────── Done
+//	coordinator.go    message           participant.go    what every process does
+//	Begin             ── CanCommit ─▶   onCanCommit       execute, lock
+//	onVote            ◀─ Vote ───────   voteYes           force the YES: waiting
+//	onVote            ── PreCommit ─▶   onPreCommit       force: precommitted
+//	onAck, decide     ◀─ Ack ────────   predecide
+//	announce          ── DoCommit ──▶   onDoCommit        force, commit, unlock: committed
+//	onDone            ◀─ Done ───────   onDecision
 //
 // Every node owns part of the keys, and coordinates the requests of its own clients. The processes
 // of a transaction, called its cohort, are the participants that write and the coordinator, which
@@ -20,6 +20,26 @@
 // participant is read-only, all execute first (Execute); the read-only participant then releases
 // its locks when it votes, and never learns the decision. A read-only coordinator releases its
 // locks too, but votes YES and stays in the cohort.
+//
+// # Files
+//
+// The papers' protocols are in coordinator.go, participant.go and these three:
+//
+//	termination.go  A process times out (onLeaderTimeout), asks for the states (poll, onPoll, onReport),
+//	                and applies a rule (terminate). Skeen's first rule is terminateSimple.
+//	quorums.go      The rules of quorum (chooseTarget) and of e3pc (chooseLatestAttempt).
+//	recovery.go     A node restarts (Recover), perhaps after a total failure (terminateAfterRecovery).
+//
+// A coordinator's own timeouts are in onPhaseTimeout. The other files hold what a database adds.
+// Step is in state.go, and only the lab uses lab_*.go.
+//
+//	pre_vote.go     The poll that binds nobody.
+//	read_only.go    Participants that only read.
+//	one_phase.go    Transactions with a single participant.
+//	retries.go      Lost, duplicated and late messages.
+//	clients.go      Requests that a client repeats.
+//	forgetting.go   The watermark, below which participants forget transactions.
+//	resolution.go   Decisions by an operator.
 //
 // # Termination
 //

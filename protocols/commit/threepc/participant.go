@@ -14,7 +14,7 @@ import (
 // 1981).
 
 // onCanCommit handles the coordinator's request for this participant's vote. It executes the
-// participant's commands of the transaction, unless that has been done, and votes.
+// participant's commands of the transaction, unless that has been done. Execute then calls Vote or Refuse.
 func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
 	request := txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark, AboveWatermark: m.AboveWatermark}
 	p := n.participant().Join(from, txnmanager.TaskVote, request, m.Executed, out)
@@ -34,17 +34,10 @@ func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Ef
 // p is the node's state for that transaction, and answer holds the commands' results. The vote is
 // YES, or read-only if the participant has only read. The method implements txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
-	switch {
-	case answer.Vote == resource.Yes:
+	if answer.Vote == resource.Yes {
 		n.voteYes(p, false, out)
-	case slices.Contains(p.Cohort, n.Self):
-		// A read-only coordinator releases its locks like any read-only participant, but still
-		// votes YES as a member of the cohort.
-		txnmanager.NoteVote(p.Transaction, resource.ReadOnly, out)
-		n.Store.Release(p.Transaction)
-		n.voteYes(p, true, out)
-	default:
-		n.participant().FinishReadOnly(p.Task, answer, out)
+	} else {
+		n.voteReadOnly(p, answer, out)
 	}
 }
 
@@ -110,30 +103,35 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	case p.State.IsDecided():
 		n.SendWhenDurable(&p.Outbox, from, Report{Transaction: id, Ballot: ballot, State: p.State}, out)
 		return
-	case n.Settings.Termination == terminationSimple && p.Recovered:
-		return // A recovered process counts as failed, and waits for the decision.
+	case n.countsAsFailed(p):
+		return
 	}
 	isNew := n.shouldPredecide(p, ballot, target, up)
 	if isNew || n.Settings.Termination == terminationSimple { // A leader that hears no quorum must not hold up the others.
 		n.ResetTimeout(p, out)
 	}
 	if isNew {
-		protocols.Assert(ballot >= p.LastElected, "a process obeys no leader below the ballot that it has joined")
-		p.LastElected = ballot
-		p.LastAttempt = ballot
-		p.State = target
-		if up != nil {
-			p.Up = up
-		}
-		reason := reasonPrecommit
-		if target == Preaborted {
-			reason = reasonPreabort
-		}
-		n.Force(&p.Outbox, id, p.stateRecord(), reason, out)
+		n.forceState(p, ballot, target, up, out)
 	}
 	if p.State == target {
 		n.SendWhenDurable(&p.Outbox, from, Ack{Transaction: id, Ballot: ballot, State: target}, out)
 	}
+}
+
+// forceState moves p to Precommitted or Preaborted in the given ballot, and starts to write that to disk.
+func (n *Node) forceState(p *Process, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
+	protocols.Assert(ballot >= p.LastElected, "a process obeys no leader below the ballot that it has joined")
+	p.LastElected = ballot
+	p.LastAttempt = ballot
+	p.State = target
+	if up != nil {
+		p.Up = up
+	}
+	reason := reasonPrecommit
+	if target == Preaborted {
+		reason = reasonPreabort
+	}
+	n.Force(&p.Outbox, p.Transaction, p.stateRecord(), reason, out)
 }
 
 // shouldPredecide reports whether participant p must write a new state to disk when a coordinator

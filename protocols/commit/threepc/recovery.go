@@ -51,6 +51,12 @@ func (n *Node) resumeTransactions(out *protocols.Effects) {
 	}
 }
 
+// countsAsFailed reports whether p has crashed since its YES, and so may only wait for the decision.
+// With quorums it takes part again.
+func (n *Node) countsAsFailed(p *Process) bool {
+	return n.Settings.Termination == terminationSimple && p.Recovered
+}
+
 // terminateAfterRecovery lets a restarted participant decide a transaction after a total failure,
 // from the states that the others have reported in l.Reports. If some participant has not crashed
 // since it voted, the decision is left to that one.

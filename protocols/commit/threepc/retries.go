@@ -1,7 +1,6 @@
 package threepc
 
 import (
-	"cmp"
 	"time"
 
 	"quorumlab/protocols"
@@ -10,28 +9,14 @@ import (
 )
 
 // onRetryTimer resends the unanswered requests for the transaction with the given ID, of which this
-// node is the coordinator or backup coordinator. Once the participants have timed out, the node
-// stops resending. If votes are missing it then aborts; in later phases it tries to decide from the
-// answers that it has.
+// node is the coordinator or backup coordinator. The timer also counts towards the phase's timeout.
 func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil || n.isForcingBallot(l) { // The leader's own report starts the timer again.
 		return
 	}
-	if l.CountRetry(n.Settings.Timing) {
-		switch l.Phase {
-		case Executing, Voting:
-			l.ClientRequest.Refusal = cmp.Or(l.ClientRequest.Refusal, protocols.Aborted)
-			n.decide(l, resource.Abort, out)
-			return
-		case Polling:
-			n.terminate(l, out)
-			return
-		case Predeciding:
-			if n.onPredecideTimeout(l, out) {
-				return
-			}
-		}
+	if l.CountRetry(n.Settings.Timing) && n.onPhaseTimeout(l, out) {
+		return
 	}
 	hasCommands := l.Phase == Performing || l.Phase == Executing || l.Phase == Voting
 	for _, to := range l.Unanswered {

@@ -32,8 +32,8 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	}
 	p.Timeouts++
 	n.ResetTimeout(p, out)
-	if n.Settings.Termination == terminationSimple && p.Recovered || n.needsPreVote(p) {
-		n.poll(p, 0, out)
+	if n.countsAsFailed(p) || n.needsPreVote(p) {
+		n.poll(p, 0, out) // Ballot 0 binds nobody.
 		return
 	}
 	n.takeOver(p, p.LastElected, out)
@@ -106,10 +106,14 @@ func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, ou
 		n.Force(&p.Outbox, p.Transaction, p.stateRecord(), reasonElected, out)
 	}
 	l := n.Leaders.Find(p.Transaction)
-	if l == nil || l.Ballot == ballot && leader == n.Self || l.Phase == Announcing || l.Ballot == 0 && !n.needsPreVote(p) {
+	if l == nil || l.Phase == Announcing {
 		return
 	}
-	n.stopLeading(l, out)
+	isOwnBallot := l.Ballot == ballot && leader == n.Self
+	onlyAsks := l.Ballot == 0 && !n.needsPreVote(p)
+	if !isOwnBallot && !onlyAsks {
+		n.stopLeading(l, out)
+	}
 }
 
 // reportWithoutProcess answers m, a backup coordinator's request for this node's state in a
@@ -149,7 +153,8 @@ func (n *Node) onReport(from protocols.NodeID, m Report, out *protocols.Effects)
 	}
 	l := n.Leaders.Find(m.Transaction)
 	wasForcing := l != nil && n.isForcingBallot(l)
-	if l == nil || l.Phase != Polling || l.Ballot != m.Ballot || !l.MarkAnswered(from) {
+	isCurrent := l != nil && l.Phase == Polling && l.Ballot == m.Ballot
+	if !isCurrent || !l.MarkAnswered(from) {
 		n.onLateAnswer(m.Transaction, m.Ballot)
 		return
 	}
