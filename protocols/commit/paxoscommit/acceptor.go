@@ -103,14 +103,8 @@ func (n *Node) sendPhase2b(a *Acceptor, out *protocols.Effects) {
 		m.Answers = append(m.Answers, o.Answer)
 	}
 	n.SendWhenDurable(&a.Outbox, id.Coordinator(), m, out)
-	if !n.Settings.Faster {
-		return
-	}
-	m.Answers = nil
-	for _, manager := range a.Managers {
-		if manager != id.Coordinator() {
-			n.SendWhenDurable(&a.Outbox, manager, m, out)
-		}
+	if n.Settings.Faster {
+		n.informManagers(a, out)
 	}
 }
 

@@ -21,6 +21,18 @@ func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bo
 	return false
 }
 
+// doneMessage returns the acknowledgement of m, with this participant's results if the coordinator lacks them.
+func (n *Node) doneMessage(m Decide) Done {
+	done := Done{Transaction: m.Transaction, Decision: m.Decision, HasResults: m.ResultsFor != 0}
+	if done.HasResults {
+		done.Results = n.Store.Branches[m.Transaction].Results
+		if session := n.Store.Sessions[m.ResultsFor]; session.Transaction == m.Transaction {
+			done.Results = session.Results
+		}
+	}
+	return done
+}
+
 // VisitUndecided implements txnmanager.Protocol.
 func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)) {
 	for i := range n.Leaders {

@@ -1,6 +1,7 @@
 package paxoscommit
 
 import (
+	"cmp"
 	"slices"
 
 	"quorumlab/protocols"
@@ -41,25 +42,28 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 	for i := range m.Answers {
 		l.ClientRequest.RecordAnswer(l.Managers[i], m.Answers[i])
 	}
-	first := l.Phase == Preparing && m.Ballot == 0
-	if !first && (l.Phase != Accepting || m.Ballot != l.Ballot) || slices.Contains(l.Responders, from) {
+	if !l.awaitsAcceptances(m.Ballot) || slices.Contains(l.Responders, from) {
 		return
 	}
 	l.Responders = append(l.Responders, from)
-	if !first { // In ballot 0 the requests go to the resource managers, whose votes other acceptors may still lack.
+	if l.Phase == Accepting { // In ballot 0 the requests go to the resource managers, whose votes other acceptors may still lack.
 		l.MarkAnswered(from)
 	}
 	if len(l.Responders) < n.Settings.quorum() {
 		n.yieldIfRejected(l, out)
 		return
 	}
-	if first && n.IsCongested() {
-		n.ChosenSeq = m.Transaction.Seq()
-	}
-	if first && (l.Retries > 0 || len(n.Quorum) > len(l.Responders)) {
-		n.Quorum = txnmanager.Union(l.Responders)
-	}
+	n.adaptToAcceptors(l)
 	n.announce(l, n.learnChosen(m.Transaction, l.Managers, m, out), out)
+}
+
+// awaitsAcceptances reports whether the leader counts acceptances in the given ballot. In ballot 0 the
+// resource managers have proposed, and in any other the leader itself.
+func (l *Leader) awaitsAcceptances(ballot Ballot) bool {
+	if l.Phase == Preparing {
+		return ballot == 0
+	}
+	return l.Phase == Accepting && ballot == l.Ballot
 }
 
 // learnChosen returns the decision on the transaction with the given ID, once a quorum of acceptors
@@ -94,11 +98,11 @@ func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Ef
 	} else {
 		recipients = txnmanager.Union(recipients, id.Coordinator())
 	}
-	faster := n.Settings.Faster && l.Phase == Preparing && decision == resource.Commit && !l.LacksResults
+	areInformed := n.haveAcceptorsAnnounced(l)
 	l.Enter(Announcing, recipients)
 	l.Responders = nil
 	for _, to := range recipients {
-		if !faster || to == n.Self { // In Faster Paxos Commit the acceptors have informed the others.
+		if !areInformed || to == n.Self {
 			n.sendRequest(l, to, out)
 		}
 	}
@@ -112,7 +116,10 @@ func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Ef
 // the last one.
 func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Announcing || l.LacksResults && !m.HasResults || !l.MarkAnswered(from) {
+	if l == nil || l.Phase != Announcing {
+		return
+	}
+	if l.LacksResults && !m.HasResults || !l.MarkAnswered(from) {
 		return
 	}
 	if l.LacksResults {
@@ -183,6 +190,27 @@ func (n *Node) abortWithoutBallot(l *Leader, refuser protocols.NodeID, out *prot
 		}
 	}
 	n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)
+}
+
+// onPhaseTimeout handles a timeout on the answers that a leader waits for, and reports whether the phase has
+// ended. A coordinator aborts if no participant has been asked to prepare, and otherwise starts a higher
+// ballot. That ballot lasts until it succeeds or is rejected.
+func (n *Node) onPhaseTimeout(l *Leader, out *protocols.Effects) bool {
+	switch l.Phase {
+	case Executing, Releasing:
+		n.abortWithoutBallot(l, 0, out)
+		return true
+	case Preparing:
+		l.ClientRequest.Refusal = cmp.Or(l.ClientRequest.Refusal, protocols.Aborted)
+		n.startBallot(l, out)
+		return true
+	case Waiting:
+		if p := n.Processes.Find(l.Transaction); p == nil || p.Mark <= n.DurableMark { // Another ballot would not speed up the disk.
+			n.startBallot(l, out)
+			return true
+		}
+	}
+	return false
 }
 
 // enterPhase starts the given phase of a transaction that this node leads; l is the node's state

@@ -8,15 +8,15 @@
 // F=0 the coordinator is the only acceptor, and the protocol sends the same messages and forces the
 // same writes as two-phase commit.
 //
-//	coordinator            resource managers       acceptors
-//	Prepare  ────────────▶ execute, lock,
-//	                       force Prepared
-//	                       ProposePrepared ──────▶ when all RMs have proposed,
-//	                       (phase 2a, ballot 0)    force Accepted
-//	         ◀──────────────────────────────────── Phase2b
-//	F+1 Phase2b: "prepared" is chosen everywhere
-//	Decide   ────────────▶ force, commit, unlock
-//	         ◀──────────── Done
+//	coordinator.go          resource_manager.go           acceptor.go
+//	Begin ──── Prepare ───▶ onPrepare: execute, lock
+//	                        Vote: force Prepared
+//	                        proposePrepared ────────────▶ onProposePrepared: when all RMs
+//	                        (phase 2a of ballot 0)        have proposed, force Accepted
+//	onPhase2b ◀──────────── Phase2b ───────────────────── sendPhase2b
+//	learnChosen: with F+1 Phase2b, "prepared" is chosen everywhere
+//	announce ─ Decide ────▶ onDecide: force, commit, unlock
+//	onDone ◀── Done ─────── onDecide
 //
 // Every node owns part of the keys, and coordinates the requests of its own clients. The instances
 // of one transaction are batched: they share promises, acceptances and messages. An RM first sends
@@ -27,6 +27,23 @@
 // instance: it votes and releases its locks before the RMs are asked to prepare. A transaction with
 // a single participant commits in one phase (Perform).
 //
+// # Files
+//
+// The paper's protocol is in the three files above, and in these:
+//
+//	leader.go      A higher ballot finishes a transaction; see Recovery.
+//	faster.go      Faster Paxos Commit.
+//	recovery.go    A node restarts: Recover.
+//
+// The others hold what a database adds. Step is in state.go, and only the lab uses lab_*.go.
+//
+//	read_only.go   Participants that only read.
+//	one_phase.go   Transactions with a single participant.
+//	retries.go     Lost and late messages, and congested links.
+//	clients.go     Requests that a client repeats, and results that the coordinator lacks.
+//	forgetting.go  When an acceptor may forget a transaction.
+//	resolution.go  Decisions by an operator.
+//
 // # Recovery
 //
 // When an RM in doubt or the coordinator times out, it leads a ballot above 0. Phase 1 asks the
@@ -35,6 +52,12 @@
 // its ballot only if a quorum has answered and one of them has rejected it. If the answers to a
 // ballot arrive late, its leader doubles its timeout. The coordinator logs nothing: the RMs
 // finish in this way any transaction that it forgets in a crash.
+//
+//	an RM times out: onLeaderTimeout; the coordinator does: onPhaseTimeout
+//	startBallot  ── Phase1a ─▶  onPhase1a   force Promised
+//	onPhase1b    ◀─ Phase1b ──  onPhase1a
+//	onPhase1b    ── Phase2a ─▶  onPhase2a   force Accepted
+//	onPhase2b    ◀─ Phase2b ──  sendPhase2b
 //
 // With variant=faster the acceptors send Phase2b to the RMs too (Faster Paxos Commit), which saves
 // a message delay and costs F+1 messages per RM.

@@ -85,7 +85,10 @@ func (n *Node) onBallotForced(p *Process, out *protocols.Effects) {
 func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effects) {
 	n.adaptTimeout(m.Transaction, m.Ballot)
 	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot || m.Values != nil && len(m.Values) != len(l.Managers) || !l.MarkAnswered(from) {
+	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot {
+		return
+	}
+	if isMalformed := m.Values != nil && len(m.Values) != len(l.Managers); isMalformed || !l.MarkAnswered(from) {
 		return
 	}
 	l.Responders = append(l.Responders, from)

@@ -13,7 +13,7 @@ import (
 // prepare even if it restarts.
 
 // onPrepare handles the coordinator's request for this participant's vote. It executes the
-// participant's commands of the transaction, unless that has been done, and votes.
+// participant's commands of the transaction, unless that has been done. Execute then calls Vote or Refuse.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	n.forgetBelow(from, resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark}, m.FirstSeq, out)
 	participant := n.participant()
@@ -102,17 +102,12 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.An
 // leader announces it in turn.
 func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects) {
 	id := m.Transaction
-	if l := n.Leaders.Find(id); l != nil && n.Coordinates(id) && from != n.Self && l.Decision == resource.Undecided {
+	isFromOtherLeader := n.Coordinates(id) && from != n.Self
+	if l := n.Leaders.Find(id); l != nil && isFromOtherLeader && l.Decision == resource.Undecided {
 		n.announce(l, m.Decision, out)
 	}
 	p := n.Processes.Find(id)
-	done := Done{Transaction: id, Decision: m.Decision, HasResults: m.ResultsFor != 0}
-	if done.HasResults {
-		done.Results = n.Store.Branches[id].Results
-		if session := n.Store.Sessions[m.ResultsFor]; session.Transaction == id {
-			done.Results = session.Results
-		}
-	}
+	done := n.doneMessage(m)
 	switch {
 	case p == nil:
 		n.onDecideWithoutProcess(from, m, done, out)
@@ -122,9 +117,7 @@ func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects)
 	case p.State == txnmanager.Working && m.Decision == resource.Abort && m.NeedsDone:
 		n.participant().AbortDurably(id, from, done, out)
 		return
-	case !p.State.IsDecided() && m.Decision == resource.Abort && !m.NeedsDone && !n.IsGuessing(id) && !n.Store.HasGuessed(id):
-		// The abort need not be forced: after a crash the node would run a ballot and learn it
-		// again.
+	case !p.State.IsDecided() && n.isUnforcedAbort(m):
 		if p.State == StatePrepared {
 			n.Journal.Append(resource.Resolved{Transaction: id, Decision: resource.Abort})
 		}
@@ -136,6 +129,13 @@ func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects)
 	if m.NeedsDone && p.State.IsDecided() {
 		n.SendWhenDurable(&p.Outbox, from, done, out)
 	}
+}
+
+// isUnforcedAbort reports whether m is an abort that need not be forced: nobody waits for an acknowledgement,
+// and after a crash the node would run a ballot and learn it again.
+func (n *Node) isUnforcedAbort(m Decide) bool {
+	hasGuess := n.IsGuessing(m.Transaction) || n.Store.HasGuessed(m.Transaction)
+	return m.Decision == resource.Abort && !m.NeedsDone && !hasGuess
 }
 
 // onDecideWithoutProcess handles the decision m on a transaction for which this node has no

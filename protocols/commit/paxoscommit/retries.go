@@ -1,7 +1,6 @@
 package paxoscommit
 
 import (
-	"cmp"
 	"time"
 
 	"quorumlab/protocols"
@@ -10,8 +9,7 @@ import (
 )
 
 // onRetryTimer resends the unanswered requests that this node has made as the leader of the given
-// transaction. A coordinator that times out aborts if no participant has been asked to prepare, and
-// otherwise starts a higher ballot. That ballot lasts until it succeeds or is rejected.
+// transaction. The timer also counts towards the phase's timeout.
 func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil {
@@ -25,22 +23,12 @@ func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Ef
 		timing.TimeoutTicks *= 4 // A ballot would add four rounds of messages to the queues that delay the votes.
 	}
 	if l.CountRetry(timing) {
-		switch l.Phase {
-		case Executing, Releasing:
-			n.abortWithoutBallot(l, 0, out)
+		if n.onPhaseTimeout(l, out) {
 			return
-		case Preparing:
-			l.ClientRequest.Refusal = cmp.Or(l.ClientRequest.Refusal, protocols.Aborted)
-			n.startBallot(l, out)
-			return
-		case Promising, Accepting:
+		}
+		if l.Phase == Promising || l.Phase == Accepting {
 			n.recordBallotTimeout(l)
 			timing.Tick = timing.Timeout() // The acceptors are away or overloaded, so slow retries are enough.
-		case Waiting:
-			if p := n.Processes.Find(id); p == nil || p.Mark <= n.DurableMark { // Another ballot would not speed up the disk.
-				n.startBallot(l, out)
-				return
-			}
 		}
 	}
 	hasCommands := l.Phase == Performing || l.Phase == Executing || l.Phase == Releasing || l.Phase == Preparing
@@ -97,6 +85,20 @@ func (n *Node) adaptTimeout(id resource.ID, ballot Ballot) {
 	}
 	if p := n.Processes.Find(id); p != nil {
 		p.Backoff.RecordLateAnswer(ballot)
+	}
+}
+
+// adaptToAcceptors is called when l's values are chosen. After ballot 0 it notes how far the acceptors have got,
+// and which of them later transactions should ask first.
+func (n *Node) adaptToAcceptors(l *Leader) {
+	if l.Phase != Preparing {
+		return
+	}
+	if n.IsCongested() {
+		n.ChosenSeq = l.Transaction.Seq()
+	}
+	if l.Retries > 0 || len(n.Quorum) > len(l.Responders) {
+		n.Quorum = txnmanager.Union(l.Responders)
 	}
 }
 
