@@ -9,10 +9,10 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/simplepaxos"
 	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/testdata/simplepaxos"
 	"quorumlab/scenarios/testdata/vr"
 )
 

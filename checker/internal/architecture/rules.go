@@ -79,6 +79,7 @@ protocols/internal/simulation tests:
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
 	protocols/internal/compaction
 protocols/skeleton pure: protocols/kv protocols/mutant embed
+protocols/simplepaxos pure: protocols/kv
 protocols/bootstrap pure: protocols/mutant
 protocols/external/activestep pure: runtime sync/atomic
 protocols/external/adapter pure reflection: protocols/external/activestep protocols/external/nodestate protocols/codec protocols/kv runtime sync sync/atomic
@@ -182,7 +183,7 @@ tui/command/...: ... github.com/go-zookeeper/zk github.com/spf13/cobra github.co
 // These patterns match the particular protocols: those that only the lab runs, and all of them.
 const (
 	teachingProtocols = "protocols/commit/twopc protocols/commit/threepc protocols/commit/paxoscommit " +
-		"protocols/primarybackup protocols/quorumstore protocols/skeleton"
+		"protocols/primarybackup protocols/quorumstore protocols/simplepaxos protocols/skeleton"
 	allProtocols = teachingProtocols + " protocols/paxos protocols/raft protocols/zab protocols/zookeeper/... protocols/recipes"
 )
 

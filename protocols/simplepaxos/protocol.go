@@ -14,16 +14,16 @@
 package simplepaxos
 
 import (
-	p "quorumlab/protocols"
+	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 )
 
 // Protocol returns Paxos. If keepsPromise is set, an acceptor does not raise its promise when it accepts.
-func Protocol(name string, keepsPromise bool) p.Protocol {
-	return p.Protocol{
+func Protocol(name string, keepsPromise bool) protocols.Protocol {
+	return protocols.Protocol{
 		Name:  name,
-		Links: p.Datagram,
-		Types: p.Types{
+		Links: protocols.Datagram,
+		Types: protocols.Types{
 			"simplepaxos.Node":     (*Node)(nil),
 			"simplepaxos.Meta":     Meta{},
 			"simplepaxos.Request":  Request{},
@@ -36,17 +36,17 @@ func Protocol(name string, keepsPromise bool) p.Protocol {
 			"simplepaxos.Chosen":   Chosen{},
 			"simplepaxos.Status":   Status{},
 		},
-		New: func(c p.Config) (p.Node, error) {
+		New: func(c protocols.Config) (protocols.Node, error) {
 			read := c.ReadParameters(nil)
 			return read.Result(&Node{
 				Self: c.Self, Nodes: c.Nodes, Tick: c.Tick, KeepsPromise: keepsPromise,
 				Acceptors: map[int]Acceptor{}, Learned: map[int][]Request{}, Sessions: kv.SessionsFromConfig(read),
 			})
 		},
-		Lab: p.Lab{
+		Lab: protocols.Lab{
 			SummaryFields: []string{"round=Round", "waiting=Waiting", "applied=Applied"},
-			Milestones:    p.Milestones(p.Delivered),
-			OtherNotes:    []p.NoteKind{p.Halted},
+			Milestones:    protocols.Milestones(protocols.Delivered),
+			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 		},
 	}
 }

@@ -4,13 +4,13 @@ import (
 	"slices"
 	"time"
 
-	p "quorumlab/protocols"
+	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 )
 
 var (
-	retry  = p.Timer{Name: "retry"}
-	gossip = p.Timer{Name: "gossip"}
+	retry  = protocols.Timer{Name: "retry"}
+	gossip = protocols.Timer{Name: "gossip"}
 )
 
 // burstMax is the most chosen values or requests that a node sends in answer to one message.
@@ -19,17 +19,17 @@ const burstMax = 16
 // Proposal is the proposer's current attempt. Slot is 0 if there is none.
 type Proposal struct {
 	Slot     int
-	Ballot   p.Ballot
+	Ballot   protocols.Ballot
 	Value    []Request
-	Highest  p.Ballot // The highest accepted ballot among the promises.
-	Promises map[p.NodeID]bool
-	Accepts  map[p.NodeID]bool
+	Highest  protocols.Ballot // The highest accepted ballot among the promises.
+	Promises map[protocols.NodeID]bool
+	Accepts  map[protocols.NodeID]bool
 }
 
 // Node is a proposer, an acceptor and a learner.
 type Node struct {
-	Self         p.NodeID
-	Nodes        []p.NodeID
+	Self         protocols.NodeID
+	Nodes        []protocols.NodeID
 	Tick         time.Duration
 	KeepsPromise bool
 
@@ -54,33 +54,33 @@ type Node struct {
 }
 
 // StateMachine implements protocols.Replica.
-func (n *Node) StateMachine() p.StateMachine { return n.Sessions.Machine }
+func (n *Node) StateMachine() protocols.StateMachine { return n.Sessions.Machine }
 
 // Step handles one event.
-func (n *Node) Step(_ time.Duration, event p.Event, out *p.Effects) {
+func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
 	}
 	switch e := event.(type) {
-	case p.Recovered:
+	case protocols.Recovered:
 		n.onRecovered(e.Disk, out)
-	case p.Requested:
+	case protocols.Requested:
 		n.onRequest(Request{Via: n.Self, Client: e.Client, Number: e.Request, Command: e.Command}, out)
-	case p.Persisted:
+	case protocols.Persisted:
 		n.onPersisted(e.Mark, out)
-	case p.TimerFired:
+	case protocols.TimerFired:
 		if e.Timer == retry {
 			n.propose(out)
 		} else {
 			out.SendOthers(n.Self, n.Nodes, Status{Applied: n.Applied})
 			out.SetTimer(gossip, n.Tick, n.Tick)
 		}
-	case p.Received:
+	case protocols.Received:
 		n.receive(e.From, e.Message, out)
 	}
 }
 
-func (n *Node) receive(from p.NodeID, message p.Message, out *p.Effects) {
+func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	switch m := message.(type) {
 	case Prepare:
 		n.onPrepare(from, m, out)
@@ -103,10 +103,10 @@ func (n *Node) receive(from p.NodeID, message p.Message, out *p.Effects) {
 	}
 }
 
-func (n *Node) onRecovered(disk p.Disk, out *p.Effects) {
+func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	if disk.Serial != 0 || disk.DescribeDamage() != "" {
 		n.Halted = true
-		out.Note(p.Note{Kind: p.Halted, Text: "the disk was replaced or is damaged"})
+		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the disk was replaced or is damaged"})
 		return
 	}
 	meta, _ := disk.Meta.(Meta)
@@ -123,13 +123,13 @@ func (n *Node) onRecovered(disk p.Disk, out *p.Effects) {
 	out.SetTimer(gossip, n.Tick, n.Tick)
 }
 
-func (n *Node) persist(write p.Write, out *p.Effects) {
+func (n *Node) persist(write protocols.Write, out *protocols.Effects) {
 	n.Written++
 	out.Persist(n.Written, write)
 }
 
 // send sends a message, also to this node itself, once all earlier writes are durable.
-func (n *Node) send(to p.NodeID, message p.Message, out *p.Effects) {
+func (n *Node) send(to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	switch {
 	case n.Synced < n.Written:
 		n.Outbox = append(n.Outbox, Held{Mark: n.Written, To: to, Message: message})
@@ -140,7 +140,7 @@ func (n *Node) send(to p.NodeID, message p.Message, out *p.Effects) {
 	}
 }
 
-func (n *Node) onPersisted(mark uint64, out *p.Effects) {
+func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	n.Synced = mark
 	for len(n.Outbox) > 0 && n.Outbox[0].Mark <= mark {
 		held := n.Outbox[0]
@@ -155,13 +155,13 @@ func (n *Node) onPersisted(mark uint64, out *p.Effects) {
 
 func (n *Node) majority() int { return len(n.Nodes)/2 + 1 }
 
-func (n *Node) sendAll(message p.Message, out *p.Effects) {
+func (n *Node) sendAll(message protocols.Message, out *protocols.Effects) {
 	for _, to := range n.Nodes {
 		n.send(to, message, out)
 	}
 }
 
-func (n *Node) onRequest(request Request, out *p.Effects) {
+func (n *Node) onRequest(request Request, out *protocols.Effects) {
 	known := func(r Request) bool { return r.Via == request.Via && r.same(request) }
 	if !slices.ContainsFunc(n.Waiting, known) {
 		n.Waiting = append(n.Waiting, request)
@@ -172,23 +172,23 @@ func (n *Node) onRequest(request Request, out *p.Effects) {
 }
 
 // propose starts a new ballot in the first open slot, for all the requests that are waiting.
-func (n *Node) propose(out *p.Effects) {
+func (n *Node) propose(out *protocols.Effects) {
 	if len(n.Waiting) == 0 {
 		n.Proposal = Proposal{}
 		out.CancelTimer(retry)
 		return
 	}
 	n.Round++
-	n.persist(p.SetMeta{Meta: Meta{Round: n.Round}}, out)
+	n.persist(protocols.SetMeta{Meta: Meta{Round: n.Round}}, out)
 	n.Proposal = Proposal{
-		Slot: n.Applied + 1, Ballot: p.NewBallot(n.Round, n.Self), Value: slices.Clone(n.Waiting),
-		Promises: map[p.NodeID]bool{}, Accepts: map[p.NodeID]bool{},
+		Slot: n.Applied + 1, Ballot: protocols.NewBallot(n.Round, n.Self), Value: slices.Clone(n.Waiting),
+		Promises: map[protocols.NodeID]bool{}, Accepts: map[protocols.NodeID]bool{},
 	}
 	out.SetTimer(retry, 2*n.Tick, 4*n.Tick)
 	n.sendAll(Prepare{Slot: n.Proposal.Slot, Ballot: n.Proposal.Ballot}, out)
 }
 
-func (n *Node) onPrepare(from p.NodeID, m Prepare, out *p.Effects) {
+func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	n.Round = max(n.Round, m.Ballot.Count())
 	acceptor := n.Acceptors[m.Slot]
 	if m.Ballot < acceptor.Promised {
@@ -200,7 +200,7 @@ func (n *Node) onPrepare(from p.NodeID, m Prepare, out *p.Effects) {
 	n.send(from, Promise{Slot: m.Slot, Ballot: m.Ballot, Accepted: acceptor.Accepted, Value: acceptor.Value}, out)
 }
 
-func (n *Node) onPromise(from p.NodeID, m Promise, out *p.Effects) {
+func (n *Node) onPromise(from protocols.NodeID, m Promise, out *protocols.Effects) {
 	proposal := &n.Proposal
 	if m.Slot != proposal.Slot || m.Ballot != proposal.Ballot || len(proposal.Promises) >= n.majority() {
 		return
@@ -216,7 +216,7 @@ func (n *Node) onPromise(from p.NodeID, m Promise, out *p.Effects) {
 	}
 }
 
-func (n *Node) onAccept(from p.NodeID, m Accept, out *p.Effects) {
+func (n *Node) onAccept(from protocols.NodeID, m Accept, out *protocols.Effects) {
 	acceptor := n.Acceptors[m.Slot]
 	if m.Ballot < acceptor.Promised {
 		n.send(from, Reject{Promised: acceptor.Promised}, out)
@@ -231,13 +231,13 @@ func (n *Node) onAccept(from p.NodeID, m Accept, out *p.Effects) {
 	n.send(from, Accepted{Slot: m.Slot, Ballot: m.Ballot}, out)
 }
 
-func (n *Node) store(slot int, acceptor Acceptor, out *p.Effects) {
+func (n *Node) store(slot int, acceptor Acceptor, out *protocols.Effects) {
 	acceptor.Slot = slot
 	n.Acceptors[slot] = acceptor
-	n.persist(p.Append{Record: acceptor}, out)
+	n.persist(protocols.Append{Record: acceptor}, out)
 }
 
-func (n *Node) onAccepted(from p.NodeID, m Accepted, out *p.Effects) {
+func (n *Node) onAccepted(from protocols.NodeID, m Accepted, out *protocols.Effects) {
 	proposal := &n.Proposal
 	if m.Slot != proposal.Slot || m.Ballot != proposal.Ballot {
 		return
@@ -252,7 +252,7 @@ func (n *Node) onAccepted(from p.NodeID, m Accepted, out *p.Effects) {
 
 // onChosen learns a value. A proposer that has lost the slot also hands its clients' requests to the
 // winner, which has a head start in the next slot and could otherwise starve it.
-func (n *Node) onChosen(from p.NodeID, m Chosen, out *p.Effects) {
+func (n *Node) onChosen(from protocols.NodeID, m Chosen, out *protocols.Effects) {
 	lost := m.Slot == n.Proposal.Slot
 	n.learn(m, out)
 	for _, request := range n.Waiting[:min(len(n.Waiting), burstMax)] {
@@ -262,12 +262,12 @@ func (n *Node) onChosen(from p.NodeID, m Chosen, out *p.Effects) {
 	}
 }
 
-func (n *Node) learn(m Chosen, out *p.Effects) {
+func (n *Node) learn(m Chosen, out *protocols.Effects) {
 	if _, known := n.Learned[m.Slot]; known {
 		return
 	}
 	n.Learned[m.Slot] = m.Value
-	n.persist(p.Append{Record: m}, out)
+	n.persist(protocols.Append{Record: m}, out)
 	n.apply(out)
 	if n.Proposal.Slot != 0 && n.Proposal.Slot <= n.Applied {
 		n.propose(out)
@@ -275,7 +275,7 @@ func (n *Node) learn(m Chosen, out *p.Effects) {
 }
 
 // apply executes the chosen slots in order.
-func (n *Node) apply(out *p.Effects) {
+func (n *Node) apply(out *protocols.Effects) {
 	for {
 		batch, known := n.Learned[n.Applied+1]
 		if !known {
@@ -289,9 +289,9 @@ func (n *Node) apply(out *p.Effects) {
 }
 
 // execute applies a request, and answers its client if it waits at this node.
-func (n *Node) execute(request Request, out *p.Effects) {
+func (n *Node) execute(request Request, out *protocols.Effects) {
 	n.Executed++
-	out.Note(p.Note{Kind: p.Delivered, Term: 1, Slot: n.Executed, Value: request})
+	out.Note(protocols.Note{Kind: protocols.Delivered, Term: 1, Slot: n.Executed, Value: request})
 	result, _ := n.Sessions.Apply(request.Client, request.Number, request.Command)
 	local := func(r Request) bool { return r.Via == n.Self && r.same(request) }
 	if result != nil && slices.ContainsFunc(n.Waiting, local) {
