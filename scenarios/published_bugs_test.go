@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/simplepaxos"
 	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios"
@@ -16,28 +17,60 @@ import (
 	"quorumlab/scenarios/testdata/vr"
 )
 
+// simplePaxos returns that protocol under the given name.
+func simplePaxos(name string) protocols.Protocol {
+	protocol := simplepaxos.Protocol()
+	protocol.Name = name
+	return protocol
+}
+
+// brookersBug is the bug that the comment of package simplepaxos describes.
+type brookersBug struct{}
+
+func (brookersBug) Mutants() []protocols.Mutant { return acceptsWithoutPromise }
+
+// A proposer has its own Prepare before any Promise, so only the Accept of another node can raise a promise.
+var acceptsWithoutPromise = []protocols.Mutant{{
+	Name: "accepts-without-promise",
+	Rule: mutant.Around(func(n *simplepaxos.Node, s mutant.Step) {
+		m, isAccept := mutant.ReceivedMessage[simplepaxos.Accept](s.Event)
+		promised := n.Acceptors[m.Slot].Promised
+		effects := s.Run()
+		if acceptor := n.Acceptors[m.Slot]; isAccept && acceptor.Promised != promised {
+			acceptor.Promised = promised
+			n.Acceptors[m.Slot] = acceptor
+			mutant.RewriteWrites(effects, func([]protocols.Write) []protocols.Write {
+				return []protocols.Write{protocols.Append{Record: acceptor}}
+			})
+		}
+	}),
+}}
+
 // These protocols are written as by a new user, who declares no bounds, guarantees or faults.
 func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 	if !effort.Long() {
 		t.Skip("set QUORUMLAB_LARGE=1")
 	}
 	const seedsWithBug, seedsWithout = 3000, 300 // The first take about two CPU minutes, if none fails.
+	wrongPaxos := simplePaxos("wrong")
+	wrongPaxos.Lab.Mutants = mutant.Of[brookersBug]()
 	for _, test := range []struct {
 		wrong, right protocols.Protocol
+		mutant       string
 		property     string
 		overrides    []string
 	}{
-		{simplepaxos.Protocol("wrong", true), simplepaxos.Protocol("right", false), "total-order", nil},
+		{wrongPaxos, simplePaxos("right"), "accepts-without-promise", "total-order", nil},
 		// Its log is only in memory, so it rightly stays down once a majority has crashed.
-		{vr.Protocol("wrong", true, false), vr.Protocol("right", false, false), "commits-survive", []string{"expect.all.liveness=any"}},
+		{vr.Protocol("wrong", true, false), vr.Protocol("right", false, false), "", "commits-survive", []string{"expect.all.liveness=any"}},
 	} {
 		lab, err := scenarios.NewLab(test.wrong, test.right)
 		if err != nil {
 			t.Fatal(err)
 		}
-		failuresOf := func(name string, seeds uint64) []scenarios.Failure {
+		failuresOf := func(name, planted string, seeds uint64) []scenarios.Failure {
 			report, err := lab.Sweep(t.Context(), scenarios.SweepOptions{
-				Protocols: []string{name}, Overrides: test.overrides, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
+				Protocols: []string{name}, Mutant: planted, Overrides: test.overrides, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
 				Budget: time.Hour, // With a budget, a sweep ends at its first failure.
 			})
 			if err != nil {
@@ -45,11 +78,11 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 			}
 			return report.Failed
 		}
-		failed := failuresOf("wrong", seedsWithBug)
+		failed := failuresOf("wrong", test.mutant, seedsWithBug)
 		if !slices.ContainsFunc(failed, func(f scenarios.Failure) bool { return f.Property == test.property }) {
 			t.Errorf("no run violates %s; %d fail otherwise", test.property, len(failed))
 		}
-		for _, f := range failuresOf("right", seedsWithout) {
+		for _, f := range failuresOf("right", "", seedsWithout) {
 			t.Errorf("without the bug, seed %d violates %s", f.Seed, f.Property)
 		}
 	}
@@ -57,7 +90,7 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 
 // A node that does not show its state machine may never read Config.Machine, which holds the initial values.
 func TestOnlyReplicasGetInitialValues(t *testing.T) {
-	lab, err := scenarios.NewLab(simplepaxos.Protocol("replica", false), vr.Protocol("other", false, false))
+	lab, err := scenarios.NewLab(simplePaxos("replica"), vr.Protocol("other", false, false))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +110,7 @@ func TestOnlyReplicasGetInitialValues(t *testing.T) {
 }
 
 func TestOwnStepRulesDoNotWeakenTheSearch(t *testing.T) {
-	own := simplepaxos.Protocol("own", false)
+	own := simplePaxos("own")
 	own.Lab.Invariants = steprule.Invariants()
 	builtin, err := catalog.All().Lookup("bootstrap-zab")
 	if err != nil {
@@ -89,7 +122,7 @@ func TestOwnStepRulesDoNotWeakenTheSearch(t *testing.T) {
 }
 
 func TestOnlyAnUncheckedLogGetsTheDefaultInvariant(t *testing.T) {
-	plain := simplepaxos.Protocol("plain", false)
+	plain := simplePaxos("plain")
 	silent, weak, speculative := plain, plain, plain
 	speculative.Name, speculative.Lab.OtherNotes = "speculative", []protocols.NoteKind{protocols.Discarded}
 	silent.Name, silent.Lab.Milestones = "silent", nil

@@ -2,8 +2,23 @@
 // each slot of the log. There is no leader; every node proposes the requests of its own clients.
 // The value of a slot is a batch of requests.
 //
-// With the bug of "The Bug in Paxos Made Simple" (Brooker, 2021), three nodes lose a chosen
-// value, without a crash. Everything is in slot 1, and n3 misses the first two Prepares:
+// It is written to be read. The whole algorithm is in paxos.go:
+//
+//	proposer     message          acceptor
+//	propose      ── Prepare ──▶   onPrepare   phase 1: promise, and report what was accepted
+//	onPromise    ◀─ Promise ───   onPrepare
+//	onPromise    ── Accept ───▶   onAccept    phase 2: accept the value
+//	onAccepted   ◀─ Accepted ──   onAccept
+//
+// The disk, the clients and the nodes that have missed a value are in node.go. Each script in testdata shows a
+// run, message by message. The log grows for ever and the members are fixed, so the commands do not offer this
+// protocol. They run package paxos, which has a leader, snapshots and changes of members.
+//
+// # A step that the paper leaves out
+//
+// An acceptor that accepts a ballot also promises it. Otherwise three nodes can lose a chosen value, without a
+// crash (Brooker, "The Bug in Paxos Made Simple", 2021).
+// Everything is in slot 1, and n3 misses the first two Prepares:
 //
 //  1. n1 prepares ballot 1 for A. n1 and n2 promise; the Promise of n2 is delayed.
 //  2. n2 prepares ballot 2 for B. n1 and n2 promise.

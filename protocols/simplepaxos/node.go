@@ -28,10 +28,9 @@ type Proposal struct {
 
 // Node is a proposer, an acceptor and a learner.
 type Node struct {
-	Self         protocols.NodeID
-	Nodes        []protocols.NodeID
-	Tick         time.Duration
-	KeepsPromise bool
+	Self  protocols.NodeID
+	Nodes []protocols.NodeID
+	Tick  time.Duration
 
 	// The proposer. Round is the highest round that it has used or seen.
 	Round    uint64

@@ -6,7 +6,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// propose starts a new ballot in the first open slot, for all the requests that are waiting.
+// propose is phase 1(a): the proposer picks a new ballot, and asks the acceptors for a promise. It does so in
+// the first open slot, for all the requests that are waiting.
 func (n *Node) propose(out *protocols.Effects) {
 	if len(n.Waiting) == 0 {
 		n.Proposal = Proposal{}
@@ -23,6 +24,8 @@ func (n *Node) propose(out *protocols.Effects) {
 	n.sendAll(Prepare{Slot: n.Proposal.Slot, Ballot: n.Proposal.Ballot}, out)
 }
 
+// onPrepare is phase 1(b): unless it has promised a higher ballot, the acceptor promises to accept no lower one,
+// and reports what it has accepted last.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	n.Round = max(n.Round, m.Ballot.Count())
 	acceptor := n.Acceptors[m.Slot]
@@ -35,6 +38,8 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	n.send(from, Promise{Slot: m.Slot, Ballot: m.Ballot, Accepted: acceptor.Accepted, Value: acceptor.Value}, out)
 }
 
+// onPromise is phase 2(a): with promises from a majority, the proposer asks the acceptors to accept the value of
+// the highest ballot among them, or its own value if they report none.
 func (n *Node) onPromise(from protocols.NodeID, m Promise, out *protocols.Effects) {
 	proposal := &n.Proposal
 	if m.Slot != proposal.Slot || m.Ballot != proposal.Ballot || len(proposal.Promises) >= n.majority() {
@@ -51,21 +56,21 @@ func (n *Node) onPromise(from protocols.NodeID, m Promise, out *protocols.Effect
 	}
 }
 
+// onAccept is phase 2(b): the acceptor accepts the value, unless it has promised a higher ballot.
 func (n *Node) onAccept(from protocols.NodeID, m Accept, out *protocols.Effects) {
 	acceptor := n.Acceptors[m.Slot]
 	if m.Ballot < acceptor.Promised {
 		n.send(from, Reject{Promised: acceptor.Promised}, out)
 		return
 	}
-	if !n.KeepsPromise { // The paper does not mention this step.
-		acceptor.Promised = m.Ballot
-	}
+	acceptor.Promised = m.Ballot // The paper does not mention this step; doc.go says why it is needed.
 	acceptor.Accepted = m.Ballot
 	acceptor.Value = m.Value
 	n.store(m.Slot, acceptor, out)
 	n.send(from, Accepted{Slot: m.Slot, Ballot: m.Ballot}, out)
 }
 
+// onAccepted counts acceptances. A value is chosen once a majority has accepted it in one ballot.
 func (n *Node) onAccepted(from protocols.NodeID, m Accepted, out *protocols.Effects) {
 	proposal := &n.Proposal
 	if m.Slot != proposal.Slot || m.Ballot != proposal.Ballot {
@@ -79,6 +84,7 @@ func (n *Node) onAccepted(from protocols.NodeID, m Accepted, out *protocols.Effe
 	}
 }
 
+// learn records a chosen value. If this node was proposing in that slot, it goes on to the next.
 func (n *Node) learn(m Chosen, out *protocols.Effects) {
 	if _, known := n.Learned[m.Slot]; known {
 		return
@@ -93,6 +99,7 @@ func (n *Node) learn(m Chosen, out *protocols.Effects) {
 
 func (n *Node) majority() int { return len(n.Nodes)/2 + 1 }
 
+// store writes the acceptor's state to disk. The reply waits for that write in send.
 func (n *Node) store(slot int, acceptor Acceptor, out *protocols.Effects) {
 	acceptor.Slot = slot
 	n.Acceptors[slot] = acceptor

@@ -5,10 +5,10 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Protocol returns Paxos. If keepsPromise is set, an acceptor does not raise its promise when it accepts.
-func Protocol(name string, keepsPromise bool) protocols.Protocol {
+// Protocol returns the description of the protocol that the simulator and the model checker run.
+func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:  name,
+		Name:  "simplepaxos",
 		Links: protocols.Datagram,
 		Types: protocols.Types{
 			"simplepaxos.Node":     (*Node)(nil),
@@ -26,7 +26,7 @@ func Protocol(name string, keepsPromise bool) protocols.Protocol {
 		New: func(c protocols.Config) (protocols.Node, error) {
 			read := c.ReadParameters(nil)
 			return read.Result(&Node{
-				Self: c.Self, Nodes: c.Nodes, Tick: c.Tick, KeepsPromise: keepsPromise,
+				Self: c.Self, Nodes: c.Nodes, Tick: c.Tick,
 				Acceptors: map[int]Acceptor{}, Learned: map[int][]Request{}, Sessions: kv.SessionsFromConfig(read),
 			})
 		},
