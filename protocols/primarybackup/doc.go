@@ -15,6 +15,15 @@
 // (async, none) or on the disks of all nodes that the primary waits for (sync). A backup that
 // receives a write forwards it, and replies when it has applied the entry.
 //
+//	client.go       submitWrite, propose        a write reaches the primary, which appends it
+//	replication.go  shipEntries, Append.handle  the primary ships it, and a backup appends it
+//	                acknowledge, Ack.handle     the backup has it on disk
+//	                advanceCommit               it is committed
+//	                applyCommitted              each node applies it, and one replies
+//	takeover.go     onPrimarySilent, claimTerm  a backup takes over
+//	                adoptTerm                   a node hears of a higher term
+//	replication.go  Follow.handle, Sync.handle  it gets the new primary's log
+//
 // The parameters select the mode:
 //
 //	replication  async: answer first, ship afterwards. sync: ship first.

@@ -13,6 +13,16 @@
 //	store   for a write, creates a new version and sends it to the owners, until W
 //	        have it on disk.
 //
+// These functions take the steps:
+//
+//	coordinator.go             message            replica.go
+//	startOperation, fetchAll   ── Fetch ──────▶   Fetch.handle
+//	onFetchReply               ◀─ FetchReply ──   Fetch.handle
+//	startWrite, storeAll       ── Store ──────▶   onStore
+//	onStoreReply               ◀─ StoreReply ──   acknowledge
+//
+// The preference list is in ring.go, and a read ends in continueRead.
+//
 // With conflicts=lww a write needs no fetch. The coordinator retransmits to silent owners every
 // tick. After handoff_after ticks it asks a fallback node to store a hint, which that node delivers
 // when the owner is back. After timeout ticks the request fails. If the coordinator has only
@@ -22,9 +32,9 @@
 // Under load a coordinator limits the bytes of its operations, and retransmits only what has had time to
 // cross its link. Further requests wait, and are refused (busy) if the overload lasts.
 //
-// Three things make replicas converge: hints; read repair, in which a reader sends what
-// it found to owners that lack it; and anti-entropy, in which owners compare Merkle
-// trees, pair by pair, and exchange what differs.
+// Three things make replicas converge: hints (sendHints, onHandoffTimer); read repair (readRepair),
+// in which a reader sends what it found to owners that lack it; and anti-entropy (anti_entropy.go),
+// in which owners compare Merkle trees, pair by pair, and exchange what differs.
 //
 // # Which version wins (conflicts)
 //
