@@ -291,7 +291,7 @@ func checkManyTimes(t *testing.T, property func(*rapid.T)) {
 // counterexample to be a violation by itself, to be part of the history, and to contain the
 // offending operation.
 func TestCheckAgainstBruteForce(t *testing.T) {
-	for _, model := range []Model{mustModel("cas"), KV(), mustModel("register")} { // the others: object_test.go
+	for _, model := range []Model{mustModel("cas"), KV(), mustModel("register")} {
 		t.Run(model.Name, func(t *testing.T) {
 			seen := map[verdict.Status]int{}
 			checkManyTimes(t, func(t *rapid.T) {
