@@ -16,40 +16,41 @@ var (
 // burstMax is the most chosen values or requests that a node sends in answer to one message.
 const burstMax = 16
 
-// Proposal is the proposer's current attempt. Slot is 0 if there is none.
+// Proposal is the proposer's current attempt.
 type Proposal struct {
-	Slot     int
-	Ballot   protocols.Ballot
-	Value    []Request
-	Highest  protocols.Ballot // The highest accepted ballot among the promises.
-	Promises map[protocols.NodeID]bool
-	Accepts  map[protocols.NodeID]bool
+	Slot     int                       // The position in the log, or 0 if there is no attempt.
+	Ballot   protocols.Ballot          // The paper's proposal number.
+	Value    []Request                 // The waiting requests, unless a promise reports a value.
+	Highest  protocols.Ballot          // The highest accepted ballot among the promises.
+	Promises map[protocols.NodeID]bool // The acceptors that have promised.
+	Accepts  map[protocols.NodeID]bool // The acceptors that have accepted.
 }
 
 // Node is a proposer, an acceptor and a learner.
 type Node struct {
-	Self  protocols.NodeID
-	Nodes []protocols.NodeID
-	Tick  time.Duration
+	Self  protocols.NodeID   // This node.
+	Nodes []protocols.NodeID // All nodes; each is an acceptor.
+	Tick  time.Duration      // The unit of the timers.
 
-	// The proposer. Round is the highest round that it has used or seen.
-	Round    uint64
-	Waiting  []Request
-	Proposal Proposal
+	// The proposer.
+	Round    uint64    // The highest round that it has used or seen.
+	Waiting  []Request // The requests that are not yet executed.
+	Proposal Proposal  // Its current attempt.
 
 	// The acceptor, by slot.
 	Acceptors map[int]Acceptor
 
 	// The learner.
-	Learned  map[int][]Request
-	Applied  int    // Slots.
-	Executed uint64 // Requests.
-	Sessions kv.Sessions
-	Halted   bool
+	Learned  map[int][]Request // The chosen values, by slot.
+	Applied  int               // The number of executed slots.
+	Executed uint64            // The number of executed requests.
+	Sessions kv.Sessions       // The state machine, which executes each request once.
+	Halted   bool              // Whether the disk was lost or damaged.
 
-	// Written and Synced count the writes that were started and finished. Outbox waits for the disk.
-	Written, Synced uint64
-	Outbox          []Held
+	// The disk.
+	Written uint64 // The number of writes that were started.
+	Synced  uint64 // The number of writes that are durable.
+	Outbox  []Held // The messages that wait for the disk.
 }
 
 // StateMachine implements protocols.Replica.
