@@ -13,14 +13,8 @@ import (
 // Precommitted, so no state is adjacent to both decisions (Skeen, "Nonblocking Commit Protocols",
 // 1981).
 
-// participant returns this node wrapped in txnmanager.Participant. That type implements what a
-// participant does until it votes, which is the same in three-phase commit and Paxos Commit.
-func (n *Node) participant() txnmanager.Participant[Process] {
-	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
-}
-
 // onCanCommit handles the coordinator's request for this participant's vote. It executes the
-// participant's commands of the transaction, unless that has been done, and votes.
+// participant's commands of the transaction, unless that has been done. Execute then calls Vote or Refuse.
 func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
 	request := txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark, AboveWatermark: m.AboveWatermark}
 	p := n.participant().Join(from, txnmanager.TaskVote, request, m.Executed, out)
@@ -36,48 +30,15 @@ func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Ef
 	n.participant().Execute(m.Request, out)
 }
 
-// Resume executes a request that has waited for locks. It implements txnmanager.Protocol.
-func (n *Node) Resume(r resource.Request, out *protocols.Effects) { n.participant().Execute(r, out) }
-
-// RepeatVote sends this participant's YES vote on a transaction again, if it has voted and has not
-// yet precommitted, preaborted or decided. p is the participant's state for that transaction.
-// RepeatVote implements txnmanager.Voter.
-func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
-	if p.State == Waiting {
-		n.SendWhenDurable(&p.Outbox, p.Transaction.Coordinator(), n.yesMessage(p.Transaction), out)
-	}
-}
-
 // Vote casts this participant's vote on a transaction whose commands it has executed successfully.
 // p is the node's state for that transaction, and answer holds the commands' results. The vote is
 // YES, or read-only if the participant has only read. The method implements txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
-	switch {
-	case answer.Vote == resource.Yes:
+	if answer.Vote == resource.Yes {
 		n.voteYes(p, false, out)
-	case slices.Contains(p.Cohort, n.Self):
-		// A read-only coordinator releases its locks like any read-only participant, but still
-		// votes YES as a member of the cohort.
-		txnmanager.NoteVote(p.Transaction, resource.ReadOnly, out)
-		n.Store.Release(p.Transaction)
-		n.voteYes(p, true, out)
-	default:
-		n.participant().FinishReadOnly(p.Task, answer, out)
+	} else {
+		n.voteReadOnly(p, answer, out)
 	}
-}
-
-// Refuse aborts the transaction with the given ID at this participant, without a log record, and
-// votes NO. The argument `answer` holds the reason. The argument `task` says what the coordinator
-// asked for: a one-phase commit, execution only, or a vote. Refuse implements txnmanager.Voter.
-func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
-	if n.Processes.Find(id) != nil {
-		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
-		if task == txnmanager.TaskVote {
-			txnmanager.NoteVote(id, resource.No, out)
-		}
-		n.Store.Resolve(id, resource.Abort)
-	}
-	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // voteYes writes this node's YES vote on p's transaction to disk, and sends it once it is durable.
@@ -99,15 +60,18 @@ func (n *Node) voteYes(p *Process, noWrites bool, out *protocols.Effects) {
 	n.SendWhenDurable(&p.Outbox, id.Coordinator(), n.yesMessage(id), out)
 }
 
-// yesMessage returns this node's YES vote on a transaction, with the results of its commands.
-func (n *Node) yesMessage(id resource.ID) Vote {
-	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
-}
-
-// ResetTimeout restarts the time for which a participant waits for the transaction's coordinator,
-// or for a node that has taken over. It implements txnmanager.Voter.
-func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
-	n.ResetLeaderTimeout(&p.ParticipantState, p.Cohort, n.Settings.Timing, out)
+// Refuse aborts the transaction with the given ID at this participant, without a log record, and
+// votes NO. The argument `answer` holds the reason. The argument `task` says what the coordinator
+// asked for: a one-phase commit, execution only, or a vote. Refuse implements txnmanager.Voter.
+func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
+	if n.Processes.Find(id) != nil {
+		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
+		if task == txnmanager.TaskVote {
+			txnmanager.NoteVote(id, resource.No, out)
+		}
+		n.Store.Resolve(id, resource.Abort)
+	}
+	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // onPreCommit moves the participant to Precommitted, if the sender's ballot is current.
@@ -139,30 +103,35 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	case p.State.IsDecided():
 		n.SendWhenDurable(&p.Outbox, from, Report{Transaction: id, Ballot: ballot, State: p.State}, out)
 		return
-	case n.Settings.Termination == terminationSimple && p.Recovered:
-		return // A recovered process counts as failed, and waits for the decision.
+	case n.countsAsFailed(p):
+		return
 	}
 	isNew := n.shouldPredecide(p, ballot, target, up)
 	if isNew || n.Settings.Termination == terminationSimple { // A leader that hears no quorum must not hold up the others.
 		n.ResetTimeout(p, out)
 	}
 	if isNew {
-		protocols.Assert(ballot >= p.LastElected, "a process obeys no leader below the ballot that it has joined")
-		p.LastElected = ballot
-		p.LastAttempt = ballot
-		p.State = target
-		if up != nil {
-			p.Up = up
-		}
-		reason := reasonPrecommit
-		if target == Preaborted {
-			reason = reasonPreabort
-		}
-		n.Force(&p.Outbox, id, p.stateRecord(), reason, out)
+		n.forceState(p, ballot, target, up, out)
 	}
 	if p.State == target {
 		n.SendWhenDurable(&p.Outbox, from, Ack{Transaction: id, Ballot: ballot, State: target}, out)
 	}
+}
+
+// forceState moves p to Precommitted or Preaborted in the given ballot, and starts to write that to disk.
+func (n *Node) forceState(p *Process, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
+	protocols.Assert(ballot >= p.LastElected, "a process obeys no leader below the ballot that it has joined")
+	p.LastElected = ballot
+	p.LastAttempt = ballot
+	p.State = target
+	if up != nil {
+		p.Up = up
+	}
+	reason := reasonPrecommit
+	if target == Preaborted {
+		reason = reasonPreabort
+	}
+	n.Force(&p.Outbox, p.Transaction, p.stateRecord(), reason, out)
 }
 
 // shouldPredecide reports whether participant p must write a new state to disk when a coordinator
@@ -180,11 +149,6 @@ func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []pro
 		return p.State == Waiting
 	}
 	return p.State == Waiting || !slices.Equal(p.Up, up)
-}
-
-// stateRecord returns the log record of the participant's current state.
-func (p *Process) stateRecord() StateChange {
-	return StateChange{Transaction: p.Transaction, State: p.State, LastElected: p.LastElected, LastAttempt: p.LastAttempt, Up: p.Up}
 }
 
 // onDoCommit commits the transaction at this node.
@@ -255,4 +219,29 @@ func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 	n.Store.Resolve(id, decision)
 	n.NoteOutcome(id, decision, out)
 	n.announce(id, decision, out)
+}
+
+// yesMessage returns this node's YES vote on a transaction, with the results of its commands.
+func (n *Node) yesMessage(id resource.ID) Vote {
+	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
+}
+
+// stateRecord returns the log record of the participant's current state.
+func (p *Process) stateRecord() StateChange {
+	return StateChange{Transaction: p.Transaction, State: p.State, LastElected: p.LastElected, LastAttempt: p.LastAttempt, Up: p.Up}
+}
+
+// ResetTimeout restarts the time for which a participant waits for the transaction's coordinator,
+// or for a node that has taken over. It implements txnmanager.Voter.
+func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
+	n.ResetLeaderTimeout(&p.ParticipantState, p.Cohort, n.Settings.Timing, out)
+}
+
+// Resume executes a request that has waited for locks. It implements txnmanager.Protocol.
+func (n *Node) Resume(r resource.Request, out *protocols.Effects) { n.participant().Execute(r, out) }
+
+// participant returns this node wrapped in txnmanager.Participant. That type implements what a
+// participant does until it votes, which is the same in three-phase commit and Paxos Commit.
+func (n *Node) participant() txnmanager.Participant[Process] {
+	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
