@@ -203,17 +203,17 @@ func runWithFaults(t *testing.T, protocol string, seed uint64, plant func(*twopc
 }
 
 func TestBackupsAreConsistentUnderFaults(t *testing.T) {
-	for _, s := range commitProtocols {
+	for _, protocol := range commitProtocols {
 		completed, transfers := 0, 0
 		for seed := range uint64(effort.Of(3, 6, 300)) {
-			r := runWithFaults(t, s.protocol, seed, nil)
+			r := runWithFaults(t, protocol, seed, nil)
 			if r.violation != nil {
-				t.Errorf("%s, seed %d: %v", s.protocol, seed, r.violation)
+				t.Errorf("%s, seed %d: %v", protocol, seed, r.violation)
 			}
 			completed += r.completed
 			transfers += r.transfers
 		}
-		if t.Logf("%s: %d backups and %d transfers", s.protocol, completed, transfers); completed < 10 || transfers < 10 {
+		if t.Logf("%s: %d backups and %d transfers", protocol, completed, transfers); completed < 10 || transfers < 10 {
 			t.Error("that shows too little")
 		}
 	}
@@ -234,10 +234,10 @@ func TestInconsistentBackupsAreFound(t *testing.T) {
 
 // Backups follow each other without a pause, and the writers contend for few keys.
 func TestBackupsAndTransfersDoNotStarveEachOther(t *testing.T) {
-	for _, s := range commitProtocols {
-		r := newBackupRun(t, s.protocol, 1, network.Conditions{Delay: network.UniformDelay(time.Millisecond, 4*time.Millisecond)})
+	for _, protocol := range commitProtocols {
+		r := newBackupRun(t, protocol, 1, network.Conditions{Delay: network.UniformDelay(time.Millisecond, 4*time.Millisecond)})
 		r.runFor(t, 2*time.Second)
-		t.Logf("%s: %d backups, %d failed marks and %d transfers", s.protocol, r.completed, r.failed, r.transfers)
+		t.Logf("%s: %d backups, %d failed marks and %d transfers", protocol, r.completed, r.failed, r.transfers)
 		if r.completed < 10 || r.failed > r.completed/10 || r.transfers < 2*r.completed {
 			t.Error("one side starves")
 		}

@@ -73,9 +73,9 @@ func TestPaxosCommitDoesNotFloodThinLinks(t *testing.T) {
 
 // On real machines the clocks count from the boot, so they may differ by days.
 func TestNoCoordinatorStarves(t *testing.T) {
-	for _, s := range commitProtocols {
+	for _, protocol := range commitProtocols {
 		served := map[string]int{}
-		for _, op := range play(t, s.protocol, `parameters: {ranges: "h,p"}
+		for _, op := range play(t, protocol, `parameters: {ranges: "h,p"}
 cluster: {nodes: 3, tick: 100ms, disk: {latency: 10ms}, clocks: {n2: {skew: 1h}, n3: {skew: -1h}}}
 clients: [{name: a, at: n1, count: 6}, {name: b, at: n2, count: 6}, {name: c, at: n3, count: 6}]
 initial: {a: 10000, i: 10000, z: 10000}
@@ -87,7 +87,7 @@ until: 6s
 			}
 		}
 		if 3*min(served["n1"], served["n2"], served["n3"]) <= max(served["n1"], served["n2"], served["n3"]) {
-			t.Errorf("%s: the nodes complete %v transfers", s.protocol, served)
+			t.Errorf("%s: the nodes complete %v transfers", protocol, served)
 		}
 	}
 }
@@ -101,7 +101,7 @@ clients: [{at: n1, timeout: 5s, count: 60}]
 workload: {random: {from: 1s, until: 3s, rate: 3/s, keys: 2000, size: 1000, mix: {write: 1}}}
 until: 5s
 `, 1)
-	if completed := serviceIn(operations, 0, 5*time.Second).completed; completed < offered*8/10 {
+	if completed := completedIn(operations, 0, 5*time.Second); completed < offered*8/10 {
 		t.Errorf("%d of about %d writes succeed", completed, offered)
 	}
 }

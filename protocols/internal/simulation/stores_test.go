@@ -16,7 +16,7 @@ workload:
 timeline: [{at: 21s, disk: n3, lost: true}, {at: 22s, restart: n3}, {at: 34s, crash: n2}]
 until: 37s
 `
-	if serviceIn(play(t, "quorumstore", scenario, 1), 35*time.Second, 37*time.Second).completed == 0 {
+	if completedIn(play(t, "quorumstore", scenario, 1), 35*time.Second, 37*time.Second) == 0 {
 		t.Error("the read fails")
 	}
 }

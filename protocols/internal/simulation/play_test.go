@@ -1,0 +1,48 @@
+package simulation
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/scenarios"
+	"quorumlab/sim/render"
+)
+
+var commitProtocols = []string{"twopc", "threepc", "paxoscommit"}
+
+// play runs a scenario, in which no property may be violated, and returns its history.
+func play(t *testing.T, protocol, text string, seed uint64) history.History {
+	t.Helper()
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	text = "name: test\nprotocol: " + protocol + "\nliveness: {within: 30s}\n" + text
+	scenario, err := lab.Parse("test.yaml", strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: seed, SkipHash: true, SkipEvents: true, MaxSearchSteps: 1000})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range report.Verdicts {
+		if v.Fails() {
+			t.Errorf("seed %d: %s\n%s", seed, render.English(v.Line()), text)
+		}
+	}
+	return report.Runs[0].History
+}
+
+// completedIn counts the operations that have succeeded between two times.
+func completedIn(operations history.History, from, until time.Duration) (count int) {
+	for i := range operations {
+		if op := &operations[i]; measure.IsServed(op) && int64(from) <= op.Return && op.Return < int64(until) {
+			count++
+		}
+	}
+	return count
+}
