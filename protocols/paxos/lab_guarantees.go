@@ -13,7 +13,7 @@ func sweepValues() map[string]string {
 		"reads":           "index index index index lease lease lease lease log local",
 		"lease":           "1 2 5 10",
 		"drift":           "0% 1% 30% 30%",
-		"electionTimeout": "1 2 3 3 5",
+		"electionTimeout": "1 1 2 2 3 3 3 3 5 5 10",
 		"prevote":         "on off",
 		"backoff":         "on on on on on on on off",
 		"proposers":       "leader leader leader leader leader leader leader all",

@@ -12,7 +12,7 @@ func sweepValues() map[string]string {
 	return map[string]string{
 		"reads":           "index index index index lease lease lease local",
 		"drift":           "0% 1% 30% 30%",
-		"electionTimeout": "2 3 3 5",
+		"electionTimeout": "2 2 3 3 3 3 5 5 10",
 		"prevote":         "on off",
 		"membership":      "joint single",
 		"batch":           "1 2 3 64 64",

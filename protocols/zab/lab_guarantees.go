@@ -14,7 +14,7 @@ func sweepValues() map[string]string {
 	return map[string]string{
 		"reads":          "sync sync sync sync sync sync sync local",
 		"syncLimit":      "2 2 2 3 3 5 5 20",
-		"initLimit":      "4 5 10",
+		"initLimit":      "4 5 10 40 200 60000",
 		"finalizeWait":   "tick 0s 2ms 10ms 10ms",
 		"counterMax":     "8 5 25 4294967295 4294967295 4294967295 4294967295",
 		"snapCount":      "0 1 2 3 8 20 10000",
