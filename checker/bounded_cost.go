@@ -207,11 +207,11 @@ func BoundedCost() MonitorDefinition {
 			}
 			setup := run.Setup
 			m := &costMonitor{
-				setup: setup, state: run.State, faults: run.Faults, timeout: run.failureTimeout(), nodes: make([]nodeCost, setup.Servers()),
+				setup: setup, state: run.State, faults: run.Faults, timeout: run.FailureTimeout(), nodes: make([]nodeCost, setup.Servers()),
 				fields: map[reflect.Type][]measuredField{}, result: Verdict{Property: property.BoundedCost, Status: verdict.Holds},
 			}
 			m.isTooShort = run.Until < m.timeNeeded()
-			m.toleratesHungDisks = guaranteesOf(setup, nil).ToleratesGrayFailures
+			m.toleratesHungDisks = GuaranteesOf(setup, nil).ToleratesGrayFailures
 			m.lengthsMax, m.logs = make([]map[string]int, len(m.nodes)), map[string]bool{}
 			for i := range m.nodes {
 				m.allowLengths(protocols.NodeID(i+1), nil)
@@ -228,7 +228,7 @@ func (m *costMonitor) timeNeeded() time.Duration {
 
 // allowLengths raises a server's limits on lengths to those that follow from the given parameters of its own.
 func (m *costMonitor) allowLengths(id protocols.NodeID, own map[string]string) {
-	lengths, guarantees := map[string]int{}, guaranteesOf(m.setup, own)
+	lengths, guarantees := map[string]int{}, GuaranteesOf(m.setup, own)
 	for name := range guarantees.LengthsMax {
 		m.logs[name] = true
 	}
@@ -240,16 +240,16 @@ func (m *costMonitor) allowLengths(id protocols.NodeID, own map[string]string) {
 	m.lengthsMax[id-1] = lengths
 }
 
-// guaranteesOf returns what the protocol promises of a server that has the given parameters of its own.
-func guaranteesOf(setup *sim.Setup, own map[string]string) protocols.Guarantees {
+// GuaranteesOf returns what the protocol promises of a server that has the given parameters of its own.
+func GuaranteesOf(setup *sim.Setup, own map[string]string) protocols.Guarantees {
 	if setup.Protocol.Lab.Guarantees == nil {
 		return protocols.Guarantees{}
 	}
-	return setup.Protocol.Lab.Guarantees(serverConfig(setup, own))
+	return setup.Protocol.Lab.Guarantees(ServerConfig(setup, own))
 }
 
-// serverConfig returns the configuration of the first server, if it has the given parameters of its own.
-func serverConfig(setup *sim.Setup, own map[string]string) protocols.Config {
+// ServerConfig returns the configuration of the first server, if it has the given parameters of its own.
+func ServerConfig(setup *sim.Setup, own map[string]string) protocols.Config {
 	config := protocols.Config{Self: 1, Tick: setup.Tick, Members: setup.Members, Parameters: setup.ParametersWith(own)}
 	for id := range protocols.NodeID(len(setup.Names)) {
 		config.Nodes = append(config.Nodes, id+1)
@@ -267,7 +267,7 @@ func (m *costMonitor) CheckStep(view invariant.View, step *sim.Step) {
 	}
 	if step.Node != 0 && int(step.Node) <= len(m.nodes) {
 		n := &m.nodes[step.Node-1]
-		m.events += countWork(step, len(m.nodes))
+		m.events += CountWork(step, len(m.nodes))
 		if boot, starts := step.Event.(protocols.Recovered); starts {
 			n.restart(boot.Disk, step.Time)
 		}
@@ -295,7 +295,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	m.measure(n, reflect.ValueOf(view.Node(id)))
 	disk := view.Durable(id)
 	n.record(diskLogGauge, min(len(disk.Log), int(disk.NextIndex()-min(n.firstKept, disk.NextIndex()))))
-	n.record(messagesGauge, n.sent-messagesPerEvent*m.events*(len(m.nodes)-1))
+	n.record(messagesGauge, n.sent-MessagesPerEvent*m.events*(len(m.nodes)-1))
 	n.sent = 0
 	if step.Time-n.appliedAt > m.timeout {
 		n.stalledSamples++
@@ -342,7 +342,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		g.endPeriod(step.Time, n.events > 0)
 		g.isAboveLimit = g.floor-m.spareLength() > m.lengthsMax[id-1][g.name]
 		if isLog && g.isAboveLimit && !isNeeded && g.overall.isGrowing(g.floor) {
-			m.doubt = i18n.New("check.bounded-cost.unneeded", "Node", m.setup.Name(id), "Field", g.name, "Time", roundTime(step.Time))
+			m.doubt = i18n.New("check.bounded-cost.unneeded", "Node", m.setup.Name(id), "Field", g.name, "Time", RoundTime(step.Time))
 		}
 		if isLog && (n.periodsOfGrace > 0 || !canCompactLog || wasDisturbed) {
 			g.excusedLength = g.floor
@@ -356,7 +356,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 			m.result.Status, m.result.Step = verdict.Violated, step.Number
 			m.result.Exercised++
 			m.result.Detail = i18n.New(messageID, "Node", m.setup.Name(id), "Field", g.name, "Timeout", m.timeout,
-				"Before", g.unexcused.first, "From", roundTime(g.unexcused.firstAt), "After", g.floor, "To", roundTime(step.Time))
+				"Before", g.unexcused.first, "From", RoundTime(g.unexcused.firstAt), "After", g.floor, "To", RoundTime(step.Time))
 		}
 	}
 }
@@ -365,14 +365,14 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 // quorum can tell it what has become of that. It also holds what follows a snapshot, for as long as degraded
 // links take to transfer that. A shard's log is its own.
 func (m *costMonitor) canCompactLog(state *Recording, id protocols.NodeID, now time.Duration) bool {
-	return m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.healthyCore(now).nodes, id)
+	return m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.HealthyCore(now).Nodes, id)
 }
 
 // mayAnyNeedLog reports whether the given node, or a running one that it reaches, has not got beyond the end of its previous period.
 func (m *costMonitor) mayAnyNeedLog(state *Recording, id protocols.NodeID) bool {
 	for i := range m.nodes {
 		other := protocols.NodeID(i + 1)
-		isReached := other == id || state.isRunning(other) && state.areConnected(id, other)
+		isReached := other == id || state.IsRunning(other) && state.AreConnected(id, other)
 		if isReached && m.nodes[i].applied <= m.nodes[id-1].newestAtPeriodEnd {
 			return true
 		}
@@ -384,7 +384,7 @@ func (m *costMonitor) mayAnyNeedLog(state *Recording, id protocols.NodeID) bool 
 // a whole period, or has applied nothing in it. It may be fetching a large snapshot, after which it needs the log.
 func (m *costMonitor) isAnyCatchingUp(state *Recording, n *nodeCost, now time.Duration) bool {
 	var newest uint64
-	healthy := state.healthyCore(now).nodes
+	healthy := state.HealthyCore(now).Nodes
 	for _, id := range healthy {
 		newest = max(newest, m.nodes[id-1].applied)
 	}
@@ -411,7 +411,7 @@ func (m *costMonitor) leaks(id protocols.NodeID, g *gauge, isHeldForRetries bool
 		return false
 	}
 	if g.name == messagesGauge { // The load varies, so a small rise may be chance.
-		return g.floor > 2*g.unexcused.first && g.floor > idleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
+		return g.floor > 2*g.unexcused.first && g.floor > IdleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
 	}
 	spare := m.spareLength()
 	if isHeldForRetries { // Each attempt holds the entries of less than one period.

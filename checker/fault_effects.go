@@ -33,10 +33,10 @@ func (r *Recording) whyFaultsProveNothing() i18n.Message {
 	for i := range r.Faults {
 		f := &r.Faults[i]
 		if f.Kind == sim.FaultPartition && len(f.Groups) > 1 && r.isCrossedBothWays(f) {
-			return i18n.New("check.work.crossed", "Groups", f.FormatGroups(), "From", roundTime(f.From))
+			return i18n.New("check.work.crossed", "Groups", f.FormatGroups(), "From", RoundTime(f.From))
 		}
 		if served := r.servedWithin(f.From, r.allStoppedUntil(f.From)); len(served) > 0 {
-			return i18n.New("check.work.served-while-down", "Number", len(served), "From", roundTime(f.From))
+			return i18n.New("check.work.served-while-down", "Number", len(served), "From", RoundTime(f.From))
 		}
 	}
 	if r.DrawsCrashes && !slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Kind == sim.FaultCrash }) {
@@ -52,7 +52,7 @@ func (f *FaultSpan) needsTime() bool { return f.Kind != sim.FaultCrash && f.To >
 func (r *Recording) DescribeLateFaults() (late []i18n.Message) {
 	for i := range r.Faults {
 		if f := &r.Faults[i]; f.needsTime() && r.InjectedAt[f.From] >= f.To {
-			late = append(late, i18n.New("cluster.skipped.late", "Fault", string(f.Kind), "From", roundTime(f.From)))
+			late = append(late, i18n.New("cluster.skipped.late", "Fault", string(f.Kind), "From", RoundTime(f.From)))
 		}
 	}
 	return late

@@ -72,6 +72,23 @@ type target struct {
 	cut   string
 }
 
+// HasAny reports whether there has been any fault.
+func (t *FaultTracker) HasAny() bool { return len(t.spans) > 0 }
+
+// ChangedAt returns the last time at which a fault began or ended.
+func (t *FaultTracker) ChangedAt() time.Duration { return t.changedAt }
+
+// EditOf returns the edit of its configuration that a node has read at its start.
+func (t *FaultTracker) EditOf(node protocols.NodeID) sim.Edit { return t.edits[node] }
+
+// NormalLink returns the settings that a link had before any fault.
+func (t *FaultTracker) NormalLink(from, to protocols.NodeID) network.Conditions {
+	return t.normal(from, to)
+}
+
+// FaultyMTUs returns what Health.FaultyMTUs holds. The caller must not change it.
+func (t *FaultTracker) FaultyMTUs() map[network.Pair]uint64 { return t.faultyMTUs }
+
 // HasAffectedServers reports whether there has been any fault but crashes of applications, which have the
 // IDs above the given number of servers.
 func (t *FaultTracker) HasAffectedServers(servers int) bool {
@@ -148,7 +165,7 @@ func (t *FaultTracker) observeSlowFsyncs(step *sim.Step) {
 		node = step.Choice.Node
 	}
 	if slices.Contains(t.slowFsyncs, node) {
-		t.slowFsyncs = selectNodes(t.slowFsyncs, func(id protocols.NodeID) bool { return id != node })
+		t.slowFsyncs = SelectNodes(t.slowFsyncs, func(id protocols.NodeID) bool { return id != node })
 		t.changedAt = step.Time
 	}
 }
@@ -181,22 +198,22 @@ func (l *DiskLoss) isOvercome(at time.Duration) bool { return l.isNoticed && l.R
 
 // observeNote handles a node's report that it has halted itself. The node counts as crashed until
 // it is restarted, because a real process would have exited. That is no excuse: a halt violates
-// liveness unless explainsHalt finds a cause.
+// liveness unless ExplainsHalt finds a cause.
 func (t *FaultTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Halted {
 		t.begin(sim.FaultCrash, target{fault: sim.CrashNode, node: step.Node}, step.Time)
 	}
 }
 
-// explainsHalt reports whether an injected fault may force a node to halt: its disk still lacks data, its configuration
+// ExplainsHalt reports whether an injected fault may force a node to halt: its disk still lacks data, its configuration
 // may contradict that of the cluster, or a rollback has made the logs diverge.
-func (t *FaultTracker) explainsHalt(node protocols.NodeID, at time.Duration, protocol *protocols.Protocol) bool {
+func (t *FaultTracker) ExplainsHalt(node protocols.NodeID, at time.Duration, protocol *protocols.Protocol) bool {
 	edit := t.edits[node]
 	mayBeWrong := func(p protocols.Parameter) bool {
 		return edit.Parameters[p.Name] != "" && (p.Fixed || p.WrongValues != nil)
 	}
 	isEdited := edit.Tick != 0 || edit.Peers != nil || slices.ContainsFunc(protocol.Parameters, mayBeWrong)
-	lacksData := slices.ContainsFunc(t.diskLossesAt(at), func(l DiskLoss) bool { return l.Node == node && !l.isOvercome(at) })
+	lacksData := slices.ContainsFunc(t.DiskLossesAt(at), func(l DiskLoss) bool { return l.Node == node && !l.isOvercome(at) })
 	return isEdited || lacksData || t.hasUnnoticedRollback
 }
 
@@ -265,8 +282,8 @@ func (t *FaultTracker) addDiskLoss(node protocols.NodeID, now time.Duration) {
 	t.diskLosses = append(t.diskLosses, DiskLoss{Node: node, RepairedAt: sim.Forever, at: now, supersededAt: sim.Forever})
 }
 
-// diskLossesAt returns the latest loss of each disk at the given time.
-func (t *FaultTracker) diskLossesAt(at time.Duration) []DiskLoss {
+// DiskLossesAt returns the latest loss of each disk at the given time.
+func (t *FaultTracker) DiskLossesAt(at time.Duration) []DiskLoss {
 	return slices.DeleteFunc(slices.Concat(t.earlierLosses, t.diskLosses), func(l DiskLoss) bool { return at < l.at || at >= l.supersededAt })
 }
 

@@ -68,7 +68,7 @@ func (c *runChecker) checkFinalReads() {
 	views := c.finalViews()
 	hasAnswered := func(view finalView) bool { return view.failed == nil && len(view.reads) > 0 }
 	mayRefuse := c.expect.Properties[property.Liveness] == expect.Any || c.expect.Liveness == 0 && slices.ContainsFunc(views, hasAnswered)
-	mayRefuse = mayRefuse || c.run.healthyCore(c.run.Duration).lacksShards
+	mayRefuse = mayRefuse || c.run.HealthyCore(c.run.Duration).LacksShards
 	for _, view := range views {
 		all = append(all, c.checkFinalView(view, writes, mayRefuse))
 	}
@@ -96,7 +96,7 @@ func (r *Recording) nodesThatOweFinalReads() []protocols.NodeID {
 	if r.IsForeign {
 		repaired.Health.DiskLosses = nil
 	}
-	return slices.DeleteFunc(slices.Clone(repaired.healthyCore(r.Duration).nodes), func(id protocols.NodeID) bool {
+	return slices.DeleteFunc(slices.Clone(repaired.HealthyCore(r.Duration).Nodes), func(id protocols.NodeID) bool {
 		return slices.ContainsFunc(r.Membership.Possible, func(voters []protocols.NodeID) bool { return !slices.Contains(voters, id) })
 	})
 }
@@ -204,13 +204,13 @@ func (c *runChecker) checkFinalView(view finalView, writes []acknowledgedWrite, 
 		first, last := lost[0], lost[len(lost)-1]
 		v.Status, v.Operation = verdict.Violated, view.reads[last.key].ID
 		v.Detail = i18n.New("check.final-reads.lost", "Node", view.node, "Lost", len(lost), "Total", len(writes), "Key", last.key, "Value", last.value,
-			"Client", last.op.Client, "From", roundTime(time.Duration(first.op.Return)), "To", roundTime(time.Duration(last.op.Return)))
+			"Client", last.op.Client, "From", RoundTime(time.Duration(first.op.Return)), "To", RoundTime(time.Duration(last.op.Return)))
 	case view.failed != nil && c.run.Health.LinksDegraded:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.liveness.links-degraded")
 	case view.failed != nil:
 		v.Status = verdict.Unknown
 		v.Detail = i18n.New("check.final-reads.unanswered", "Node", view.node, "Error", view.failed.Error,
-			"For", roundTime(time.Duration(view.failed.Return-view.failed.Invoke)))
+			"For", RoundTime(time.Duration(view.failed.Return-view.failed.Invoke)))
 		if !mayRefuse && !(c.run.Real && view.failed.Error == measure.ClientStarting) {
 			v.Status, v.Operation = verdict.Violated, view.failed.ID
 		}

@@ -49,7 +49,7 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 func (c *runChecker) whyReplicasMayLag(replicas []protocols.NodeID) i18n.Message {
 	from := c.run.LastFaultChange()
 	switch {
-	case c.run.World.Setup().Protocol.HasLeader() && len(c.run.healthyCore(from).nodes) == 0: // Only a leader brings replicas up to date.
+	case c.run.World.Setup().Protocol.HasLeader() && len(c.run.HealthyCore(from).Nodes) == 0: // Only a leader brings replicas up to date.
 		return i18n.New("check.liveness.no-quorum", "From", from)
 	case c.run.HasApplications && c.run.LastDelivery > max(0, c.run.Duration-c.run.SettleTime()):
 		// An application may go on retrying a request long after its client has given up.
@@ -88,8 +88,8 @@ func (c *runChecker) healthyNodes() []protocols.NodeID {
 		if !cell.Up {
 			continue
 		}
-		if c.run.IsImpaired(cell.ID) || !c.run.isConnectedToAll(cell.ID, running) {
-			return selectNodes(c.run.healthyCore(c.run.LastFaultChange()).nodes, c.run.mayVote)
+		if c.run.IsImpaired(cell.ID) || !c.run.IsConnectedToAll(cell.ID, running) {
+			return SelectNodes(c.run.HealthyCore(c.run.LastFaultChange()).Nodes, c.run.MayVote)
 		}
 		running = append(running, cell.ID)
 	}
@@ -152,7 +152,7 @@ func (c *runChecker) countLostWrites() (count int64, whyUnknown i18n.Message) {
 		case !isLost(op, writes, replicas):
 		case c.isShardDown():
 			return count, i18n.New("check.lost.shard-down")
-		case c.run.LeaderCrashed && len(c.run.healthyCore(c.run.LastFaultChange()).nodes) == 0:
+		case c.run.LeaderCrashed && len(c.run.HealthyCore(c.run.LastFaultChange()).Nodes) == 0:
 			return count, i18n.New("check.lost.no-leader") // Without a leader, nodes do not apply their logs.
 		default:
 			count++
@@ -193,7 +193,7 @@ func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.No
 	w := c.run.World
 	client := &w.Clients[op.Session-1]
 	if int(client.Place) > w.Setup().Servers() {
-		return w.Nodes[client.Place-1].Up && slices.ContainsFunc(servers, func(id protocols.NodeID) bool { return reachEachOther(w, client.Place, id) })
+		return w.Nodes[client.Place-1].Up && slices.ContainsFunc(servers, func(id protocols.NodeID) bool { return ReachEachOther(w, client.Place, id) })
 	}
 	return slices.ContainsFunc(client.Contacts, func(id protocols.NodeID) bool {
 		return slices.Contains(servers, id) && (client.Place == 0 || id == client.Place || w.Network.Reachable(client.Place, id))

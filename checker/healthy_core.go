@@ -10,22 +10,22 @@ import (
 )
 
 // This file says what is owed: which nodes must work in spite of the faults that are in effect. It reads the injected
-// faults and the protocol's declarations. liveness.go says whether that was delivered.
+// faults and the protocol's declarations. Package liveness says whether that was delivered.
 
-// core describes the part of a cluster that must work. Nothing is owed if it has no quorum.
-type core struct {
-	// quorum holds voters that are up, run at normal speed, reach each other, and suffice for the protocol. At least
+// Core describes the part of a cluster that must work. Nothing is owed if it has no quorum.
+type Core struct {
+	// Quorum holds voters that are up, run at normal speed, reach each other, and suffice for the protocol. At least
 	// one of them must serve.
-	quorum []protocols.NodeID
-	// nodes holds the healthy servers that reach every node that could lead. Each of them must serve. For example, if
+	Quorum []protocols.NodeID
+	// Nodes holds the healthy servers that reach every node that could lead. Each of them must serve. For example, if
 	// only the link between A and B is cut, either may lead and ignore the other, so only C is listed.
-	nodes []protocols.NodeID
-	// lacksShards is true if the protocol is sharded, and some of its nodes are outside the core.
-	lacksShards bool
+	Nodes []protocols.NodeID
+	// LacksShards is true if the protocol is sharded, and some of its nodes are outside the core.
+	LacksShards bool
 }
 
-// healthyCore returns the core of the cluster. Data that nodes lacked at the given time counts as lost.
-func (r *Recording) healthyCore(since time.Duration) core {
+// HealthyCore returns the core of the cluster. Data that nodes lacked at the given time counts as lost.
+func (r *Recording) HealthyCore(since time.Duration) Core {
 	setup := r.World.Setup()
 	var healthy []protocols.NodeID
 	for id := protocols.NodeID(1); int(id) <= setup.Servers(); id++ {
@@ -35,27 +35,27 @@ func (r *Recording) healthyCore(since time.Duration) core {
 	}
 	if setup.Protocol.Sharded {
 		group := r.largestGroup(r.withAllData(healthy, since))
-		return core{quorum: group, nodes: group, lacksShards: len(group) < setup.Servers()}
+		return Core{Quorum: group, Nodes: group, LacksShards: len(group) < setup.Servers()}
 	}
 	if setup.Protocol.Lab.NeedsAllToStart && !r.haveAllStarted && len(r.largestGroup(healthy)) < setup.Servers() {
-		return core{}
+		return Core{}
 	}
-	quorum := r.findQuorum(selectNodes(healthy, r.mayVote), since)
+	quorum := r.findQuorum(SelectNodes(healthy, r.MayVote), since)
 	if quorum == nil {
-		return core{}
+		return Core{}
 	}
 	if mayDrop := setup.Protocol.Lab.MayDropNonVoters; mayDrop != nil && mayDrop(setup.Parameters) {
 		members := slices.Concat(r.Membership.Latest, r.Membership.Dropped)
-		healthy = selectNodes(healthy, func(id protocols.NodeID) bool { return slices.Contains(members, id) })
+		healthy = SelectNodes(healthy, func(id protocols.NodeID) bool { return slices.Contains(members, id) })
 	}
 	isInCore := func(id protocols.NodeID) bool {
 		return r.hasOrCanGetData(id, healthy, since) && r.reachesEveryLeader(id)
 	}
-	return core{quorum: quorum, nodes: selectNodes(healthy, isInCore)}
+	return Core{Quorum: quorum, Nodes: SelectNodes(healthy, isInCore)}
 }
 
-// selectNodes returns the nodes that satisfy a condition.
-func selectNodes(nodes []protocols.NodeID, condition func(protocols.NodeID) bool) (selected []protocols.NodeID) {
+// SelectNodes returns the nodes that satisfy a condition.
+func SelectNodes(nodes []protocols.NodeID, condition func(protocols.NodeID) bool) (selected []protocols.NodeID) {
 	for _, id := range nodes {
 		if condition(id) {
 			selected = append(selected, id)
@@ -71,14 +71,14 @@ func (r *Recording) findQuorum(candidates []protocols.NodeID, since time.Duratio
 		return nil
 	}
 	for _, id := range candidates {
-		if r.isConnectedToAll(id, candidates) {
+		if r.IsConnectedToAll(id, candidates) {
 			continue
 		}
-		neighbors := selectNodes(candidates, func(peer protocols.NodeID) bool { return r.areConnected(id, peer) })
+		neighbors := SelectNodes(candidates, func(peer protocols.NodeID) bool { return r.AreConnected(id, peer) })
 		if quorum := r.findQuorum(neighbors, since); quorum != nil {
 			return quorum
 		}
-		return r.findQuorum(selectNodes(candidates, func(peer protocols.NodeID) bool { return peer != id }), since)
+		return r.findQuorum(SelectNodes(candidates, func(peer protocols.NodeID) bool { return peer != id }), since)
 	}
 	return candidates
 }
@@ -88,7 +88,7 @@ func (r *Recording) largestGroup(candidates []protocols.NodeID) (largest []proto
 	for first := 0; len(candidates)-first > len(largest); first++ {
 		var group []protocols.NodeID
 		for _, id := range candidates[first:] {
-			if r.isConnectedToAll(id, group) {
+			if r.IsConnectedToAll(id, group) {
 				group = append(group, id)
 			}
 		}
@@ -101,7 +101,7 @@ func (r *Recording) largestGroup(candidates []protocols.NodeID) (largest []proto
 
 // withAllData returns the nodes of a group that had all their data at the given time, or can get it from the others.
 func (r *Recording) withAllData(group []protocols.NodeID, at time.Duration) []protocols.NodeID {
-	intact := selectNodes(group, func(id protocols.NodeID) bool { return !r.Health.NeedsRepair(id, at) })
+	intact := SelectNodes(group, func(id protocols.NodeID) bool { return !r.Health.NeedsRepair(id, at) })
 	members := &r.Membership
 	if len(intact) < len(group) && r.canRepair(group, intact, members.Possible) && r.canRepair(group, r.withoutReplacedJoiners(intact), members.Requested) {
 		return group
@@ -114,16 +114,16 @@ func (r *Recording) hasOrCanGetData(id protocols.NodeID, healthy []protocols.Nod
 	if !r.Health.NeedsRepair(id, at) {
 		return true
 	}
-	neighbors := selectNodes(healthy, func(peer protocols.NodeID) bool { return r.areConnected(id, peer) })
+	neighbors := SelectNodes(healthy, func(peer protocols.NodeID) bool { return r.AreConnected(id, peer) })
 	return slices.Contains(r.withAllData(neighbors, at), id)
 }
 
 // reachesEveryLeader reports whether a server is connected to each node that could lead. A node whose links lose large
 // messages can lead until one is sent, so small messages must reach it.
 func (r *Recording) reachesEveryLeader(id protocols.NodeID) bool {
-	passesSmallMessages := func(a, b protocols.NodeID) bool { return reachEachOther(r.World, a, b) }
+	passesSmallMessages := func(a, b protocols.NodeID) bool { return ReachEachOther(r.World, a, b) }
 	for other := protocols.NodeID(1); int(other) <= r.World.Setup().Servers(); other++ {
-		if !r.areConnected(id, other) && r.couldLead(other, r.areConnected) || !passesSmallMessages(id, other) && r.couldLead(other, passesSmallMessages) {
+		if !r.AreConnected(id, other) && r.couldLead(other, r.AreConnected) || !passesSmallMessages(id, other) && r.couldLead(other, passesSmallMessages) {
 			return false
 		}
 	}
@@ -135,11 +135,11 @@ func (r *Recording) reachesEveryLeader(id protocols.NodeID) bool {
 func (r *Recording) couldLead(id protocols.NodeID, areLinked func(a, b protocols.NodeID) bool) bool {
 	var others []protocols.NodeID
 	for peer := protocols.NodeID(1); int(peer) <= r.World.Setup().Servers(); peer++ {
-		if !r.isRunning(peer) || !areLinked(id, peer) {
+		if !r.IsRunning(peer) || !areLinked(id, peer) {
 			others = append(others, peer)
 		}
 	}
-	return r.isRunning(id) && r.mayVote(id) && !r.canProgress(others, r.Membership.Possible)
+	return r.IsRunning(id) && r.MayVote(id) && !r.canProgress(others, r.Membership.Possible)
 }
 
 // canProgress reports whether the protocol guarantees progress if only the given nodes take part.
@@ -172,26 +172,23 @@ func (r *Recording) withoutReplacedJoiners(nodes []protocols.NodeID) []protocols
 	})
 }
 
-// mayVote reports whether a node votes, or will vote after a pending membership change.
-func (r *Recording) mayVote(id protocols.NodeID) bool {
+// MayVote reports whether a node votes, or will vote after a pending membership change.
+func (r *Recording) MayVote(id protocols.NodeID) bool {
 	return slices.ContainsFunc(r.Membership.Possible, func(voters []protocols.NodeID) bool { return slices.Contains(voters, id) })
 }
 
-// isConnectedToAll reports whether a node is connected to each node of a group.
-func (r *Recording) isConnectedToAll(node protocols.NodeID, group []protocols.NodeID) bool {
-	return !slices.ContainsFunc(group, func(peer protocols.NodeID) bool { return !r.areConnected(node, peer) })
+// IsConnectedToAll reports whether a node is connected to each node of a group.
+func (r *Recording) IsConnectedToAll(node protocols.NodeID, group []protocols.NodeID) bool {
+	return !slices.ContainsFunc(group, func(peer protocols.NodeID) bool { return !r.AreConnected(node, peer) })
 }
 
-// areConnected reports whether messages of any size get through between two nodes, in both directions.
-func (r *Recording) areConnected(a, b protocols.NodeID) bool {
+// AreConnected reports whether messages of any size get through between two nodes, in both directions.
+func (r *Recording) AreConnected(a, b protocols.NodeID) bool {
 	limited := r.Health.LinksWithMTU
-	return reachEachOther(r.World, a, b) && !slices.Contains(limited, network.Pair{From: a, To: b}) && !slices.Contains(limited, network.Pair{From: b, To: a})
+	return ReachEachOther(r.World, a, b) && !slices.Contains(limited, network.Pair{From: a, To: b}) && !slices.Contains(limited, network.Pair{From: b, To: a})
 }
 
-// reachEachOther reports whether neither direction of the link between two nodes is cut.
-func reachEachOther(w *sim.World, a, b protocols.NodeID) bool {
+// ReachEachOther reports whether neither direction of the link between two nodes is cut.
+func ReachEachOther(w *sim.World, a, b protocols.NodeID) bool {
 	return a == b || w.Network.Reachable(a, b) && w.Network.Reachable(b, a)
 }
-
-// A degraded link is merely slow if delaysPerTimeout of its longest delays fit into the shortest timeout.
-const delaysPerTimeout = 8

@@ -129,15 +129,23 @@ func (m *inDoubtMeter) addInterval(vote yesVote, end time.Duration) {
 	m.lockTime += time.Duration(vote.locks) * (end - vote.at)
 }
 
+// LockingBranch is the part of a transaction for which a running participant is in doubt and holds locks.
+type LockingBranch struct {
+	Node        protocols.NodeID
+	Transaction uint64
+	// VotedAt is the time of the participant's yes vote.
+	VotedAt time.Duration
+}
+
 // lockingBranches returns the branches in doubt whose participants are running, ordered by node and transaction.
-func (m *inDoubtMeter) lockingBranches(w *sim.World) (branches []branch) {
-	for b := range m.open {
+func (m *inDoubtMeter) lockingBranches(w *sim.World) (branches []LockingBranch) {
+	for b, vote := range m.open {
 		if !w.Nodes[b.node-1].Paused && countLocks(w, b) > 0 {
-			branches = append(branches, b)
+			branches = append(branches, LockingBranch{b.node, b.transaction, vote.at})
 		}
 	}
-	slices.SortFunc(branches, func(a, b branch) int {
-		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.transaction, b.transaction))
+	slices.SortFunc(branches, func(a, b LockingBranch) int {
+		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Transaction, b.Transaction))
 	})
 	return branches
 }
@@ -145,7 +153,7 @@ func (m *inDoubtMeter) lockingBranches(w *sim.World) (branches []branch) {
 // blockedNodes returns the participants that are running and in doubt, in ascending order.
 func (m *inDoubtMeter) blockedNodes(w *sim.World) (blocked []protocols.NodeID) {
 	for _, b := range m.lockingBranches(w) {
-		blocked = append(blocked, b.node)
+		blocked = append(blocked, b.Node)
 	}
 	return slices.Compact(blocked)
 }

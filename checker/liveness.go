@@ -36,12 +36,15 @@ const (
 // These are the numbers of failed requests in a row that rule out chance, within the two limits.
 const recoveryFailures, steadyFailures = 3, 6
 
+// A degraded link is merely slow if delaysPerTimeout of its longest delays fit into the shortest timeout.
+const delaysPerTimeout = 8
+
 // period is what the monitor knows of the time since a fault last began or ended.
 type period struct {
 	start time.Duration
 	// state and core describe the cluster at the last sample. state is nil until they are needed.
 	state *Recording
-	core  core
+	core  Core
 	// hasServed is true once the core has served a request. servedAt is when it first did, and servedSlot the last slot
 	// that a node had applied then.
 	hasServed  bool
@@ -93,7 +96,7 @@ func newLivenessMonitor(run MonitoredRun) Monitor {
 	}
 	m := &livenessMonitor{
 		period: period{steadySince: sim.Forever}, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
-		run: run, guarantees: guaranteesOf(run.Setup, nil), timing: timingOf(&run),
+		run: run, guarantees: GuaranteesOf(run.Setup, nil), timing: timingOf(&run),
 		result: Verdict{Property: property.Liveness, Status: verdict.Holds},
 	}
 	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
@@ -116,7 +119,7 @@ func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
 		m.checkRealStep(step)
 		return
 	}
-	if changedAt := m.run.Faults.changedAt; changedAt > m.start {
+	if changedAt := m.run.Faults.ChangedAt(); changedAt > m.start {
 		m.beginPeriod(step, changedAt)
 	} else if changedAt == step.Time { // Several faults may share an instant.
 		m.state = nil
@@ -156,17 +159,17 @@ func (m *livenessMonitor) beginPeriod(step *sim.Step, now time.Duration) {
 }
 
 // currentCore returns the core. While links lose or hold messages, or are very slow, there is none.
-func (m *livenessMonitor) currentCore() *core {
+func (m *livenessMonitor) currentCore() *Core {
 	if m.state == nil {
 		m.state = m.stateOfPeriod()
-		m.core = m.state.healthyCore(m.start)
+		m.core = m.state.HealthyCore(m.start)
 		isUnusable := m.state.Health.LinksDegraded && m.state.Health.DelayMax > m.timing.shortest/delaysPerTimeout
-		if isUnusable || m.core.lacksShards && m.guarantees.Owner == nil {
-			m.core = core{}
+		if isUnusable || m.core.LacksShards && m.guarantees.Owner == nil {
+			m.core = Core{}
 		}
-		if !slices.Equal(m.unservedCore, m.core.nodes) {
-			m.unservedCore = m.core.nodes
-			m.unserved.cancel(func(d debt) bool { return !slices.Contains(m.core.nodes, d.node) })
+		if !slices.Equal(m.unservedCore, m.core.Nodes) {
+			m.unservedCore = m.core.Nodes
+			m.unserved.cancel(func(d debt) bool { return !slices.Contains(m.core.Nodes, d.node) })
 		}
 	}
 	return &m.core
@@ -175,7 +178,7 @@ func (m *livenessMonitor) currentCore() *core {
 // isWatched reports whether a server can run into debt.
 func (m *livenessMonitor) isWatched(id protocols.NodeID) bool {
 	c := m.currentCore()
-	return slices.Contains(c.nodes, id) || slices.Contains(c.quorum, id)
+	return slices.Contains(c.Nodes, id) || slices.Contains(c.Quorum, id)
 }
 
 // observeNetwork notices what the scenario's own links lose, and connections that turn out to be broken.
@@ -184,7 +187,7 @@ func (m *livenessMonitor) observeNetwork(step *sim.Step) {
 		m.observeDuplicate(step.Choice.Node, step.Choice.Peer)
 	}
 	from, to := step.Choice.Node, step.Choice.Peer
-	if e, ok := step.Event.(protocols.Disconnected); ok && len(m.run.Faults.spans) > 0 { // Otherwise its peer had not started yet.
+	if e, ok := step.Event.(protocols.Disconnected); ok && m.run.Faults.HasAny() { // Otherwise its peer had not started yet.
 		from, to = e.Peer, step.Node
 	} else if step.Choice.Kind == sim.Lose && step.Done {
 		m.observeLostCall(step.Choice.ID)
@@ -209,14 +212,14 @@ func (m *livenessMonitor) isUndisturbed(at time.Duration) bool {
 
 // isCoreClosed reports whether the clocks of the core are right, and no faulty server can disturb it with messages.
 func (m *livenessMonitor) isCoreClosed() bool {
-	nodes := m.currentCore().nodes
+	nodes := m.currentCore().Nodes
 	w := m.state.World
 	for id := protocols.NodeID(1); int(id) <= m.run.Setup.Servers(); id++ {
 		if slices.Contains(nodes, id) {
-			if w.Nodes[id-1].Clock.Drift != 0 || m.run.Faults.edits[id].Tick != 0 {
+			if w.Nodes[id-1].Clock.Drift != 0 || m.run.Faults.EditOf(id).Tick != 0 {
 				return false
 			}
-		} else if m.state.isRunning(id) && slices.ContainsFunc(nodes, func(peer protocols.NodeID) bool { return w.Network.Reachable(id, peer) }) {
+		} else if m.state.IsRunning(id) && slices.ContainsFunc(nodes, func(peer protocols.NodeID) bool { return w.Network.Reachable(id, peer) }) {
 			return false
 		}
 	}
@@ -234,7 +237,7 @@ func (m *livenessMonitor) violate(step *sim.Step, detail i18n.Message) {
 // violation returns the verdict on a violation. Unless the scenario is about one, it says what each node waits for.
 func (m *livenessMonitor) violation(detail i18n.Message) Verdict {
 	if cmp.Or(m.run.Expect.Properties[property.Liveness], expect.Holds) == expect.Holds && !m.run.Expect.Waived {
-		detail = i18n.Sentences(detail, m.run.State().describeNodes())
+		detail = i18n.Sentences(detail, describeNodes(m.run.State()))
 	}
 	return Verdict{Property: property.Liveness, Status: verdict.Violated, Detail: detail, Exercised: 1}
 }
@@ -244,7 +247,7 @@ func (m *livenessMonitor) violation(detail i18n.Message) Verdict {
 func (m *livenessMonitor) describeOverdueDebt(now time.Duration, isFinal bool) i18n.Message {
 	for _, l := range m.ledgers() {
 		if d, ok := l.findBinding(&m.core, func(d debt) bool { return l.isOverdue(d, now, isFinal && l == &m.recovery && d.lastSeen > m.servedAt) }); ok {
-			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", roundTime(now), "Since", roundTime(m.start)))
+			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", RoundTime(now), "Since", RoundTime(m.start)))
 		}
 	}
 	return i18n.Message{}
@@ -272,8 +275,8 @@ func (m *livenessMonitor) isSuspicious(d debt, now time.Duration) bool {
 // hasRecovered reports whether the period has shown that the core works: it has served a request, which all its nodes
 // have applied. Without requests it must have kept one leader for a while.
 func (m *livenessMonitor) hasRecovered(now time.Duration) bool {
-	return len(m.currentCore().quorum) > 0 && (m.hasServed || !m.hasClients && m.run.Setup.Protocol.HasLeader()) &&
-		!slices.ContainsFunc(m.core.nodes, func(id protocols.NodeID) bool {
+	return len(m.currentCore().Quorum) > 0 && (m.hasServed || !m.hasClients && m.run.Setup.Protocol.HasLeader()) &&
+		!slices.ContainsFunc(m.core.Nodes, func(id protocols.NodeID) bool {
 			n := &m.nodes[id-1]
 			if m.hasServed {
 				return n.applied < m.servedSlot && !m.run.Real && m.mustReplicate()
@@ -333,7 +336,7 @@ func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
 		return m.doubt
 	case m.state.Health.LinksDegraded:
 		return i18n.New("check.liveness.links-degraded")
-	case len(m.core.quorum) == 0:
+	case len(m.core.Quorum) == 0:
 		return i18n.New("check.liveness.no-quorum", "From", m.start)
 	case isUnserved:
 		return i18n.Sentences(m.describe(unserved, now), i18n.New("check.liveness.excused"), i18n.New(unfinishedID))
@@ -345,10 +348,7 @@ func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
 	return i18n.Sentences(i18n.New("check.liveness.not-recovered", "From", m.start), i18n.New(unfinishedID))
 }
 
-// HasRecovered reports whether the run checks liveness, and that would hold if the run ended now.
-func (r *Recorder) HasRecovered() bool {
-	return slices.ContainsFunc(r.monitors[RankTiming], func(m Monitor) bool {
-		liveness, ok := m.(*livenessMonitor)
-		return ok && liveness.hasRecovered(r.world.Now) && liveness.Verdicts()[0].Status == verdict.Holds
-	})
+// HasRecovered implements RecoveryReporter.
+func (m *livenessMonitor) HasRecovered(now time.Duration) bool {
+	return m.hasRecovered(now) && m.Verdicts()[0].Status == verdict.Holds
 }

@@ -124,13 +124,13 @@ func (l *ledger) isOverdue(d debt, now time.Duration, isFinal bool) bool {
 
 // findBinding returns the oldest debt that satisfies a condition and counts against the core c. Of a quorum only one
 // node must serve, so the debt of a node that is merely in it counts if all its nodes have such a one.
-func (l *ledger) findBinding(c *core, condition func(debt) bool) (debt, bool) {
+func (l *ledger) findBinding(c *Core, condition func(debt) bool) (debt, bool) {
 	isFree := func(id protocols.NodeID) bool {
 		return !slices.ContainsFunc(l.debts, func(d debt) bool { return d.node == id && condition(d) })
 	}
 	for _, d := range l.debts {
-		isMerelyInQuorum := slices.Contains(c.quorum, d.node) && !slices.Contains(c.nodes, d.node)
-		if condition(d) && (!isMerelyInQuorum || !slices.ContainsFunc(c.quorum, isFree)) {
+		isMerelyInQuorum := slices.Contains(c.Quorum, d.node) && !slices.Contains(c.Nodes, d.node)
+		if condition(d) && (!isMerelyInQuorum || !slices.ContainsFunc(c.Quorum, isFree)) {
 			return d, true
 		}
 	}
@@ -139,5 +139,5 @@ func (l *ledger) findBinding(c *core, condition func(debt) bool) (debt, bool) {
 
 // describe says what has not been done. debtor names the node.
 func (d debt) describe(debtor i18n.Message, now time.Duration) i18n.Message {
-	return i18n.New(string(d.duty), "Node", debtor, "Failures", d.failures, "For", roundTime(now-d.since))
+	return i18n.New(string(d.duty), "Node", debtor, "Failures", d.failures, "For", RoundTime(now-d.since))
 }

@@ -107,7 +107,7 @@ func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
 		}
 	}
 	if isServer {
-		m.work += countWork(step, servers)
+		m.work += CountWork(step, servers)
 		m.observeLeader(step, m.leaderOf(view, step.Node))
 	}
 }
@@ -138,7 +138,7 @@ func (m *livenessMonitor) sampleHandshakes(now time.Duration) {
 		if !isOpen || h.isRefused || h.start < m.start || now-h.start < m.recovery.limit {
 			continue
 		}
-		if !m.mustServe(h.server) || !m.hasHealthyLinks() || !m.state.isRunning(application) || !m.state.areConnected(application, h.server) {
+		if !m.mustServe(h.server) || !m.hasHealthyLinks() || !m.state.IsRunning(application) || !m.state.AreConnected(application, h.server) {
 			continue
 		}
 		late := debt{obligation: obligation{duty: answerInTime, node: h.server}, since: h.start}
@@ -186,12 +186,12 @@ func (m *livenessMonitor) hasHealthyLinks() bool {
 func (m *livenessMonitor) checkCause(step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Halted:
-		if int(step.Node) <= len(m.nodes) && !m.run.Faults.explainsHalt(step.Node, step.Time, &m.run.Setup.Protocol) {
-			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", roundTime(step.Time), "Reason", note.Text))
+		if int(step.Node) <= len(m.nodes) && !m.run.Faults.ExplainsHalt(step.Node, step.Time, &m.run.Setup.Protocol) {
+			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", RoundTime(step.Time), "Reason", note.Text))
 		}
 	case protocols.Suspended, protocols.ExpiryLearned:
 		if m.hasBeenFaultless(step.Time) {
-			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", roundTime(step.Time)))
+			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", RoundTime(step.Time)))
 		}
 	}
 }
@@ -199,7 +199,7 @@ func (m *livenessMonitor) checkCause(step *sim.Step, note *protocols.Note) {
 // hasBeenFaultless is like isUndisturbed, for a run in which nothing has failed so far. Only the last messages of the
 // first election may then make a node doubt its leader.
 func (m *livenessMonitor) hasBeenFaultless(now time.Duration) bool {
-	return len(m.run.Faults.spans) == 0 && m.lossAt == 0 && now-m.timing.commitLatency-m.run.Setup.Tick > m.agreedAt &&
+	return !m.run.Faults.HasAny() && m.lossAt == 0 && now-m.timing.commitLatency-m.run.Setup.Tick > m.agreedAt &&
 		m.timing.areTimeoutsSufficient(m.largestRequest) && m.isCoreClosed()
 }
 
@@ -245,11 +245,11 @@ func (m *livenessMonitor) observeLeader(step *sim.Step, leader protocols.NodeID)
 	if leader == n.leader {
 		return
 	}
-	if slices.Contains(m.currentCore().nodes, step.Node) {
+	if slices.Contains(m.currentCore().Nodes, step.Node) {
 		hasStarted := n.leader != noLeaderNeeded && leader != noLeaderNeeded // A bootstrap node hides its replicator until then.
 		if hasStarted && !m.guarantees.ElectsWithoutFault && (m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)) {
 			name := m.run.Setup.Name
-			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", roundTime(step.Time)))
+			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", RoundTime(step.Time)))
 		}
 		m.setSteady(false, step.Time)
 	}
@@ -268,9 +268,9 @@ func (m *livenessMonitor) hasKeptLeader(n *watchedNode, now time.Duration) bool 
 		return true
 	}
 	since := max(n.leaderSince, m.start)
-	hasRival := slices.ContainsFunc(m.core.nodes, func(id protocols.NodeID) bool { return id != n.leader && m.nodes[id-1].leader == id })
+	hasRival := slices.ContainsFunc(m.core.Nodes, func(id protocols.NodeID) bool { return id != n.leader && m.nodes[id-1].leader == id })
 	hasLasted := m.lastServedAt > m.sampledAt || now-since >= min(leaderTimeouts*m.timing.timeout, m.recovery.limit/4)
-	return n.leader != 0 && (!hasRival || m.run.Setup.Protocol.Lab.LeadsWithoutQuorum) && m.state.isRunning(n.leader) && (hasLasted || m.timing.isDeclared)
+	return n.leader != 0 && (!hasRival || m.run.Setup.Protocol.Lab.LeadsWithoutQuorum) && m.state.IsRunning(n.leader) && (hasLasted || m.timing.isDeclared)
 }
 
 func (m *livenessMonitor) setSteady(isSteady bool, now time.Duration) {
@@ -284,7 +284,7 @@ func (m *livenessMonitor) setSteady(isSteady bool, now time.Duration) {
 
 // newestSlot returns the last slot that a node of the core has applied. Any other may have applied what the core has given up.
 func (m *livenessMonitor) newestSlot() (newest uint64) {
-	for _, id := range m.currentCore().quorum {
+	for _, id := range m.currentCore().Quorum {
 		newest = max(newest, m.nodes[id-1].applied)
 	}
 	return newest
@@ -292,23 +292,23 @@ func (m *livenessMonitor) newestSlot() (newest uint64) {
 
 // sample updates the debts that need no request.
 func (m *livenessMonitor) sample(now time.Duration) {
-	before, quorumBefore := m.core.nodes, m.core.quorum
+	before, quorumBefore := m.core.Nodes, m.core.Quorum
 	m.state = nil // The members may have changed.
 	c := m.currentCore()
-	if !slices.Equal(quorumBefore, c.quorum) {
+	if !slices.Equal(quorumBefore, c.Quorum) {
 		m.recovery.cancel(func(d debt) bool { return slices.Contains(quorumBefore, d.node) && !m.isWatched(d.node) })
 	}
-	if !slices.Equal(before, c.nodes) {
+	if !slices.Equal(before, c.Nodes) {
 		m.recovery.cancel(func(d debt) bool {
-			return len(c.quorum) == 0 || slices.Contains(before, d.node) && !m.isWatched(d.node)
+			return len(c.Quorum) == 0 || slices.Contains(before, d.node) && !m.isWatched(d.node)
 		})
 		m.setSteady(false, now)
 	}
-	isSteady := len(c.nodes) > 0 && m.hasHealthyLinks()
+	isSteady := len(c.Nodes) > 0 && m.hasHealthyLinks()
 	for id := protocols.NodeID(1); int(id) <= len(m.nodes); id++ {
 		isUpToDate := m.sampleNode(id, now)
-		if leader := m.nodes[id-1].leader; slices.Contains(c.nodes, id) {
-			hasHealthyLeader := leader == noLeaderNeeded || slices.Contains(c.nodes, leader) && m.nodes[leader-1].leader == leader
+		if leader := m.nodes[id-1].leader; slices.Contains(c.Nodes, id) {
+			hasHealthyLeader := leader == noLeaderNeeded || slices.Contains(c.Nodes, leader) && m.nodes[leader-1].leader == leader
 			isSteady = isSteady && isUpToDate && hasHealthyLeader
 		}
 	}
@@ -341,7 +341,7 @@ func (m *livenessMonitor) sampleNode(id protocols.NodeID, now time.Duration) boo
 	since := m.startOfDebt(now)
 	isExempt := !m.isWatched(id) || !m.mustReplicate()
 	m.recovery.update(obligation{duty: findLeader, node: id}, isExempt || m.hasKeptLeader(n, now), since, now)
-	isRepaired := !health.NeedsRepair(id, now) || !m.state.mayVote(id)
+	isRepaired := !health.NeedsRepair(id, now) || !m.state.MayVote(id)
 	m.recovery.update(obligation{duty: repairDisk, node: id}, isExempt || isRepaired || health.LinksDegraded, since, now)
 	lacksVote := slices.Contains(m.state.Membership.Unadmitted, id) || slices.Contains(m.state.Membership.Dropped, id)
 	m.recovery.update(obligation{duty: becomeVoter, node: id}, isExempt || !lacksVote || health.LinksDegraded, since, now)
@@ -367,11 +367,11 @@ func (m *livenessMonitor) mustReplicate() bool {
 // sampleTransactions updates the debts of the participants that are in doubt.
 func (m *livenessMonitor) sampleTransactions(now time.Duration) {
 	canDecide := m.guarantees.CanDecide
-	if m.hasHealthyLinks() && (!m.core.lacksShards || canDecide != nil && canDecide(m.core.nodes)) {
-		for _, b := range m.run.inDoubt.lockingBranches(m.state.World) {
-			if o := (obligation{duty: learnOutcome, node: b.node, subject: b.transaction}); m.isWatched(b.node) {
+	if m.hasHealthyLinks() && (!m.core.LacksShards || canDecide != nil && canDecide(m.core.Nodes)) {
+		for _, b := range m.run.InDoubt(m.state.World) {
+			if o := (obligation{duty: learnOutcome, node: b.Node, subject: b.Transaction}); m.isWatched(b.Node) {
 				m.recovery.owe(o, m.startOfDebt(now), now)
-				backoff := m.start - m.run.inDoubt.open[b].at // A timeout that has doubled during the faults may be as long as they were.
+				backoff := m.start - b.VotedAt // A timeout that has doubled during the faults may be as long as they were.
 				if m.steadySince != sim.Forever && now >= m.start+backoff {
 					m.steady.owe(o, now, now)
 				}
@@ -381,7 +381,7 @@ func (m *livenessMonitor) sampleTransactions(now time.Duration) {
 	isDecided := func(d debt) bool { return d.duty == learnOutcome && d.lastSeen < now }
 	m.recovery.cancel(isDecided)
 	m.steady.cancel(isDecided)
-	if !m.core.lacksShards && now-m.steady.limit >= m.steadySince {
+	if !m.core.LacksShards && now-m.steady.limit >= m.steadySince {
 		for _, use := range m.keys {
 			use.mayBeBlocked = false
 		}
@@ -391,7 +391,7 @@ func (m *livenessMonitor) sampleTransactions(now time.Duration) {
 // sampleTraffic updates the debts of the servers that send more than their work explains. They need not be in the core.
 func (m *livenessMonitor) sampleTraffic(now time.Duration) {
 	servers := len(m.nodes)
-	usual := idleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + messagesPerEvent*m.work
+	usual := IdleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + MessagesPerEvent*m.work
 	for i := range servers {
 		// Where large messages are lost, a transfer of the log fails and starts again for as long as that lasts.
 		isQuiet := slices.Max(m.sent[i*servers:(i+1)*servers]) <= usual || len(m.state.Health.FaultyMTUs) > 0 || !m.timing.isDeclared
@@ -402,7 +402,7 @@ func (m *livenessMonitor) sampleTraffic(now time.Duration) {
 	}
 	clear(m.sent)
 	m.work = 0
-	mustBeSilent := m.guarantees.IsSilentWhenIdle && len(m.core.nodes) == servers && m.hasHealthyLinks()
+	mustBeSilent := m.guarantees.IsSilentWhenIdle && len(m.core.Nodes) == servers && m.hasHealthyLinks()
 	m.traffic.settle(obligation{duty: fallSilent})
 	if mustBeSilent && m.sentAt > now-m.timing.timeout {
 		m.traffic.owe(obligation{duty: fallSilent}, max(m.requestedAt, m.start), now)
@@ -412,15 +412,15 @@ func (m *livenessMonitor) sampleTraffic(now time.Duration) {
 // hasWantedVoters reports whether the voters are those that the nodes' own parameters call for, or cannot become them.
 func (m *livenessMonitor) hasWantedVoters() bool {
 	setup := m.run.Setup
-	if setup.Protocol.Lab.WantedVoters == nil || len(m.core.nodes) == 0 {
+	if setup.Protocol.Lab.WantedVoters == nil || len(m.core.Nodes) == 0 {
 		return true
 	}
 	nodes := make([]protocols.Node, len(m.nodes))
 	for i := range nodes {
 		nodes[i] = m.state.World.Nodes[i].Node
 	}
-	config := serverConfig(setup, nil)
-	config.Members = setup.Protocol.Lab.WantedVoters(nodes, m.core.nodes, m.state.Membership.Latest)
+	config := ServerConfig(setup, nil)
+	config.Members = setup.Protocol.Lab.WantedVoters(nodes, m.core.Nodes, m.state.Membership.Latest)
 	if config.Members == nil || slices.Equal(config.Members, m.state.Membership.Latest) {
 		return true
 	}

@@ -44,7 +44,7 @@ func (m *livenessMonitor) checkRealStep(step *sim.Step) {
 
 // rememberPeriod saves the state of the cluster if a fault has begun or ended.
 func (m *livenessMonitor) rememberPeriod(step *sim.Step) {
-	start, last := m.run.Faults.changedAt, len(m.past)-1
+	start, last := m.run.Faults.ChangedAt(), len(m.past)-1
 	isNew := last < 0 || start > m.past[last].start
 	if !isNew && start != step.Time { // Several faults may share an instant.
 		return
@@ -80,7 +80,7 @@ func (m *livenessMonitor) stateOfPeriod() *Recording {
 		return m.run.State()
 	}
 	state := m.past[0].state
-	state.Health.DiskLosses = m.run.Faults.diskLossesAt(m.start) // The traces have since told when the disks were repaired.
+	state.Health.DiskLosses = m.run.Faults.DiskLossesAt(m.start) // The traces have since told when the disks were repaired.
 	return state
 }
 

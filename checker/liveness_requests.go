@@ -206,23 +206,23 @@ func (m *livenessMonitor) backlog(now time.Duration) time.Duration {
 func (m *livenessMonitor) isOwed(a *attempt) bool {
 	c, setup := m.currentCore(), m.run.Setup
 	client := &setup.Clients[a.client-1]
-	isInCore := func(id protocols.NodeID) bool { return slices.Contains(c.nodes, id) }
+	isInCore := func(id protocols.NodeID) bool { return slices.Contains(c.Nodes, id) }
 	switch command := a.command.(type) {
 	case protocols.TransferLeadership:
 		return false
 	case protocols.Reconfigure:
-		return isInCore(a.node) && len(selectNodes(command.Members, isInCore)) == len(command.Members)
+		return isInCore(a.node) && len(SelectNodes(command.Members, isInCore)) == len(command.Members)
 	}
 	switch {
-	case a.node == 0, client.Place != 0 && !reachEachOther(m.state.World, client.Place, a.node):
+	case a.node == 0, client.Place != 0 && !ReachEachOther(m.state.World, client.Place, a.node):
 		return false
 	case client.Timeout < time.Duration(m.guarantees.ServingTicks)*setup.Tick:
 		return false
 	case int(a.node) > setup.Servers(): // An application chooses its server.
-		return len(c.nodes) > 0 && m.state.isRunning(a.node) && !m.state.IsImpaired(a.node) && m.state.isConnectedToAll(a.node, c.nodes)
-	case c.lacksShards:
+		return len(c.Nodes) > 0 && m.state.IsRunning(a.node) && !m.state.IsImpaired(a.node) && m.state.IsConnectedToAll(a.node, c.Nodes)
+	case c.LacksShards:
 		isOutOfReach := func(key string) bool { return m.keys[key].mayBeBlocked || !isInCore(m.guarantees.Owner(key)) }
-		canDecide := m.guarantees.CanDecide == nil || m.guarantees.CanDecide(c.nodes)
+		canDecide := m.guarantees.CanDecide == nil || m.guarantees.CanDecide(c.Nodes)
 		return isInCore(a.node) && canDecide && !slices.ContainsFunc(a.keys, isOutOfReach)
 	}
 	return m.isWatched(a.node)
@@ -310,13 +310,13 @@ func (m *livenessMonitor) updateUnserved(a *attempt, isServed bool, now time.Dur
 // reachesLeaderOfCore reports whether a plain request has gone to a healthy voter outside the core, which is connected
 // to the node that happens to lead.
 func (m *livenessMonitor) reachesLeaderOfCore(a *attempt) bool {
-	nodes, place := m.currentCore().nodes, m.run.Setup.Clients[a.client-1].Place
-	if len(nodes) == 0 || m.mustServe(a.node) || !isPlain(a.command) || !m.state.mayVote(a.node) || place != 0 && place != a.node {
+	nodes, place := m.currentCore().Nodes, m.run.Setup.Clients[a.client-1].Place
+	if len(nodes) == 0 || m.mustServe(a.node) || !isPlain(a.command) || !m.state.MayVote(a.node) || place != 0 && place != a.node {
 		return false
 	}
 	leader := m.nodes[nodes[0]-1].leader
-	isHealthy := m.state.isRunning(a.node) && !m.state.IsImpaired(a.node) && !m.state.Health.NeedsRepair(a.node, m.start)
-	return isHealthy && slices.Contains(nodes, leader) && m.state.areConnected(a.node, leader)
+	isHealthy := m.state.IsRunning(a.node) && !m.state.IsImpaired(a.node) && !m.state.Health.NeedsRepair(a.node, m.start)
+	return isHealthy && slices.Contains(nodes, leader) && m.state.AreConnected(a.node, leader)
 }
 
 // checkWait checks a client that is more patient than the time limit, and so causes no series of failures. One request that is
@@ -346,12 +346,12 @@ func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration
 
 // mustServe reports whether a node that gets an owed request must serve it itself: it is in the core, or is an application.
 func (m *livenessMonitor) mustServe(id protocols.NodeID) bool {
-	return slices.Contains(m.currentCore().nodes, id) || int(id) > m.run.Setup.Servers()
+	return slices.Contains(m.currentCore().Nodes, id) || int(id) > m.run.Setup.Servers()
 }
 
 // blame records a failed attempt. If it has a cause, the core must still serve some request of its kind.
 func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
-	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().nodes, a.node)
+	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().Nodes, a.node)
 	// A client's program may wait for its node, but also for a busy machine. The ledger unserved still counts that.
 	isUnsent := m.run.Real && a.refusal == measure.ClientStarting
 	if m.state.Health.LinksDegraded || isUnsent || !m.isOwed(a) {
@@ -403,7 +403,7 @@ func (m *livenessMonitor) observeDuplicate(from, to protocols.NodeID) {
 // hasMissedLeader reports whether only the leader could have served an attempt, and the client has asked another node.
 // That says nothing about the core, because the client may never ask the leader.
 func (m *livenessMonitor) hasMissedLeader(a *attempt) bool {
-	leaders := selectNodes(m.currentCore().nodes, func(id protocols.NodeID) bool { return m.nodes[id-1].leader == id })
+	leaders := SelectNodes(m.currentCore().Nodes, func(id protocols.NodeID) bool { return m.nodes[id-1].leader == id })
 	return m.guarantees.ServesOnlyAtLeader && a.refusal == protocols.NotLeader && len(leaders) > 0 && !slices.Contains(leaders, a.node)
 }
 
@@ -411,7 +411,7 @@ func (m *livenessMonitor) hasMissedLeader(a *attempt) bool {
 // may lead for as long as it answers within the failure timeout.
 func (m *livenessMonitor) shortestFairWait() time.Duration {
 	for id := protocols.NodeID(1); int(id) <= len(m.nodes); id++ {
-		if m.state.isRunning(id) && m.state.IsImpaired(id) && !slices.Contains(m.state.Health.HungDisks, id) {
+		if m.state.IsRunning(id) && m.state.IsImpaired(id) && !slices.Contains(m.state.Health.HungDisks, id) {
 			return m.timing.usualResponse + m.timing.timeout
 		}
 	}
@@ -515,7 +515,7 @@ func (m *livenessMonitor) dutyOf(command protocols.Command) duty {
 			return serveSwap
 		}
 	}
-	for _, mtu := range m.run.Faults.faultyMTUs {
+	for _, mtu := range m.run.Faults.FaultyMTUs() {
 		if uint64(sizeOf(command)) > mtu {
 			return serveLargeWrite
 		}

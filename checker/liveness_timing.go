@@ -37,7 +37,7 @@ type timing struct {
 func timingOf(run *MonitoredRun) timing {
 	setup := run.Setup
 	timeouts := setup.Protocol.Timeouts
-	t := timing{timeout: run.failureTimeout(), isDeclared: !run.Real && (timeouts.Failure != "" || timeouts.Latencies != nil)}
+	t := timing{timeout: run.FailureTimeout(), isDeclared: !run.Real && (timeouts.Failure != "" || timeouts.Latencies != nil)}
 	t.shortest = t.timeout
 	if ticks, err := strconv.Atoi(setup.Parameters[timeouts.Join]); err == nil {
 		t.shortest = min(t.timeout, time.Duration(ticks)*setup.Tick)
@@ -48,7 +48,7 @@ func timingOf(run *MonitoredRun) timing {
 	var delay, usualDelay time.Duration
 	for from := range protocols.NodeID(len(setup.Names)) {
 		for to := range protocols.NodeID(len(setup.Names)) {
-			link := run.Faults.normal(from+1, to+1)
+			link := run.Faults.NormalLink(from+1, to+1)
 			delay = max(delay, link.LongestDelay())
 			usualDelay = max(usualDelay, link.Delay.Typical())
 			if link.Bandwidth > 0 && (t.narrowest.Bandwidth == 0 || link.Bandwidth < t.narrowest.Bandwidth) {

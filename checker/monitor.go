@@ -27,6 +27,13 @@ type MilestoneReporter interface {
 	Milestones() map[string]bool
 }
 
+// RecoveryReporter is a Monitor that knows when a run need not go on.
+type RecoveryReporter interface {
+	Monitor
+	// HasRecovered reports whether the cluster has been seen to work since the last fault, and owes nothing.
+	HasRecovered(now time.Duration) bool
+}
+
 // Rank says how near to its cause a violation usually is. Verdicts are reported in this order.
 type Rank int
 
@@ -78,12 +85,12 @@ type MonitoredRun struct {
 	// State returns a recording that holds only the plan, the cluster, its members and the current faults
 	// of its nodes. It is nil without the evidence invariant.Faults.
 	State func() *Recording
-
-	inDoubt *inDoubtMeter
+	// InDoubt returns the branches of transactions that are in doubt now. It is nil if State is.
+	InDoubt func(*sim.World) []LockingBranch
 }
 
-// failureTimeout returns the unit of the monitors' time limits.
-func (r *MonitoredRun) failureTimeout() time.Duration {
+// FailureTimeout returns the unit of the monitors' time limits.
+func (r *MonitoredRun) FailureTimeout() time.Duration {
 	return r.Setup.Protocol.Timeouts.Unit(r.Setup.Parameters, r.Setup.Tick)
 }
 

@@ -1,8 +1,6 @@
 package checker
 
 import (
-	"time"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/display"
@@ -12,7 +10,7 @@ import (
 
 // describeNodes explains a failure of liveness. It has a sentence for each server, with its role, its
 // voters and what it waits for. It returns the zero Message if the nodes cannot be inspected.
-func (r *Recording) describeNodes() i18n.Message {
+func describeNodes(r *Recording) i18n.Message {
 	if r.Real {
 		return i18n.Message{}
 	}
@@ -24,7 +22,7 @@ func (r *Recording) describeNodes() i18n.Message {
 		facts := []i18n.Message{i18n.New("check.node.down")}
 		if machine.Up {
 			picture := narrator.DescribeNode(r.World, machine.ID)
-			facts = append([]i18n.Message{display.Word(picture.Role), picture.State}, r.describeFaultsOf(machine.ID)...)
+			facts = append([]i18n.Message{display.Word(picture.Role), picture.State}, describeFaultsOf(r, machine.ID)...)
 			facts = append(facts, describeStatus(setup, machine.Node)...)
 		}
 		if text := i18n.Clauses(facts...); !text.IsZero() {
@@ -35,7 +33,7 @@ func (r *Recording) describeNodes() i18n.Message {
 }
 
 // describeFaultsOf describes the faults that affect a running server.
-func (r *Recording) describeFaultsOf(id protocols.NodeID) (facts []i18n.Message) {
+func describeFaultsOf(r *Recording, id protocols.NodeID) (facts []i18n.Message) {
 	setup := r.World.Setup()
 	for _, f := range r.Faults {
 		if f.Open && f.Node == setup.Name(id) {
@@ -44,7 +42,7 @@ func (r *Recording) describeFaultsOf(id protocols.NodeID) (facts []i18n.Message)
 	}
 	var unreachable []protocols.NodeID
 	for peer := protocols.NodeID(1); int(peer) <= setup.Servers(); peer++ {
-		if peer != id && !reachEachOther(r.World, id, peer) {
+		if peer != id && !ReachEachOther(r.World, id, peer) {
 			unreachable = append(unreachable, peer)
 		}
 	}
@@ -84,6 +82,3 @@ func nameNodes(setup *sim.Setup, ids []protocols.NodeID) i18n.Message {
 	}
 	return i18n.And(names...)
 }
-
-// roundTime rounds a time to what a reader can use.
-func roundTime(t time.Duration) time.Duration { return t.Round(10 * time.Millisecond) }

@@ -126,7 +126,7 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 	}
 	run := MonitoredRun{
 		Setup: w.Setup(), Expect: config.Expect, Refine: config.Refine, Faults: &r.Faults, Fsync: config.Fsync, ClientDelay: config.ClientDelay,
-		Until: config.Until, Real: config.Real, State: r.state, inDoubt: &r.inDoubt,
+		Until: config.Until, Real: config.Real, State: r.state, InDoubt: r.inDoubt.lockingBranches,
 	}
 	r.monitors = StartMonitors(set, config.Monitors, run, missing)
 	if len(protocol.Lab.Goals) > 0 {
@@ -207,6 +207,14 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 // Leader returns the node that announced itself as leader in the highest term. It returns 0 if no
 // node has, or if that node has crashed since.
 func (r *Recorder) Leader() protocols.NodeID { return r.leaders.Leader() }
+
+// HasRecovered reports whether the run checks liveness, and that would hold if the run ended now.
+func (r *Recorder) HasRecovered() bool {
+	return slices.ContainsFunc(r.monitors[RankTiming], func(m Monitor) bool {
+		reporter, ok := m.(RecoveryReporter)
+		return ok && reporter.HasRecovered(r.world.Now)
+	})
+}
 
 // MarkExplored tells the recorder that this run replays a path found by the model checker, starting
 // after step number stepsBefore. Simulated time stands still along such a path, which would make

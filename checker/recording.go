@@ -227,3 +227,6 @@ func (r *Recording) ReturnStep(id int) uint64 {
 	}
 	return 0
 }
+
+// RoundTime rounds a time to what a reader can use.
+func RoundTime(t time.Duration) time.Duration { return t.Round(10 * time.Millisecond) }

@@ -53,8 +53,8 @@ func (r *Recording) describeQuietState() i18n.Message {
 	return i18n.New("check.final-state.leader", "Node", setup.Name(leader), "State", node.State)
 }
 
-// isRunning reports whether a node is up and not paused at the end of the run.
-func (r *Recording) isRunning(id protocols.NodeID) bool {
+// IsRunning reports whether a node is up and not paused at the end of the run.
+func (r *Recording) IsRunning(id protocols.NodeID) bool {
 	return r.World.Nodes[id-1].Up && !r.World.Nodes[id-1].Paused
 }
 
@@ -62,7 +62,7 @@ func (r *Recording) isRunning(id protocols.NodeID) bool {
 func (r *Recording) finalLeader() (leader protocols.NodeID, described display.Node) {
 	narrator := narrate.Of(r.World.Setup())
 	for id := protocols.NodeID(1); int(id) <= r.World.Setup().Servers(); id++ {
-		if node := narrator.DescribeNode(r.World, id); r.isRunning(id) && node.Leads && (leader == 0 || node.Term > described.Term) {
+		if node := narrator.DescribeNode(r.World, id); r.IsRunning(id) && node.Leads && (leader == 0 || node.Term > described.Term) {
 			leader, described = id, node
 		}
 	}
@@ -75,9 +75,9 @@ func (r *Recording) canReachMajority() bool {
 	for id := protocols.NodeID(1); int(id) <= r.World.Setup().Servers(); id++ {
 		for _, voters := range r.Membership.Possible {
 			reached := slices.DeleteFunc(slices.Clone(voters), func(peer protocols.NodeID) bool {
-				return !r.isRunning(peer) || peer != id && !reachEachOther(r.World, id, peer)
+				return !r.IsRunning(peer) || peer != id && !ReachEachOther(r.World, id, peer)
 			})
-			if r.isRunning(id) && len(reached) > len(voters)/2 {
+			if r.IsRunning(id) && len(reached) > len(voters)/2 {
 				return true
 			}
 		}

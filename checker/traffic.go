@@ -12,12 +12,12 @@ const (
 	// messagesPerTick is for heartbeats, and messagesPerTickAndServer for what each server asks of the leader
 	// in every tick, if the leader confirms that with a quorum.
 	messagesPerTick, messagesPerTickAndServer = 8, 2
-	// messagesPerEvent is for each request and each applied entry in the cluster.
-	messagesPerEvent = 4
+	// MessagesPerEvent is for each request and each applied entry in the cluster.
+	MessagesPerEvent = 4
 )
 
-// idleMessagesMax returns how many messages a server may send to one peer in a period without requests.
-func idleMessagesMax(setup *sim.Setup, period time.Duration) int {
+// IdleMessagesMax returns how many messages a server may send to one peer in a period without requests.
+func IdleMessagesMax(setup *sim.Setup, period time.Duration) int {
 	return (messagesPerTick + messagesPerTickAndServer*setup.Servers()) * int(period/setup.Tick)
 }
 
@@ -32,9 +32,9 @@ func isRequest(event protocols.Event, servers int) bool {
 	return false
 }
 
-// countWork returns the number of events in a server's step that explain messages: the requests that it has
+// CountWork returns the number of events in a server's step that explain messages: the requests that it has
 // received and the entries that it has applied.
-func countWork(step *sim.Step, servers int) (events int) {
+func CountWork(step *sim.Step, servers int) (events int) {
 	if isRequest(step.Event, servers) {
 		events++
 	}
