@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/liveness"
 	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
@@ -20,7 +21,7 @@ import (
 
 // Monitors returns the definitions of all monitors besides the protocols' invariants.
 func Monitors() []checker.MonitorDefinition {
-	return []checker.MonitorDefinition{refine.Specification(), zkmodel.Model(), zkmodel.SessionExpiry(), checker.Liveness(), checker.BoundedCost()}
+	return []checker.MonitorDefinition{refine.Specification(), zkmodel.Model(), zkmodel.SessionExpiry(), liveness.Monitor(), checker.BoundedCost()}
 }
 
 // ApplicationProperties returns the names of the properties that simulated applications can violate

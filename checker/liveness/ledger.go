@@ -1,9 +1,10 @@
-package checker
+package liveness
 
 import (
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
@@ -124,7 +125,7 @@ func (l *ledger) isOverdue(d debt, now time.Duration, isFinal bool) bool {
 
 // findBinding returns the oldest debt that satisfies a condition and counts against the core c. Of a quorum only one
 // node must serve, so the debt of a node that is merely in it counts if all its nodes have such a one.
-func (l *ledger) findBinding(c *Core, condition func(debt) bool) (debt, bool) {
+func (l *ledger) findBinding(c *checker.Core, condition func(debt) bool) (debt, bool) {
 	isFree := func(id protocols.NodeID) bool {
 		return !slices.ContainsFunc(l.debts, func(d debt) bool { return d.node == id && condition(d) })
 	}
@@ -139,5 +140,5 @@ func (l *ledger) findBinding(c *Core, condition func(debt) bool) (debt, bool) {
 
 // describe says what has not been done. debtor names the node.
 func (d debt) describe(debtor i18n.Message, now time.Duration) i18n.Message {
-	return i18n.New(string(d.duty), "Node", debtor, "Failures", d.failures, "For", RoundTime(now-d.since))
+	return i18n.New(string(d.duty), "Node", debtor, "Failures", d.failures, "For", checker.RoundTime(now-d.since))
 }

@@ -1,10 +1,16 @@
-package checker
+// Package liveness checks that the healthy part of a cluster keeps working. The rule is stated in ../verified.md.
+//
+// A period is a time in which no fault begins or ends. In each, the monitor writes into a ledger what the core
+// ([checker.Core]) has yet to do for its clients (requests.go) and by itself (nodes.go). A debt that outlasts the
+// ledger's limit is a violation.
+package liveness
 
 import (
 	"cmp"
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
@@ -13,10 +19,6 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
-
-// The rule for liveness is stated in verified.md. A period is a time in which no fault begins or ends. In each, the
-// monitor writes into a ledger what the core (healthy_core.go) has yet to do for its clients (liveness_requests.go) and
-// by itself (liveness_nodes.go). A debt that outlasts the ledger's limit is a violation.
 
 // These constants are times in failure timeouts.
 const (
@@ -43,8 +45,8 @@ const delaysPerTimeout = 8
 type period struct {
 	start time.Duration
 	// state and core describe the cluster at the last sample. state is nil until they are needed.
-	state *Recording
-	core  Core
+	state *checker.Recording
+	core  checker.Core
 	// hasServed is true once the core has served a request. servedAt is when it first did, and servedSlot the last slot
 	// that a node had applied then.
 	hasServed  bool
@@ -58,12 +60,12 @@ type period struct {
 	lossAt time.Duration
 }
 
-// livenessMonitor checks property.Liveness.
-type livenessMonitor struct {
+// monitor checks property.Liveness.
+type monitor struct {
 	period
 	requestTracker
 	nodeTracker
-	run        MonitoredRun
+	run        checker.MonitoredRun
 	guarantees protocols.Guarantees
 	timing     timing
 	// recovery holds all debts of the period. steady holds those that have arisen since steadySince.
@@ -81,23 +83,23 @@ type livenessMonitor struct {
 	past []pastPeriod
 	// doubt describes a debt that looked like a violation, and says why that is not certain.
 	doubt  i18n.Message
-	result Verdict
+	result verdict.Verdict
 }
 
-// Liveness defines the monitor of property.Liveness. It watches the runs that expect that property or limit the time for
+// Monitor defines the monitor of property.Liveness. It watches the runs that expect that property or limit the time for
 // recovery.
-func Liveness() MonitorDefinition {
-	return MonitorDefinition{Property: property.Liveness, Rank: RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newLivenessMonitor}
+func Monitor() checker.MonitorDefinition {
+	return checker.MonitorDefinition{Property: property.Liveness, Rank: checker.RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newMonitor}
 }
 
-func newLivenessMonitor(run MonitoredRun) Monitor {
+func newMonitor(run checker.MonitoredRun) checker.Monitor {
 	if run.Expect.Liveness == 0 && !run.Expect.Names(property.Liveness) {
 		return nil
 	}
-	m := &livenessMonitor{
+	m := &monitor{
 		period: period{steadySince: sim.Forever}, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
-		run: run, guarantees: GuaranteesOf(run.Setup, nil), timing: timingOf(&run),
-		result: Verdict{Property: property.Liveness, Status: verdict.Holds},
+		run: run, guarantees: checker.GuaranteesOf(run.Setup, nil), timing: timingOf(&run),
+		result: verdict.Verdict{Property: property.Liveness, Status: verdict.Holds},
 	}
 	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
 	m.steady = ledger{limit: max(steadyTimeouts*m.timing.timeout, m.timing.settling, steadyFailures*m.timing.usualResponse), failuresMin: steadyFailures}
@@ -106,12 +108,12 @@ func newLivenessMonitor(run MonitoredRun) Monitor {
 	return m
 }
 
-func (m *livenessMonitor) ledgers() [3]*ledger {
+func (m *monitor) ledgers() [3]*ledger {
 	return [...]*ledger{&m.recovery, &m.steady, &m.traffic}
 }
 
-// CheckStep implements Monitor.
-func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
+// CheckStep implements checker.Monitor.
+func (m *monitor) CheckStep(view invariant.View, step *sim.Step) {
 	if m.result.Status == verdict.Violated {
 		return
 	}
@@ -142,7 +144,7 @@ func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
 }
 
 // beginPeriod closes the ledgers when a fault begins or ends.
-func (m *livenessMonitor) beginPeriod(step *sim.Step, now time.Duration) {
+func (m *monitor) beginPeriod(step *sim.Step, now time.Duration) {
 	m.violate(step, m.describeOverdueDebt(now, true))
 	if d, ok := m.recovery.findBinding(&m.core, func(d debt) bool { return d.failures > 0 && m.isSuspicious(d, now) && now-d.since >= m.recovery.limit }); ok {
 		m.doubt = i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.interrupted"))
@@ -159,13 +161,13 @@ func (m *livenessMonitor) beginPeriod(step *sim.Step, now time.Duration) {
 }
 
 // currentCore returns the core. While links lose or hold messages, or are very slow, there is none.
-func (m *livenessMonitor) currentCore() *Core {
+func (m *monitor) currentCore() *checker.Core {
 	if m.state == nil {
 		m.state = m.stateOfPeriod()
 		m.core = m.state.HealthyCore(m.start)
 		isUnusable := m.state.Health.LinksDegraded && m.state.Health.DelayMax > m.timing.shortest/delaysPerTimeout
 		if isUnusable || m.core.LacksShards && m.guarantees.Owner == nil {
-			m.core = Core{}
+			m.core = checker.Core{}
 		}
 		if !slices.Equal(m.unservedCore, m.core.Nodes) {
 			m.unservedCore = m.core.Nodes
@@ -176,13 +178,13 @@ func (m *livenessMonitor) currentCore() *Core {
 }
 
 // isWatched reports whether a server can run into debt.
-func (m *livenessMonitor) isWatched(id protocols.NodeID) bool {
+func (m *monitor) isWatched(id protocols.NodeID) bool {
 	c := m.currentCore()
 	return slices.Contains(c.Nodes, id) || slices.Contains(c.Quorum, id)
 }
 
 // observeNetwork notices what the scenario's own links lose, and connections that turn out to be broken.
-func (m *livenessMonitor) observeNetwork(step *sim.Step) {
+func (m *monitor) observeNetwork(step *sim.Step) {
 	if step.Choice.Kind == sim.Duplicate {
 		m.observeDuplicate(step.Choice.Node, step.Choice.Peer)
 	}
@@ -203,7 +205,7 @@ func (m *livenessMonitor) observeNetwork(step *sim.Step) {
 
 // isUndisturbed reports whether nothing could explain an election or a failed request at the given time: the timeouts
 // suit the links and disks, and the core has been steady and has lost no message for long.
-func (m *livenessMonitor) isUndisturbed(at time.Duration) bool {
+func (m *monitor) isUndisturbed(at time.Duration) bool {
 	if m.steadySince == sim.Forever || !m.timing.areTimeoutsSufficient(m.largestRequest) || !m.isCoreClosed() {
 		return false
 	}
@@ -211,7 +213,7 @@ func (m *livenessMonitor) isUndisturbed(at time.Duration) bool {
 }
 
 // isCoreClosed reports whether the clocks of the core are right, and no faulty server can disturb it with messages.
-func (m *livenessMonitor) isCoreClosed() bool {
+func (m *monitor) isCoreClosed() bool {
 	nodes := m.currentCore().Nodes
 	w := m.state.World
 	for id := protocols.NodeID(1); int(id) <= m.run.Setup.Servers(); id++ {
@@ -227,7 +229,7 @@ func (m *livenessMonitor) isCoreClosed() bool {
 }
 
 // violate records the first violation. It does nothing if detail is the zero Message.
-func (m *livenessMonitor) violate(step *sim.Step, detail i18n.Message) {
+func (m *monitor) violate(step *sim.Step, detail i18n.Message) {
 	if !detail.IsZero() && m.result.Status != verdict.Violated {
 		m.result = m.violation(detail)
 		m.result.Step = step.Number
@@ -235,25 +237,25 @@ func (m *livenessMonitor) violate(step *sim.Step, detail i18n.Message) {
 }
 
 // violation returns the verdict on a violation. Unless the scenario is about one, it says what each node waits for.
-func (m *livenessMonitor) violation(detail i18n.Message) Verdict {
+func (m *monitor) violation(detail i18n.Message) verdict.Verdict {
 	if cmp.Or(m.run.Expect.Properties[property.Liveness], expect.Holds) == expect.Holds && !m.run.Expect.Waived {
 		detail = i18n.Sentences(detail, describeNodes(m.run.State()))
 	}
-	return Verdict{Property: property.Liveness, Status: verdict.Violated, Detail: detail, Exercised: 1}
+	return verdict.Verdict{Property: property.Liveness, Status: verdict.Violated, Detail: detail, Exercised: 1}
 }
 
 // describeOverdueDebt describes a debt that has outlasted its limit, or returns the zero Message. isFinal is true at the
 // end of a period.
-func (m *livenessMonitor) describeOverdueDebt(now time.Duration, isFinal bool) i18n.Message {
+func (m *monitor) describeOverdueDebt(now time.Duration, isFinal bool) i18n.Message {
 	for _, l := range m.ledgers() {
 		if d, ok := l.findBinding(&m.core, func(d debt) bool { return l.isOverdue(d, now, isFinal && l == &m.recovery && d.lastSeen > m.servedAt) }); ok {
-			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", RoundTime(now), "Since", RoundTime(m.start)))
+			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", checker.RoundTime(now), "Since", checker.RoundTime(m.start)))
 		}
 	}
 	return i18n.Message{}
 }
 
-func (m *livenessMonitor) describe(d debt, now time.Duration) i18n.Message {
+func (m *monitor) describe(d debt, now time.Duration) i18n.Message {
 	if d.node == anyNode {
 		return d.describe(i18n.New("check.liveness.core"), now)
 	}
@@ -261,7 +263,7 @@ func (m *livenessMonitor) describe(d debt, now time.Duration) i18n.Message {
 }
 
 // isSuspicious reports whether a debt is more than work in progress, chance, or a failure before the core's recovery.
-func (m *livenessMonitor) isSuspicious(d debt, now time.Duration) bool {
+func (m *monitor) isSuspicious(d debt, now time.Duration) bool {
 	if d.duty == fallSilent { // Backoffs make the last retries rare.
 		return now-d.since >= m.steady.limit
 	}
@@ -274,7 +276,7 @@ func (m *livenessMonitor) isSuspicious(d debt, now time.Duration) bool {
 
 // hasRecovered reports whether the period has shown that the core works: it has served a request, which all its nodes
 // have applied. Without requests it must have kept one leader for a while.
-func (m *livenessMonitor) hasRecovered(now time.Duration) bool {
+func (m *monitor) hasRecovered(now time.Duration) bool {
 	return len(m.currentCore().Quorum) > 0 && (m.hasServed || !m.hasClients && m.run.Setup.Protocol.HasLeader()) &&
 		!slices.ContainsFunc(m.core.Nodes, func(id protocols.NodeID) bool {
 			n := &m.nodes[id-1]
@@ -285,10 +287,10 @@ func (m *livenessMonitor) hasRecovered(now time.Duration) bool {
 		})
 }
 
-// Verdicts implements Monitor.
-func (m *livenessMonitor) Verdicts() []Verdict {
+// Verdicts implements checker.Monitor.
+func (m *monitor) Verdicts() []verdict.Verdict {
 	if m.result.Status == verdict.Violated {
-		return []Verdict{m.result}
+		return []verdict.Verdict{m.result}
 	}
 	// The last sample must leave no trace, because the run may go on.
 	final := *m
@@ -305,26 +307,28 @@ func (m *livenessMonitor) Verdicts() []Verdict {
 	now := m.run.State().Duration
 	final.advanceTo(&sim.Step{Time: now})
 	if final.result.Status == verdict.Violated {
-		return []Verdict{final.result}
+		return []verdict.Verdict{final.result}
 	}
 	final.sample(now)
 	if detail := final.describeOverdueDebt(now, true); !detail.IsZero() {
-		return []Verdict{m.violation(detail)}
+		return []verdict.Verdict{m.violation(detail)}
 	}
 	if why := final.whyUnknown(now); !why.IsZero() {
-		return []Verdict{{Property: property.Liveness, Status: verdict.Unknown, Detail: why}}
+		return []verdict.Verdict{{Property: property.Liveness, Status: verdict.Unknown, Detail: why}}
 	}
-	return []Verdict{{Property: property.Liveness, Status: verdict.Holds, Exercised: 1}}
+	return []verdict.Verdict{{Property: property.Liveness, Status: verdict.Holds, Exercised: 1}}
 }
 
 // unfinishedID is the ID of the message that says that a longer run would decide liveness.
 const unfinishedID = "check.liveness.unfinished"
 
 // IsUnfinished reports whether v is unknown because the run has ended while the core still owed something.
-func IsUnfinished(v Verdict) bool { return v.Status == verdict.Unknown && v.Detail.Has(unfinishedID) }
+func IsUnfinished(v verdict.Verdict) bool {
+	return v.Status == verdict.Unknown && v.Detail.Has(unfinishedID)
+}
 
 // whyUnknown says why a run without a violation does not show liveness, or returns the zero Message if it does.
-func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
+func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 	for _, l := range m.ledgers() {
 		if d, ok := l.findBinding(&m.core, func(d debt) bool { return m.isSuspicious(d, now) }); ok {
 			return i18n.Sentences(m.describe(d, now), i18n.New(unfinishedID))
@@ -348,7 +352,7 @@ func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
 	return i18n.Sentences(i18n.New("check.liveness.not-recovered", "From", m.start), i18n.New(unfinishedID))
 }
 
-// HasRecovered implements RecoveryReporter.
-func (m *livenessMonitor) HasRecovered(now time.Duration) bool {
+// HasRecovered implements checker.RecoveryReporter.
+func (m *monitor) HasRecovered(now time.Duration) bool {
 	return m.hasRecovered(now) && m.Verdicts()[0].Status == verdict.Holds
 }

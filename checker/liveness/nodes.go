@@ -1,10 +1,11 @@
-package checker
+package liveness
 
 import (
 	"errors"
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
@@ -73,7 +74,7 @@ func newNodeTracker(setup *sim.Setup) nodeTracker {
 }
 
 // observeNode records what a node has done in a step.
-func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
+func (m *monitor) observeNode(view invariant.View, step *sim.Step) {
 	servers := len(m.nodes)
 	isServer := int(step.Node) <= servers
 	if e, ok := step.Event.(protocols.Received); ok && isServer && int(e.From) > servers {
@@ -107,7 +108,7 @@ func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
 		}
 	}
 	if isServer {
-		m.work += CountWork(step, servers)
+		m.work += checker.CountWork(step, servers)
 		m.observeLeader(step, m.leaderOf(view, step.Node))
 	}
 }
@@ -122,7 +123,7 @@ type handshake struct {
 
 // beginHandshake records an application's request for a connection. Its previous one has failed if it is still open,
 // unless the application has given up too soon.
-func (m *livenessMonitor) beginHandshake(application, server protocols.NodeID, now time.Duration) {
+func (m *monitor) beginHandshake(application, server protocols.NodeID, now time.Duration) {
 	previous, isOpen := m.handshakes[application]
 	m.handshakes[application] = handshake{server: server, start: now}
 	hasFailed := previous.isRefused || now-previous.start >= latenciesPerRequest*m.timing.usualResponse
@@ -132,7 +133,7 @@ func (m *livenessMonitor) beginHandshake(application, server protocols.NodeID, n
 }
 
 // sampleHandshakes is like checkWait, for the applications that have got no answer at all and have not asked again.
-func (m *livenessMonitor) sampleHandshakes(now time.Duration) {
+func (m *monitor) sampleHandshakes(now time.Duration) {
 	for application := protocols.NodeID(len(m.nodes) + 1); int(application) <= len(m.state.World.Nodes); application++ {
 		h, isOpen := m.handshakes[application]
 		if !isOpen || h.isRefused || h.start < m.start || now-h.start < m.recovery.limit {
@@ -151,7 +152,7 @@ func (m *livenessMonitor) sampleHandshakes(now time.Duration) {
 }
 
 // observeAnswer records a server's message to an application.
-func (m *livenessMonitor) observeAnswer(step *sim.Step, send *protocols.Send) {
+func (m *monitor) observeAnswer(step *sim.Step, send *protocols.Send) {
 	_, isAccepted := send.Message.(protocols.Handshake)
 	if isAccepted {
 		m.serve(obligation{duty: serveConnection, node: step.Node}, step.Time)
@@ -177,34 +178,34 @@ func (t *nodeTracker) forgetNode(id protocols.NodeID) {
 }
 
 // hasHealthyLinks reports whether no fault slows a link down or limits the size of its messages.
-func (m *livenessMonitor) hasHealthyLinks() bool {
+func (m *monitor) hasHealthyLinks() bool {
 	m.currentCore()
 	return !m.state.Health.LinksDegraded && len(m.state.Health.FaultyMTUs) == 0
 }
 
 // checkCause records a violation if a note says that a node has given up, and nothing explains that.
-func (m *livenessMonitor) checkCause(step *sim.Step, note *protocols.Note) {
+func (m *monitor) checkCause(step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Halted:
 		if int(step.Node) <= len(m.nodes) && !m.run.Faults.ExplainsHalt(step.Node, step.Time, &m.run.Setup.Protocol) {
-			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", RoundTime(step.Time), "Reason", note.Text))
+			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", checker.RoundTime(step.Time), "Reason", note.Text))
 		}
 	case protocols.Suspended, protocols.ExpiryLearned:
 		if m.hasBeenFaultless(step.Time) {
-			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", RoundTime(step.Time)))
+			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", checker.RoundTime(step.Time)))
 		}
 	}
 }
 
 // hasBeenFaultless is like isUndisturbed, for a run in which nothing has failed so far. Only the last messages of the
 // first election may then make a node doubt its leader.
-func (m *livenessMonitor) hasBeenFaultless(now time.Duration) bool {
+func (m *monitor) hasBeenFaultless(now time.Duration) bool {
 	return !m.run.Faults.HasAny() && m.lossAt == 0 && now-m.timing.commitLatency-m.run.Setup.Tick > m.agreedAt &&
 		m.timing.areTimeoutsSufficient(m.largestRequest) && m.isCoreClosed()
 }
 
 // observeNote records what a server reports.
-func (m *livenessMonitor) observeNote(step *sim.Step, note *protocols.Note) {
+func (m *monitor) observeNote(step *sim.Step, note *protocols.Note) {
 	n := &m.nodes[step.Node-1]
 	switch note.Kind {
 	case protocols.Role:
@@ -229,7 +230,7 @@ func (m *livenessMonitor) observeNote(step *sim.Step, note *protocols.Note) {
 }
 
 // leaderOf returns the leader that a server follows, or 0, or noLeaderNeeded.
-func (m *livenessMonitor) leaderOf(view invariant.View, id protocols.NodeID) protocols.NodeID {
+func (m *monitor) leaderOf(view invariant.View, id protocols.NodeID) protocols.NodeID {
 	if replicator, ok := protocols.As[protocols.Replicator](view.Node(id)); ok && m.hasLeader {
 		return replicator.CurrentLeader()
 	}
@@ -240,7 +241,7 @@ func (m *livenessMonitor) leaderOf(view invariant.View, id protocols.NodeID) pro
 }
 
 // observeLeader records whom the server of a step follows.
-func (m *livenessMonitor) observeLeader(step *sim.Step, leader protocols.NodeID) {
+func (m *monitor) observeLeader(step *sim.Step, leader protocols.NodeID) {
 	n := &m.nodes[step.Node-1]
 	if leader == n.leader {
 		return
@@ -249,7 +250,7 @@ func (m *livenessMonitor) observeLeader(step *sim.Step, leader protocols.NodeID)
 		hasStarted := n.leader != noLeaderNeeded && leader != noLeaderNeeded // A bootstrap node hides its replicator until then.
 		if hasStarted && !m.guarantees.ElectsWithoutFault && (m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)) {
 			name := m.run.Setup.Name
-			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", RoundTime(step.Time)))
+			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", checker.RoundTime(step.Time)))
 		}
 		m.setSteady(false, step.Time)
 	}
@@ -263,7 +264,7 @@ func (m *livenessMonitor) observeLeader(step *sim.Step, leader protocols.NodeID)
 
 // hasKeptLeader reports whether a node follows a leader. If the protocol declares no timeouts, by which its elections
 // could be checked, that leader must serve or stay in office for a while.
-func (m *livenessMonitor) hasKeptLeader(n *watchedNode, now time.Duration) bool {
+func (m *monitor) hasKeptLeader(n *watchedNode, now time.Duration) bool {
 	if n.leader == noLeaderNeeded || m.run.Real {
 		return true
 	}
@@ -273,7 +274,7 @@ func (m *livenessMonitor) hasKeptLeader(n *watchedNode, now time.Duration) bool 
 	return n.leader != 0 && (!hasRival || m.run.Setup.Protocol.Lab.LeadsWithoutQuorum) && m.state.IsRunning(n.leader) && (hasLasted || m.timing.isDeclared)
 }
 
-func (m *livenessMonitor) setSteady(isSteady bool, now time.Duration) {
+func (m *monitor) setSteady(isSteady bool, now time.Duration) {
 	if isSteady && m.timing.isDeclared {
 		m.steadySince = min(m.steadySince, now)
 	} else {
@@ -283,7 +284,7 @@ func (m *livenessMonitor) setSteady(isSteady bool, now time.Duration) {
 }
 
 // newestSlot returns the last slot that a node of the core has applied. Any other may have applied what the core has given up.
-func (m *livenessMonitor) newestSlot() (newest uint64) {
+func (m *monitor) newestSlot() (newest uint64) {
 	for _, id := range m.currentCore().Quorum {
 		newest = max(newest, m.nodes[id-1].applied)
 	}
@@ -291,7 +292,7 @@ func (m *livenessMonitor) newestSlot() (newest uint64) {
 }
 
 // sample updates the debts that need no request.
-func (m *livenessMonitor) sample(now time.Duration) {
+func (m *monitor) sample(now time.Duration) {
 	before, quorumBefore := m.core.Nodes, m.core.Quorum
 	m.state = nil // The members may have changed.
 	c := m.currentCore()
@@ -328,7 +329,7 @@ func (m *livenessMonitor) sample(now time.Duration) {
 }
 
 // startOfDebt returns the time from which a debt counts that a sample finds. The first of a period finds what the fault has left.
-func (m *livenessMonitor) startOfDebt(now time.Duration) time.Duration {
+func (m *monitor) startOfDebt(now time.Duration) time.Duration {
 	if m.sampledAt == m.start {
 		return m.start
 	}
@@ -336,7 +337,7 @@ func (m *livenessMonitor) startOfDebt(now time.Duration) time.Duration {
 }
 
 // sampleNode updates the debts of one server, and reports whether it has all the data that it should have.
-func (m *livenessMonitor) sampleNode(id protocols.NodeID, now time.Duration) bool {
+func (m *monitor) sampleNode(id protocols.NodeID, now time.Duration) bool {
 	n, health, newest := &m.nodes[id-1], &m.state.Health, m.newestSlot()
 	since := m.startOfDebt(now)
 	isExempt := !m.isWatched(id) || !m.mustReplicate()
@@ -360,12 +361,12 @@ func (m *livenessMonitor) sampleNode(id protocols.NodeID, now time.Duration) boo
 
 // mustReplicate reports whether every node of the core must follow the leader. If links lose large messages, a
 // faulty leader may stay until a client sends one.
-func (m *livenessMonitor) mustReplicate() bool {
+func (m *monitor) mustReplicate() bool {
 	return len(m.state.Health.FaultyMTUs) == 0 && !slices.Contains(m.guarantees.Waived, property.Convergence)
 }
 
 // sampleTransactions updates the debts of the participants that are in doubt.
-func (m *livenessMonitor) sampleTransactions(now time.Duration) {
+func (m *monitor) sampleTransactions(now time.Duration) {
 	canDecide := m.guarantees.CanDecide
 	if m.hasHealthyLinks() && (!m.core.LacksShards || canDecide != nil && canDecide(m.core.Nodes)) {
 		for _, b := range m.run.InDoubt(m.state.World) {
@@ -389,9 +390,9 @@ func (m *livenessMonitor) sampleTransactions(now time.Duration) {
 }
 
 // sampleTraffic updates the debts of the servers that send more than their work explains. They need not be in the core.
-func (m *livenessMonitor) sampleTraffic(now time.Duration) {
+func (m *monitor) sampleTraffic(now time.Duration) {
 	servers := len(m.nodes)
-	usual := IdleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + MessagesPerEvent*m.work
+	usual := checker.IdleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + checker.MessagesPerEvent*m.work
 	for i := range servers {
 		// Where large messages are lost, a transfer of the log fails and starts again for as long as that lasts.
 		isQuiet := slices.Max(m.sent[i*servers:(i+1)*servers]) <= usual || len(m.state.Health.FaultyMTUs) > 0 || !m.timing.isDeclared
@@ -410,7 +411,7 @@ func (m *livenessMonitor) sampleTraffic(now time.Duration) {
 }
 
 // hasWantedVoters reports whether the voters are those that the nodes' own parameters call for, or cannot become them.
-func (m *livenessMonitor) hasWantedVoters() bool {
+func (m *monitor) hasWantedVoters() bool {
 	setup := m.run.Setup
 	if setup.Protocol.Lab.WantedVoters == nil || len(m.core.Nodes) == 0 {
 		return true
@@ -419,7 +420,7 @@ func (m *livenessMonitor) hasWantedVoters() bool {
 	for i := range nodes {
 		nodes[i] = m.state.World.Nodes[i].Node
 	}
-	config := ServerConfig(setup, nil)
+	config := checker.ServerConfig(setup, nil)
 	config.Members = setup.Protocol.Lab.WantedVoters(nodes, m.core.Nodes, m.state.Membership.Latest)
 	if config.Members == nil || slices.Equal(config.Members, m.state.Membership.Latest) {
 		return true

@@ -1,10 +1,11 @@
-package checker
+package liveness
 
 import (
 	"maps"
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -15,11 +16,11 @@ import (
 // pastPeriod is a period of a real run.
 type pastPeriod struct {
 	start time.Duration
-	state *Recording
+	state *checker.Recording
 }
 
 // checkRealStep is CheckStep for a real cluster.
-func (m *livenessMonitor) checkRealStep(step *sim.Step) {
+func (m *monitor) checkRealStep(step *sim.Step) {
 	client := int(step.Client.Client)
 	isClient := 0 < client && client <= len(m.attempts)
 	if isClient && m.run.Setup.Clients[client-1].IsFinalReader {
@@ -43,7 +44,7 @@ func (m *livenessMonitor) checkRealStep(step *sim.Step) {
 }
 
 // rememberPeriod saves the state of the cluster if a fault has begun or ended.
-func (m *livenessMonitor) rememberPeriod(step *sim.Step) {
+func (m *monitor) rememberPeriod(step *sim.Step) {
 	start, last := m.run.Faults.ChangedAt(), len(m.past)-1
 	isNew := last < 0 || start > m.past[last].start
 	if !isNew && start != step.Time { // Several faults may share an instant.
@@ -67,7 +68,7 @@ func (m *livenessMonitor) rememberPeriod(step *sim.Step) {
 }
 
 // advanceTo begins the periods of a real run up to the time of a step.
-func (m *livenessMonitor) advanceTo(step *sim.Step) {
+func (m *monitor) advanceTo(step *sim.Step) {
 	for len(m.past) > 1 && m.past[1].start <= step.Time {
 		m.beginPeriod(step, m.past[1].start)
 		m.past = m.past[1:]
@@ -75,7 +76,7 @@ func (m *livenessMonitor) advanceTo(step *sim.Step) {
 }
 
 // stateOfPeriod returns the state of the cluster in the period that is being checked.
-func (m *livenessMonitor) stateOfPeriod() *Recording {
+func (m *monitor) stateOfPeriod() *checker.Recording {
 	if len(m.past) < 2 {
 		return m.run.State()
 	}
@@ -86,7 +87,7 @@ func (m *livenessMonitor) stateOfPeriod() *Recording {
 
 // obligationOf returns the obligation to serve an attempt. A real client with a session may change its server without
 // telling, so what it gets settles no other client's debt.
-func (m *livenessMonitor) obligationOf(a *attempt) obligation {
+func (m *monitor) obligationOf(a *attempt) obligation {
 	o := obligation{duty: m.dutyOf(a.command), node: a.node}
 	if m.run.Real && len(m.run.Setup.Clients[a.client-1].Contacts) > 1 {
 		o.subject = uint64(a.client)

@@ -1,9 +1,10 @@
-package checker
+package liveness
 
 import (
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/measure"
 	"quorumlab/protocols"
@@ -32,7 +33,7 @@ type attempt struct {
 	overtakenAt time.Duration
 	// restartedAt is the last time at which a served write may have made this one start over, or else its start.
 	restartedAt time.Duration
-	// backlog is the result of livenessMonitor.backlog at its start.
+	// backlog is the result of monitor.backlog at its start.
 	backlog time.Duration
 	// refusal is the node's reason, or "" if it has given none.
 	refusal string
@@ -87,7 +88,7 @@ func newRequestTracker(setup *sim.Setup) requestTracker {
 }
 
 // observeClient records that a client has begun, repeated or ended an operation.
-func (m *livenessMonitor) observeClient(c *sim.ClientStep, now time.Duration) {
+func (m *monitor) observeClient(c *sim.ClientStep, now time.Duration) {
 	if int(c.Client) > len(m.attempts) {
 		return
 	}
@@ -107,7 +108,7 @@ func (m *livenessMonitor) observeClient(c *sim.ClientStep, now time.Duration) {
 }
 
 // checkSupport makes it an ordinary failure if a program calls a kind of request unsupported that it has served before.
-func (m *livenessMonitor) checkSupport(a *attempt, isServed bool) {
+func (m *monitor) checkSupport(a *attempt, isServed bool) {
 	if _, isForProgram := a.command.(external.Request); !isForProgram {
 		return
 	}
@@ -130,7 +131,7 @@ func isPlain(command protocols.Command) bool {
 	return ok && (c.Op == kv.Get || c.Op == kv.Put)
 }
 
-func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
+func (m *monitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 	a := &m.attempts[c.Client-1]
 	*a = attempt{client: c.Client, operation: c.Operation, command: c.Command, node: c.Node, start: now, backlog: m.backlog(now), isRetry: !c.Invoked}
 	a.restartedAt = now
@@ -168,7 +169,7 @@ func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 
 // workOf returns for how long an attempt occupies a cluster that works on one request at a time. An application makes a sync
 // and a write of it, and its server must forward each to the leader.
-func (m *livenessMonitor) workOf(a *attempt) time.Duration {
+func (m *monitor) workOf(a *attempt) time.Duration {
 	const latenciesAtApplication = 4
 	if int(a.node) > len(m.nodes) {
 		return latenciesAtApplication * m.timing.latencyOf(a.bytes)
@@ -178,7 +179,7 @@ func (m *livenessMonitor) workOf(a *attempt) time.Duration {
 
 // isOptimisticWrite reports whether an attempt is a write at an application. That reads, writes if nothing has changed,
 // and otherwise starts over without telling its client. Any two can conflict, because all check one counter of deletions.
-func (m *livenessMonitor) isOptimisticWrite(a *attempt) bool {
+func (m *monitor) isOptimisticWrite(a *attempt) bool {
 	return int(a.node) > len(m.nodes) && m.dutyOf(a.command) != serveRead
 }
 
@@ -195,7 +196,7 @@ func (t *requestTracker) measureCommand(command protocols.Command) int {
 
 // backlog returns for how long a new request may have to wait behind others. Either the links and disks are full, or
 // the protocol works on one request at a time. The speed of real links and disks is not known.
-func (m *livenessMonitor) backlog(now time.Duration) time.Duration {
+func (m *monitor) backlog(now time.Duration) time.Duration {
 	if m.run.Real {
 		return 0
 	}
@@ -203,7 +204,7 @@ func (m *livenessMonitor) backlog(now time.Duration) time.Duration {
 }
 
 // isOwed reports whether the core must serve an attempt.
-func (m *livenessMonitor) isOwed(a *attempt) bool {
+func (m *monitor) isOwed(a *attempt) bool {
 	c, setup := m.currentCore(), m.run.Setup
 	client := &setup.Clients[a.client-1]
 	isInCore := func(id protocols.NodeID) bool { return slices.Contains(c.Nodes, id) }
@@ -211,10 +212,10 @@ func (m *livenessMonitor) isOwed(a *attempt) bool {
 	case protocols.TransferLeadership:
 		return false
 	case protocols.Reconfigure:
-		return isInCore(a.node) && len(SelectNodes(command.Members, isInCore)) == len(command.Members)
+		return isInCore(a.node) && len(checker.SelectNodes(command.Members, isInCore)) == len(command.Members)
 	}
 	switch {
-	case a.node == 0, client.Place != 0 && !ReachEachOther(m.state.World, client.Place, a.node):
+	case a.node == 0, client.Place != 0 && !checker.ReachEachOther(m.state.World, client.Place, a.node):
 		return false
 	case client.Timeout < time.Duration(m.guarantees.ServingTicks)*setup.Tick:
 		return false
@@ -229,7 +230,7 @@ func (m *livenessMonitor) isOwed(a *attempt) bool {
 }
 
 // observeLostCall records that the network has lost a client's request or its reply.
-func (m *livenessMonitor) observeLostCall(call uint64) {
+func (m *monitor) observeLostCall(call uint64) {
 	m.currentCore()
 	for i := range m.attempts {
 		if m.state.World.Clients[i].Call == call {
@@ -238,7 +239,7 @@ func (m *livenessMonitor) observeLostCall(call uint64) {
 	}
 }
 
-func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
+func (m *monitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
 	a.isOpen = false
 	latency := m.timing.latencyOf(a.bytes)
 	m.openWork -= m.workOf(a)
@@ -281,7 +282,7 @@ func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duratio
 }
 
 // restartOptimisticWrites records that a write has won against the open ones. That is no cause for one that is late already.
-func (m *livenessMonitor) restartOptimisticWrites(now time.Duration) {
+func (m *monitor) restartOptimisticWrites(now time.Duration) {
 	for i := range m.attempts {
 		if a := &m.attempts[i]; a.isOpen && now-a.restartedAt < m.recovery.limit {
 			a.restartedAt = now
@@ -290,7 +291,7 @@ func (m *livenessMonitor) restartOptimisticWrites(now time.Duration) {
 }
 
 // updateUnserved records the end of an attempt in the ledger unserved, whatever the cause of a failure.
-func (m *livenessMonitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
+func (m *monitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
 	if isServed {
 		m.unserved.settle(m.obligationOf(a))
 		return
@@ -309,7 +310,7 @@ func (m *livenessMonitor) updateUnserved(a *attempt, isServed bool, now time.Dur
 
 // reachesLeaderOfCore reports whether a plain request has gone to a healthy voter outside the core, which is connected
 // to the node that happens to lead.
-func (m *livenessMonitor) reachesLeaderOfCore(a *attempt) bool {
+func (m *monitor) reachesLeaderOfCore(a *attempt) bool {
 	nodes, place := m.currentCore().Nodes, m.run.Setup.Clients[a.client-1].Place
 	if len(nodes) == 0 || m.mustServe(a.node) || !isPlain(a.command) || !m.state.MayVote(a.node) || place != 0 && place != a.node {
 		return false
@@ -321,7 +322,7 @@ func (m *livenessMonitor) reachesLeaderOfCore(a *attempt) bool {
 
 // checkWait checks a client that is more patient than the time limit, and so causes no series of failures. One request that is
 // never answered may have been lost in an election, so it proves nothing if the core serves others.
-func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration) {
+func (m *monitor) checkWait(a *attempt, isServed bool, now time.Duration) {
 	since, limit := m.startOfOutage(a.start), m.recovery.limit
 	if !a.isOwed || a.start < m.start || now-since < limit || now-a.start < limit/2+latenciesPerRequest*a.backlog {
 		return
@@ -345,12 +346,12 @@ func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration
 }
 
 // mustServe reports whether a node that gets an owed request must serve it itself: it is in the core, or is an application.
-func (m *livenessMonitor) mustServe(id protocols.NodeID) bool {
+func (m *monitor) mustServe(id protocols.NodeID) bool {
 	return slices.Contains(m.currentCore().Nodes, id) || int(id) > m.run.Setup.Servers()
 }
 
 // blame records a failed attempt. If it has a cause, the core must still serve some request of its kind.
-func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
+func (m *monitor) blame(a *attempt, now time.Duration) {
 	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().Nodes, a.node)
 	// A client's program may wait for its node, but also for a busy machine. The ledger unserved still counts that.
 	isUnsent := m.run.Real && a.refusal == measure.ClientStarting
@@ -377,7 +378,7 @@ func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
 }
 
 // mayBeDueToReordering reports whether a datagram that has overtaken another explains a failure. It never explains a series.
-func (m *livenessMonitor) mayBeDueToReordering(a *attempt, now time.Duration) bool {
+func (m *monitor) mayBeDueToReordering(a *attempt, now time.Duration) bool {
 	if a.refusal == "" {
 		return m.hasGivenUpTooSoon(a, now, m.timing.reordering)
 	}
@@ -386,7 +387,7 @@ func (m *livenessMonitor) mayBeDueToReordering(a *attempt, now time.Duration) bo
 }
 
 // observeDuplicate records that the network has duplicated a message between two servers.
-func (m *livenessMonitor) observeDuplicate(from, to protocols.NodeID) {
+func (m *monitor) observeDuplicate(from, to protocols.NodeID) {
 	if m.guarantees.Owner == nil {
 		return
 	}
@@ -402,14 +403,14 @@ func (m *livenessMonitor) observeDuplicate(from, to protocols.NodeID) {
 
 // hasMissedLeader reports whether only the leader could have served an attempt, and the client has asked another node.
 // That says nothing about the core, because the client may never ask the leader.
-func (m *livenessMonitor) hasMissedLeader(a *attempt) bool {
-	leaders := SelectNodes(m.currentCore().Nodes, func(id protocols.NodeID) bool { return m.nodes[id-1].leader == id })
+func (m *monitor) hasMissedLeader(a *attempt) bool {
+	leaders := checker.SelectNodes(m.currentCore().Nodes, func(id protocols.NodeID) bool { return m.nodes[id-1].leader == id })
 	return m.guarantees.ServesOnlyAtLeader && a.refusal == protocols.NotLeader && len(leaders) > 0 && !slices.Contains(leaders, a.node)
 }
 
 // shortestFairWait returns the time before which a client that gives up says nothing about the core. A slow server
 // may lead for as long as it answers within the failure timeout.
-func (m *livenessMonitor) shortestFairWait() time.Duration {
+func (m *monitor) shortestFairWait() time.Duration {
 	for id := protocols.NodeID(1); int(id) <= len(m.nodes); id++ {
 		if m.state.IsRunning(id) && m.state.IsImpaired(id) && !slices.Contains(m.state.Health.HungDisks, id) {
 			return m.timing.usualResponse + m.timing.timeout
@@ -419,7 +420,7 @@ func (m *livenessMonitor) shortestFairWait() time.Duration {
 }
 
 // mayReferToLeader reports whether an attempt has failed only because a protocol need not forward requests.
-func (m *livenessMonitor) mayReferToLeader(a *attempt) bool {
+func (m *monitor) mayReferToLeader(a *attempt) bool {
 	_, isChange := a.command.(protocols.Reconfigure)
 	isLeader := int(a.node) <= len(m.nodes) && m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
 	isReferral := a.refusal == protocols.NotLeader && !isLeader && !m.guarantees.ForwardsRequests
@@ -427,7 +428,7 @@ func (m *livenessMonitor) mayReferToLeader(a *attempt) bool {
 }
 
 // hasCause reports whether a correct node may fail an attempt while the core serves others.
-func (m *livenessMonitor) hasCause(a *attempt, now time.Duration) bool {
+func (m *monitor) hasCause(a *attempt, now time.Duration) bool {
 	switch {
 	case m.mayReferToLeader(a), a.isContended && m.isOptimisticWrite(a):
 		return true
@@ -444,14 +445,14 @@ func (m *livenessMonitor) hasCause(a *attempt, now time.Duration) bool {
 }
 
 // hasGivenUpTooSoon reports whether a client has waited for less than the load, the links and a further delay can take.
-func (m *livenessMonitor) hasGivenUpTooSoon(a *attempt, now, delay time.Duration) bool {
+func (m *monitor) hasGivenUpTooSoon(a *attempt, now, delay time.Duration) bool {
 	backlog := max(a.backlog, m.backlog(now))
 	return now-a.start < delay+backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(a.bytes)
 }
 
 // startOfOutage returns the time from which a failure of a request that began at the given time counts. One soon after a
 // fault continues that fault's outage, unless the core has served since.
-func (m *livenessMonitor) startOfOutage(start time.Duration) time.Duration {
+func (m *monitor) startOfOutage(start time.Duration) time.Duration {
 	if !m.hasServed && start < m.start+m.recovery.limit/2 {
 		return m.start
 	}
@@ -460,7 +461,7 @@ func (m *livenessMonitor) startOfOutage(start time.Duration) time.Duration {
 
 // fail records a request that began at the time start, and has not been served. Only the long limit applies if a message
 // was lost since then, or if followsLoss says that an earlier loss explains the failure.
-func (m *livenessMonitor) fail(o obligation, start, now time.Duration, followsLoss bool) {
+func (m *monitor) fail(o obligation, start, now time.Duration, followsLoss bool) {
 	m.recovery.owe(o, m.startOfOutage(start), now).failures++
 	if start >= max(m.steadySince, m.lossAt) && !followsLoss {
 		m.steady.owe(o, start, now).failures++
@@ -468,7 +469,7 @@ func (m *livenessMonitor) fail(o obligation, start, now time.Duration, followsLo
 }
 
 // serve records that a node has served a request.
-func (m *livenessMonitor) serve(o obligation, now time.Duration) {
+func (m *monitor) serve(o obligation, now time.Duration) {
 	m.settle(o)
 	m.settle(obligation{duty: o.duty, node: anyNode})
 	if o.duty == serveConnection || o.duty == serveChange {
@@ -483,13 +484,13 @@ func (m *livenessMonitor) serve(o obligation, now time.Duration) {
 	}
 }
 
-func (m *livenessMonitor) settle(o obligation) {
+func (m *monitor) settle(o obligation) {
 	m.recovery.settle(o)
 	m.steady.settle(o)
 }
 
 // dutyOf returns the duty to serve a command.
-func (m *livenessMonitor) dutyOf(command protocols.Command) duty {
+func (m *monitor) dutyOf(command protocols.Command) duty {
 	switch c := command.(type) {
 	case protocols.Reconfigure:
 		return serveChange

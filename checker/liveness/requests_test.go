@@ -1,4 +1,4 @@
-package checker
+package liveness
 
 import (
 	"testing"
@@ -19,7 +19,7 @@ func TestDuplicateExplainsOnlyTheTransactionThatItMayHaveAborted(t *testing.T) {
 		"another node coordinates":        {attempt{command: transfer, node: 3, isOpen: true}, 2, false},
 		"a write has no condition":        {attempt{command: kv.Command{Op: kv.Put, Key: "from"}, node: 1, isOpen: true}, 2, false},
 	} {
-		var m livenessMonitor
+		var m monitor
 		m.guarantees.Owner = func(key string) protocols.NodeID { return map[string]protocols.NodeID{"from": 2, "to": 3}[key] }
 		m.attempts = []attempt{test.attempt}
 		m.observeDuplicate(1, test.receiver)

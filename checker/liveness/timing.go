@@ -1,4 +1,4 @@
-package checker
+package liveness
 
 import (
 	"maps"
@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
@@ -34,7 +35,7 @@ type timing struct {
 	isDeclared bool
 }
 
-func timingOf(run *MonitoredRun) timing {
+func timingOf(run *checker.MonitoredRun) timing {
 	setup := run.Setup
 	timeouts := setup.Protocol.Timeouts
 	t := timing{timeout: run.FailureTimeout(), isDeclared: !run.Real && (timeouts.Failure != "" || timeouts.Latencies != nil)}

@@ -151,6 +151,7 @@ checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/soundness tests:
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict
 checker pure ranges reflection: protocols/... network sim sim/narrate checker/...
+checker/liveness pure ranges: protocols/... network sim sim/narrate checker checker/...
 checker/nodetrace: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
 checker/zkmodel pure: protocols/... network sim sim/narrate checker/... github.com/cespare/xxhash/v2
 checker/builtin: protocols/... checker checker/...
@@ -189,7 +190,7 @@ const (
 // independence lists the packages that may not depend on certain protocols or folders, even through other packages.
 var independence = []struct{ packages, ignorantOf string }{
 	{"network network/tcp network/wal network/wasi/... protocols/external protocols/external/adapter sim/...", allProtocols},
-	{"checker checker/invariant checker/expect checker/history/... checker/explore/...", allProtocols},
+	{"checker checker/liveness checker/invariant checker/expect checker/history/... checker/explore/...", allProtocols},
 	{"scenarios/spec scenarios/internal/nemesis scenarios/internal/swarm", allProtocols},
 	{"network/server", teachingProtocols},
 	{"network/replica", teachingProtocols + " protocols/zookeeper/... protocols/recipes protocols/external/... network/server/... sim/... checker/... scenarios/..."},

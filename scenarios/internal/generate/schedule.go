@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
+	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
@@ -94,7 +94,7 @@ func (d *draft) drawSchedule() {
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
 		d.faultsEnd = until
 	}
-	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, checker.RecoveryTimeouts*d.timeout
+	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, liveness.RecoveryTimeouts*d.timeout
 	if d.hasManyKeys() { // A node needs a second snapshot if the leader changes during the first.
 		d.liveness *= 2
 	}

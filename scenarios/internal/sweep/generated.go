@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
+	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -60,7 +61,7 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 			return err
 		}
 		if !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
-			return !v.AsExpected && (v.Status != verdict.Unknown || checker.IsUnfinished(v))
+			return !v.AsExpected && (v.Status != verdict.Unknown || liveness.IsUnfinished(v))
 		}) {
 			break
 		}

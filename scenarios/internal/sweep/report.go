@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
@@ -243,7 +244,7 @@ func (r *Report) addUndecided(scenario *spec.Scenario, result *runner.Result, v 
 // isUnaskedLiveness reports whether v says that a run had no occasion to show liveness, which the scenario does not ask
 // of the named run. The slow variant adds that check, although it may end with the crash of all applications.
 func isUnaskedLiveness(scenario *spec.Scenario, name string, v verdict.Verdict) bool {
-	return v.Property == property.Liveness && !checker.IsUnfinished(v) && slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool {
+	return v.Property == property.Liveness && !liveness.IsUnfinished(v) && slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool {
 		return run.Name == name && run.Liveness == 0 && run.Expect.Properties[property.Liveness] == ""
 	})
 }
