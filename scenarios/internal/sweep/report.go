@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"quorumlab/checker"
+	"quorumlab/checker/expect"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
@@ -136,6 +137,37 @@ type Invocation struct {
 	Arguments map[string]string `json:"arguments,omitempty"`
 }
 
+// LivenessCount counts the runs of a sweep by their verdict on liveness. Each run is counted once.
+type LivenessCount struct {
+	Held     uint64 `json:"held"`
+	Violated uint64 `json:"violated"`
+	Unknown  uint64 `json:"unknown"`
+	// NotRequired counts the runs that do not check liveness, or accept any verdict on it.
+	NotRequired uint64 `json:"not_required"`
+}
+
+// addRun counts a run that has the given verdicts.
+func (c *LivenessCount) addRun(verdicts []verdict.Verdict) {
+	i := slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == property.Liveness })
+	switch {
+	case i < 0 || verdicts[i].Expected == expect.Any:
+		c.NotRequired++
+	case verdicts[i].Status == verdict.Holds:
+		c.Held++
+	case verdicts[i].Status == verdict.Violated:
+		c.Violated++
+	default:
+		c.Unknown++
+	}
+}
+
+func (c *LivenessCount) add(other LivenessCount) {
+	c.Held += other.Held
+	c.Violated += other.Violated
+	c.Unknown += other.Unknown
+	c.NotRequired += other.NotRequired
+}
+
 // Report is the outcome of a sweep, which executes scenarios with a range of seeds. `sweep --json`
 // prints it.
 type Report struct {
@@ -182,6 +214,8 @@ type Report struct {
 	Done uint64 `json:"seeds"`
 	// Runs is the number of finished runs.
 	Runs uint64 `json:"runs"`
+	// Liveness divides Runs by their verdict on liveness.
+	Liveness LivenessCount `json:"liveness"`
 	// Complete is true if all seeds of the shard were finished, or if the sweep had a budget, was not
 	// interrupted, and has no stuck or lost seed.
 	Complete bool `json:"complete"`
@@ -254,6 +288,7 @@ func isUnaskedLiveness(scenario *spec.Scenario, name string, v verdict.Verdict) 
 func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
 	run := &result.Run
 	r.Runs++
+	r.Liveness.addRun(result.Verdicts)
 	r.Steps += result.Steps
 	r.addVirtualSeconds(result.Duration.Seconds())
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)
@@ -324,6 +359,7 @@ func countIf(counts map[string]uint64, key string, occurred bool) {
 func (r *Report) merge(other *Report) {
 	r.Done += other.Done
 	r.Runs += other.Runs
+	r.Liveness.add(other.Liveness)
 	if first := other.FirstFailure; first != nil && (r.FirstFailure == nil || first.Seed < r.FirstFailure.Seed) {
 		r.FirstFailure = first
 	}

@@ -3,6 +3,10 @@ package sweep
 import (
 	"slices"
 	"testing"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
 )
 
 // In floating point, 0.1 + 0.2 + 0.3 differs from 0.3 + 0.2 + 0.1.
@@ -15,6 +19,24 @@ func TestSimulatedTimeDoesNotDependOnTheOrderOfRuns(t *testing.T) {
 		if total.VirtualSeconds != 0.6 {
 			t.Errorf("runs of %v s add up to %v s, want 0.6 s", order, total.VirtualSeconds)
 		}
+	}
+}
+
+func TestEachRunIsCountedByItsLiveness(t *testing.T) {
+	sum := newReport()
+	for _, v := range []verdict.Verdict{
+		{Property: property.Liveness, Status: verdict.Holds, Expected: expect.Holds},
+		{Property: property.Liveness, Status: verdict.Violated, Expected: expect.Holds},
+		{Property: property.Liveness, Status: verdict.Unknown, Expected: expect.Holds},
+		{Property: property.Liveness, Status: verdict.Holds, Expected: expect.Any},
+		{Property: property.Linearizable, Status: verdict.Holds, Expected: expect.Holds},
+	} {
+		part := newReport()
+		part.Liveness.addRun([]verdict.Verdict{v})
+		sum.merge(part)
+	}
+	if want := (LivenessCount{Held: 1, Violated: 1, Unknown: 1, NotRequired: 2}); sum.Liveness != want {
+		t.Errorf("got %+v, want %+v", sum.Liveness, want)
 	}
 }
 
