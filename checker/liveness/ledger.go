@@ -60,6 +60,8 @@ type debt struct {
 	failures int
 	// lastSeen is the last time at which the obligation was seen to be unmet.
 	lastSeen time.Duration
+	// excuse names the row that has last kept the debt from being a violation, or is "".
+	excuse string
 }
 
 // ledger holds debts in the order in which they arose.

@@ -2,7 +2,7 @@
 //
 // A period is a time in which no fault begins or ends. In each, the monitor writes into a ledger what the core
 // ([checker.Core]) has yet to do for its clients (requests.go) and by itself (nodes.go). A debt that outlasts the
-// ledger's limit is a violation.
+// ledger's limit is a violation, unless a row of the table in excuses.go waives it.
 package liveness
 
 import (
@@ -68,6 +68,8 @@ type monitor struct {
 	run        checker.MonitoredRun
 	guarantees protocols.Guarantees
 	timing     timing
+	// excuses is the table of that name. Its rows call the monitor, which therefore cannot refer to the variable.
+	excuses []excuse
 	// recovery holds all debts of the period. steady holds those that have arisen since steadySince.
 	recovery, steady ledger
 	// traffic holds the debts of nodes that flood their peers, or do not fall silent.
@@ -98,7 +100,7 @@ func newMonitor(run checker.MonitoredRun) checker.Monitor {
 	}
 	m := &monitor{
 		period: period{steadySince: sim.Forever}, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
-		run: run, guarantees: checker.GuaranteesOf(run.Setup, nil), timing: timingOf(&run),
+		run: run, guarantees: checker.GuaranteesOf(run.Setup, nil), timing: timingOf(&run), excuses: excuses,
 		result: verdict.Verdict{Property: property.Liveness, Status: verdict.Holds},
 	}
 	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
@@ -147,10 +149,10 @@ func (m *monitor) CheckStep(view invariant.View, step *sim.Step) {
 func (m *monitor) beginPeriod(step *sim.Step, now time.Duration) {
 	m.violate(step, m.describeOverdueDebt(now, true))
 	if d, ok := m.recovery.findBinding(&m.core, func(d debt) bool { return d.failures > 0 && m.isSuspicious(d, now) && now-d.since >= m.recovery.limit }); ok {
-		m.doubt = i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.interrupted"))
+		m.doubt = m.describeExcused(d, now)
 	}
 	if d, ok := m.steady.findBinding(&m.core, func(d debt) bool { return d.failures >= recoveryFailures && m.isSuspicious(d, now) }); ok {
-		m.doubt = i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.interrupted"))
+		m.doubt = m.describeExcused(d, now)
 	}
 	m.period = period{start: now, steadySince: sim.Forever, lossAt: now}
 	for _, l := range m.ledgers() {
@@ -203,29 +205,9 @@ func (m *monitor) observeNetwork(step *sim.Step) {
 	}
 }
 
-// isUndisturbed reports whether nothing could explain an election or a failed request at the given time: the timeouts
-// suit the links and disks, and the core has been steady and has lost no message for long.
+// isUndisturbed reports whether at the given time the core had been steady, and had lost no message, for long.
 func (m *monitor) isUndisturbed(at time.Duration) bool {
-	if m.steadySince == sim.Forever || !m.timing.areTimeoutsSufficient(m.largestRequest) || !m.isCoreClosed() {
-		return false
-	}
-	return at >= max(m.steadySince, m.lossAt)+aftermathTimeouts*m.timing.timeout
-}
-
-// isCoreClosed reports whether the clocks of the core are right, and no faulty server can disturb it with messages.
-func (m *monitor) isCoreClosed() bool {
-	nodes := m.currentCore().Nodes
-	w := m.state.World
-	for id := protocols.NodeID(1); int(id) <= m.run.Setup.Servers(); id++ {
-		if slices.Contains(nodes, id) {
-			if w.Nodes[id-1].Clock.Drift != 0 || m.run.Faults.EditOf(id).Tick != 0 {
-				return false
-			}
-		} else if m.state.IsRunning(id) && slices.ContainsFunc(nodes, func(peer protocols.NodeID) bool { return w.Network.Reachable(id, peer) }) {
-			return false
-		}
-	}
-	return len(nodes) > 0
+	return m.steadySince != sim.Forever && at >= max(m.steadySince, m.lossAt)+aftermathTimeouts*m.timing.timeout
 }
 
 // violate records the first violation. It does nothing if detail is the zero Message.
@@ -281,7 +263,7 @@ func (m *monitor) hasRecovered(now time.Duration) bool {
 		!slices.ContainsFunc(m.core.Nodes, func(id protocols.NodeID) bool {
 			n := &m.nodes[id-1]
 			if m.hasServed {
-				return n.applied < m.servedSlot && !m.run.Real && m.mustReplicate()
+				return n.applied < m.servedSlot && !m.run.Real && !m.isNodeExcused(lag, id, now)
 			}
 			return !m.hasKeptLeader(n, now)
 		})
@@ -334,7 +316,7 @@ func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 			return i18n.Sentences(m.describe(d, now), i18n.New(unfinishedID))
 		}
 	}
-	unserved, isUnserved := m.unserved.findBinding(&m.core, func(d debt) bool { return d.failures >= steadyFailures && m.isSuspicious(d, now) })
+	oldest, isUnserved := m.unserved.findBinding(&m.core, func(d debt) bool { return d.failures >= steadyFailures && m.isSuspicious(d, now) })
 	switch {
 	case !m.doubt.IsZero():
 		return m.doubt
@@ -343,7 +325,7 @@ func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 	case len(m.core.Quorum) == 0:
 		return i18n.New("check.liveness.no-quorum", "From", m.start)
 	case isUnserved:
-		return i18n.Sentences(m.describe(unserved, now), i18n.New("check.liveness.excused"), i18n.New(unfinishedID))
+		return i18n.Sentences(m.describeExcused(oldest, now), i18n.New(unfinishedID))
 	case m.hasRecovered(now):
 		return i18n.Message{}
 	case m.hasClients && !m.isRequested:

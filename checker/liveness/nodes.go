@@ -7,7 +7,6 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
@@ -127,8 +126,8 @@ func (m *monitor) beginHandshake(application, server protocols.NodeID, now time.
 	previous, isOpen := m.handshakes[application]
 	m.handshakes[application] = handshake{server: server, start: now}
 	hasFailed := previous.isRefused || now-previous.start >= latenciesPerRequest*m.timing.usualResponse
-	if isOpen && hasFailed && previous.start >= m.start && m.isWatched(previous.server) && m.hasHealthyLinks() {
-		m.fail(obligation{duty: serveConnection, node: previous.server}, previous.start, now, false)
+	if isOpen && hasFailed && previous.start >= m.start && m.isWatched(previous.server) && !m.isNodeExcused(unsettled, previous.server, now) {
+		m.fail(obligation{duty: serveConnection, node: previous.server}, &attempt{node: previous.server, start: previous.start}, previous.start, now)
 	}
 }
 
@@ -139,12 +138,12 @@ func (m *monitor) sampleHandshakes(now time.Duration) {
 		if !isOpen || h.isRefused || h.start < m.start || now-h.start < m.recovery.limit {
 			continue
 		}
-		if !m.mustServe(h.server) || !m.hasHealthyLinks() || !m.state.IsRunning(application) || !m.state.AreConnected(application, h.server) {
+		if !m.mustServe(h.server) || m.isNodeExcused(unsettled, h.server, now) || !m.state.IsRunning(application) || !m.state.AreConnected(application, h.server) {
 			continue
 		}
 		late := debt{obligation: obligation{duty: answerInTime, node: h.server}, since: h.start}
-		if now-m.nodes[h.server-1].deliveredAt < m.recovery.limit/2 { // It may wait behind the applications' load, which is not known.
-			m.doubt = i18n.Sentences(m.describe(late, now), i18n.New("check.liveness.excused"))
+		if late.excuse = m.findExcuse(lateConnection, &attempt{node: h.server, start: h.start}, now); late.excuse != "" {
+			m.doubt = m.describeExcused(late, now)
 		} else {
 			m.recovery.owe(late.obligation, h.start, now)
 		}
@@ -177,21 +176,15 @@ func (t *nodeTracker) forgetNode(id protocols.NodeID) {
 	t.nodes[id-1] = watchedNode{applied: applied}
 }
 
-// hasHealthyLinks reports whether no fault slows a link down or limits the size of its messages.
-func (m *monitor) hasHealthyLinks() bool {
-	m.currentCore()
-	return !m.state.Health.LinksDegraded && len(m.state.Health.FaultyMTUs) == 0
-}
-
 // checkCause records a violation if a note says that a node has given up, and nothing explains that.
 func (m *monitor) checkCause(step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Halted:
-		if int(step.Node) <= len(m.nodes) && !m.run.Faults.ExplainsHalt(step.Node, step.Time, &m.run.Setup.Protocol) {
+		if int(step.Node) <= len(m.nodes) && !m.isNodeExcused(halt, step.Node, step.Time) {
 			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", checker.RoundTime(step.Time), "Reason", note.Text))
 		}
 	case protocols.Suspended, protocols.ExpiryLearned:
-		if m.hasBeenFaultless(step.Time) {
+		if m.hasBeenFaultless(step.Time) && !m.isNodeExcused(lostSession, step.Node, step.Time) && len(m.currentCore().Nodes) > 0 {
 			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", checker.RoundTime(step.Time)))
 		}
 	}
@@ -200,8 +193,7 @@ func (m *monitor) checkCause(step *sim.Step, note *protocols.Note) {
 // hasBeenFaultless is like isUndisturbed, for a run in which nothing has failed so far. Only the last messages of the
 // first election may then make a node doubt its leader.
 func (m *monitor) hasBeenFaultless(now time.Duration) bool {
-	return !m.run.Faults.HasAny() && m.lossAt == 0 && now-m.timing.commitLatency-m.run.Setup.Tick > m.agreedAt &&
-		m.timing.areTimeoutsSufficient(m.largestRequest) && m.isCoreClosed()
+	return !m.run.Faults.HasAny() && m.lossAt == 0 && now-m.timing.commitLatency-m.run.Setup.Tick > m.agreedAt
 }
 
 // observeNote records what a server reports.
@@ -215,8 +207,8 @@ func (m *monitor) observeNote(step *sim.Step, note *protocols.Note) {
 		n.applied, n.appliedAt = note.Slot, step.Time
 	case protocols.Delivered:
 		n.applied, n.appliedAt = note.Slot, step.Time
-		if _, isRequest := note.Value.(protocols.CommandCarrier); isRequest && m.backlog(step.Time) > m.timing.timeout {
-			m.recovery.cancel(func(d debt) bool { return d.node == anyNode && (d.duty == serveWrite || d.duty == serveSwap) }) // An overloaded core may be late for every client.
+		if _, isRequest := note.Value.(protocols.CommandCarrier); isRequest && len(m.recovery.debts) > 0 && m.isNodeExcused(noWrites, step.Node, step.Time) {
+			m.recovery.cancel(func(d debt) bool { return d.node == anyNode && (d.duty == serveWrite || d.duty == serveSwap) })
 		}
 	case protocols.MembershipChanged, protocols.TransferringLeadership:
 		// Applications ask for changes, too. Zab and Paxos report their initial members with Term 0.
@@ -248,7 +240,8 @@ func (m *monitor) observeLeader(step *sim.Step, leader protocols.NodeID) {
 	}
 	if slices.Contains(m.currentCore().Nodes, step.Node) {
 		hasStarted := n.leader != noLeaderNeeded && leader != noLeaderNeeded // A bootstrap node hides its replicator until then.
-		if hasStarted && !m.guarantees.ElectsWithoutFault && (m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)) {
+		isCalm := m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)
+		if hasStarted && isCalm && !m.isNodeExcused(lostLeader, step.Node, step.Time) {
 			name := m.run.Setup.Name
 			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", checker.RoundTime(step.Time)))
 		}
@@ -305,7 +298,7 @@ func (m *monitor) sample(now time.Duration) {
 		})
 		m.setSteady(false, now)
 	}
-	isSteady := len(c.Nodes) > 0 && m.hasHealthyLinks()
+	isSteady := len(c.Nodes) > 0 && !m.isNodeExcused(unsettled, anyNode, now)
 	for id := protocols.NodeID(1); int(id) <= len(m.nodes); id++ {
 		isUpToDate := m.sampleNode(id, now)
 		if leader := m.nodes[id-1].leader; slices.Contains(c.Nodes, id) {
@@ -323,7 +316,7 @@ func (m *monitor) sample(now time.Duration) {
 		m.sampleHandshakes(now)
 		m.sampleTransactions(now)
 		m.sampleTraffic(now)
-		m.recovery.update(obligation{duty: adoptVoters}, !m.hasHealthyLinks() || m.hasWantedVoters(), now, now)
+		m.recovery.update(obligation{duty: adoptVoters}, m.isNodeExcused(unsettled, anyNode, now) || m.hasWantedVoters(), now, now)
 	}
 	m.sampledAt = now
 }
@@ -340,17 +333,18 @@ func (m *monitor) startOfDebt(now time.Duration) time.Duration {
 func (m *monitor) sampleNode(id protocols.NodeID, now time.Duration) bool {
 	n, health, newest := &m.nodes[id-1], &m.state.Health, m.newestSlot()
 	since := m.startOfDebt(now)
-	isExempt := !m.isWatched(id) || !m.mustReplicate()
+	isExempt := !m.isWatched(id) || m.isNodeExcused(lag, id, now)
+	mayBeSlow := m.isNodeExcused(slowRecovery, id, now)
 	m.recovery.update(obligation{duty: findLeader, node: id}, isExempt || m.hasKeptLeader(n, now), since, now)
 	isRepaired := !health.NeedsRepair(id, now) || !m.state.MayVote(id)
-	m.recovery.update(obligation{duty: repairDisk, node: id}, isExempt || isRepaired || health.LinksDegraded, since, now)
+	m.recovery.update(obligation{duty: repairDisk, node: id}, isExempt || isRepaired || mayBeSlow, since, now)
 	lacksVote := slices.Contains(m.state.Membership.Unadmitted, id) || slices.Contains(m.state.Membership.Dropped, id)
-	m.recovery.update(obligation{duty: becomeVoter, node: id}, isExempt || !lacksVote || health.LinksDegraded, since, now)
+	m.recovery.update(obligation{duty: becomeVoter, node: id}, isExempt || !lacksVote || mayBeSlow, since, now)
 
 	hasReachedTarget := n.applied >= min(n.target, newest)
 	// A snapshot that took long to arrive is out of date, so a node that gets nothing else never catches up.
 	isOutdated := n.restoredAt > n.targetAt && now-n.targetAt > usualTimeouts*m.timing.timeout && n.applied < newest
-	isAdvancing := health.LinksDegraded && n.appliedAt > m.sampledAt
+	isAdvancing := mayBeSlow && n.appliedAt > m.sampledAt
 	m.recovery.update(obligation{duty: catchUp, node: id}, isExempt || isAdvancing || hasReachedTarget && !isOutdated, now, now)
 	if hasReachedTarget {
 		n.target, n.targetAt = newest, now
@@ -359,16 +353,10 @@ func (m *monitor) sampleNode(id protocols.NodeID, now time.Duration) bool {
 	return isRepaired && hasReachedTarget
 }
 
-// mustReplicate reports whether every node of the core must follow the leader. If links lose large messages, a
-// faulty leader may stay until a client sends one.
-func (m *monitor) mustReplicate() bool {
-	return len(m.state.Health.FaultyMTUs) == 0 && !slices.Contains(m.guarantees.Waived, property.Convergence)
-}
-
 // sampleTransactions updates the debts of the participants that are in doubt.
 func (m *monitor) sampleTransactions(now time.Duration) {
 	canDecide := m.guarantees.CanDecide
-	if m.hasHealthyLinks() && (!m.core.LacksShards || canDecide != nil && canDecide(m.core.Nodes)) {
+	if !m.isNodeExcused(unsettled, anyNode, now) && (!m.core.LacksShards || canDecide != nil && canDecide(m.core.Nodes)) {
 		for _, b := range m.run.InDoubt(m.state.World) {
 			if o := (obligation{duty: learnOutcome, node: b.Node, subject: b.Transaction}); m.isWatched(b.Node) {
 				m.recovery.owe(o, m.startOfDebt(now), now)
@@ -393,9 +381,9 @@ func (m *monitor) sampleTransactions(now time.Duration) {
 func (m *monitor) sampleTraffic(now time.Duration) {
 	servers := len(m.nodes)
 	usual := checker.IdleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + checker.MessagesPerEvent*m.work
+	mayFlood := m.isNodeExcused(flood, anyNode, now)
 	for i := range servers {
-		// Where large messages are lost, a transfer of the log fails and starts again for as long as that lasts.
-		isQuiet := slices.Max(m.sent[i*servers:(i+1)*servers]) <= usual || len(m.state.Health.FaultyMTUs) > 0 || !m.timing.isDeclared
+		isQuiet := slices.Max(m.sent[i*servers:(i+1)*servers]) <= usual || mayFlood || !m.timing.isDeclared
 		o := obligation{duty: stopFlooding, node: protocols.NodeID(i + 1)}
 		mayTakeLonger := m.isWatched(o.node) && m.recovery.limit > m.traffic.limit // A snapshot may take many messages.
 		m.recovery.update(o, isQuiet || !mayTakeLonger, now, now)
@@ -403,7 +391,7 @@ func (m *monitor) sampleTraffic(now time.Duration) {
 	}
 	clear(m.sent)
 	m.work = 0
-	mustBeSilent := m.guarantees.IsSilentWhenIdle && len(m.core.Nodes) == servers && m.hasHealthyLinks()
+	mustBeSilent := m.guarantees.IsSilentWhenIdle && len(m.core.Nodes) == servers && !m.isNodeExcused(unsettled, anyNode, now)
 	m.traffic.settle(obligation{duty: fallSilent})
 	if mustBeSilent && m.sentAt > now-m.timing.timeout {
 		m.traffic.owe(obligation{duty: fallSilent}, max(m.requestedAt, m.start), now)

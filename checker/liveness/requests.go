@@ -1,16 +1,14 @@
 package liveness
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"quorumlab/checker"
-	"quorumlab/checker/expect"
-	"quorumlab/checker/measure"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 )
@@ -157,7 +155,7 @@ func (m *monitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 		}
 	}
 	a.isOpen = true
-	a.isOwed = now >= m.start && m.isOwed(a)
+	a.isOwed = now >= m.start && m.isOwed(a, now)
 	for _, key := range a.keys {
 		m.keys[key].mayBeBlocked = m.keys[key].mayBeBlocked || !a.isOwed
 	}
@@ -204,7 +202,7 @@ func (m *monitor) backlog(now time.Duration) time.Duration {
 }
 
 // isOwed reports whether the core must serve an attempt.
-func (m *monitor) isOwed(a *attempt) bool {
+func (m *monitor) isOwed(a *attempt, now time.Duration) bool {
 	c, setup := m.currentCore(), m.run.Setup
 	client := &setup.Clients[a.client-1]
 	isInCore := func(id protocols.NodeID) bool { return slices.Contains(c.Nodes, id) }
@@ -217,7 +215,7 @@ func (m *monitor) isOwed(a *attempt) bool {
 	switch {
 	case a.node == 0, client.Place != 0 && !checker.ReachEachOther(m.state.World, client.Place, a.node):
 		return false
-	case client.Timeout < time.Duration(m.guarantees.ServingTicks)*setup.Tick:
+	case m.isExcused(owed, a, now):
 		return false
 	case int(a.node) > setup.Servers(): // An application chooses its server.
 		return len(c.Nodes) > 0 && m.state.IsRunning(a.node) && !m.state.IsImpaired(a.node) && m.state.IsConnectedToAll(a.node, c.Nodes)
@@ -260,11 +258,11 @@ func (m *monitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
 	if isServed && m.isOptimisticWrite(a) {
 		m.restartOptimisticWrites(now)
 	}
-	isRejected := !isServed && (a.refusal == protocols.Unsupported || a.refusal == protocols.Declined)
-	if isRejected && isPlain(a.command) { // As above a quota, no success could settle earlier failures. They stay in the ledger unserved.
+	isFinalAnswer := !isServed && m.isExcused(unanswered, a, now)
+	if isFinalAnswer && m.isDeclined(a, now) { // No success could settle earlier failures. They stay in the ledger unserved.
 		m.recovery.settle(obligation{duty: m.dutyOf(a.command), node: anyNode})
 	}
-	if a.start < m.start || isRejected || a.refusal == protocols.SessionExpired && a.isRetry {
+	if a.start < m.start || isFinalAnswer {
 		return
 	}
 	m.checkWait(a, isServed, now)
@@ -276,7 +274,7 @@ func (m *monitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
 				other.overtakenAt = now
 			}
 		}
-	} else if a.isOwed {
+	} else if !isServed {
 		m.blame(a, now)
 	}
 }
@@ -296,15 +294,15 @@ func (m *monitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
 		m.unserved.settle(m.obligationOf(a))
 		return
 	}
-	isUnsupported := a.refusal == protocols.Unsupported && !isPlain(a.command)
 	couldServe := a.isOwed && m.mustServe(a.node) || m.reachesLeaderOfCore(a)
-	if !couldServe || a.isRetry || isUnsupported || m.mayReferToLeader(a) {
+	if !couldServe || m.isExcused(unserved, a, now) {
 		return
 	}
 	d := m.unserved.owe(m.obligationOf(a), max(a.start, a.overtakenAt), now)
 	d.failures++
+	d.excuse = cmp.Or(m.findExcuse(unanswered|failure|nodeFailure, a, now), d.excuse)
 	if m.unserved.isOverdue(*d, now, false) {
-		m.doubt = i18n.Sentences(m.describe(*d, now), i18n.New("check.liveness.excused"))
+		m.doubt = m.describeExcused(*d, now)
 	}
 }
 
@@ -327,13 +325,12 @@ func (m *monitor) checkWait(a *attempt, isServed bool, now time.Duration) {
 	if !a.isOwed || a.start < m.start || now-since < limit || now-a.start < limit/2+latenciesPerRequest*a.backlog {
 		return
 	}
-	if !m.mustServe(a.node) || m.state.Health.LinksDegraded {
+	if !m.mustServe(a.node) || m.isNodeExcused(slowRecovery, a.node, now) {
 		return
 	}
-	if isServed && m.hasServed && a.isContended && m.isOptimisticWrite(a) {
+	if excuse := m.findExcuse(lateAnswer, a, now); isServed && m.hasServed && excuse != "" {
 		if now-a.restartedAt >= limit { // A write whose client has given up may have won, too.
-			late := debt{obligation: obligation{duty: answerInTime, node: a.node}, since: a.restartedAt}
-			m.doubt = i18n.Sentences(m.describe(late, now), i18n.New("check.liveness.excused"))
+			m.doubt = m.describeExcused(debt{obligation: obligation{duty: answerInTime, node: a.node}, since: a.restartedAt, excuse: excuse}, now)
 		}
 		return
 	}
@@ -350,40 +347,27 @@ func (m *monitor) mustServe(id protocols.NodeID) bool {
 	return slices.Contains(m.currentCore().Nodes, id) || int(id) > m.run.Setup.Servers()
 }
 
-// blame records a failed attempt. If it has a cause, the core must still serve some request of its kind.
+// blame records a failed attempt. If its node has an excuse, the core must still serve some request of its kind.
 func (m *monitor) blame(a *attempt, now time.Duration) {
 	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().Nodes, a.node)
-	// A client's program may wait for its node, but also for a busy machine. The ledger unserved still counts that.
-	isUnsent := m.run.Real && a.refusal == measure.ClientStarting
-	if m.state.Health.LinksDegraded || isUnsent || !m.isOwed(a) {
+	if m.isExcused(failure, a, now) {
 		return
 	}
-	if !m.hasCause(a, now) {
-		// A lost message makes a transaction keep its locks. That may be an earlier attempt at the same request.
-		followsLoss := len(a.keys) > 0 && (a.isContended || a.isRetry) && a.start < m.lossAt+m.timing.timeout
-		m.fail(m.obligationOf(a), max(a.start, a.overtakenAt), now, followsLoss)
+	if !m.isExcused(nodeFailure, a, now) {
+		m.fail(m.obligationOf(a), a, max(a.start, a.overtakenAt), now)
 		if isInCore {
-			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a.start, now, followsLoss)
-			if !a.isContended && m.isUndisturbed(a.start) && !m.mayBeDueToReordering(a, now) {
+			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a, a.start, now)
+			if m.isUndisturbed(a.start) && !m.isExcused(singleFailure, a, now) {
 				m.steady.owe(obligation{duty: explainFailure, node: a.node}, a.start, now)
 			}
 		}
 	}
 	if m.mustServe(a.node) {
 		m.isRequested = true
-		if !m.hasMissedLeader(a) && (a.refusal != "" || now-a.start >= m.shortestFairWait()) {
+		if !m.isExcused(coreFailure, a, now) {
 			m.recovery.owe(obligation{duty: duty, node: anyNode}, m.startOfOutage(a.start), now).failures++
 		}
 	}
-}
-
-// mayBeDueToReordering reports whether a datagram that has overtaken another explains a failure. It never explains a series.
-func (m *monitor) mayBeDueToReordering(a *attempt, now time.Duration) bool {
-	if a.refusal == "" {
-		return m.hasGivenUpTooSoon(a, now, m.timing.reordering)
-	}
-	// Only a participant's first NO says that a condition has failed, and its answer to a duplicate may arrive before that.
-	return a.refusal == protocols.Aborted && a.mayBeVotedTwice
 }
 
 // observeDuplicate records that the network has duplicated a message between two servers.
@@ -401,55 +385,6 @@ func (m *monitor) observeDuplicate(from, to protocols.NodeID) {
 	}
 }
 
-// hasMissedLeader reports whether only the leader could have served an attempt, and the client has asked another node.
-// That says nothing about the core, because the client may never ask the leader.
-func (m *monitor) hasMissedLeader(a *attempt) bool {
-	leaders := checker.SelectNodes(m.currentCore().Nodes, func(id protocols.NodeID) bool { return m.nodes[id-1].leader == id })
-	return m.guarantees.ServesOnlyAtLeader && a.refusal == protocols.NotLeader && len(leaders) > 0 && !slices.Contains(leaders, a.node)
-}
-
-// shortestFairWait returns the time before which a client that gives up says nothing about the core. A slow server
-// may lead for as long as it answers within the failure timeout.
-func (m *monitor) shortestFairWait() time.Duration {
-	for id := protocols.NodeID(1); int(id) <= len(m.nodes); id++ {
-		if m.state.IsRunning(id) && m.state.IsImpaired(id) && !slices.Contains(m.state.Health.HungDisks, id) {
-			return m.timing.usualResponse + m.timing.timeout
-		}
-	}
-	return m.timing.usualResponse
-}
-
-// mayReferToLeader reports whether an attempt has failed only because a protocol need not forward requests.
-func (m *monitor) mayReferToLeader(a *attempt) bool {
-	_, isChange := a.command.(protocols.Reconfigure)
-	isLeader := int(a.node) <= len(m.nodes) && m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
-	isReferral := a.refusal == protocols.NotLeader && !isLeader && !m.guarantees.ForwardsRequests
-	return isChange || isReferral || m.guarantees.ServesOnlyAtLeader
-}
-
-// hasCause reports whether a correct node may fail an attempt while the core serves others.
-func (m *monitor) hasCause(a *attempt, now time.Duration) bool {
-	switch {
-	case m.mayReferToLeader(a), a.isContended && m.isOptimisticWrite(a):
-		return true
-	case a.isRetry && m.run.Expect.Properties["ac1"] == expect.Any:
-		return true // The first attempt may have both committed and aborted, and then no answer is true.
-	case a.isRetry && m.run.Real:
-		return true // The client returns to its first node, so it could not settle the debt of this one.
-	case len(m.state.Health.FaultyMTUs) > 0:
-		return true // The node may need a large message from a leader that has not noticed its fault.
-	case a.refusal == "":
-		return m.hasGivenUpTooSoon(a, now, 0)
-	}
-	return a.isContended || max(a.backlog, m.backlog(now)) > m.timing.timeout
-}
-
-// hasGivenUpTooSoon reports whether a client has waited for less than the load, the links and a further delay can take.
-func (m *monitor) hasGivenUpTooSoon(a *attempt, now, delay time.Duration) bool {
-	backlog := max(a.backlog, m.backlog(now))
-	return now-a.start < delay+backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(a.bytes)
-}
-
 // startOfOutage returns the time from which a failure of a request that began at the given time counts. One soon after a
 // fault continues that fault's outage, unless the core has served since.
 func (m *monitor) startOfOutage(start time.Duration) time.Duration {
@@ -459,11 +394,11 @@ func (m *monitor) startOfOutage(start time.Duration) time.Duration {
 	return start
 }
 
-// fail records a request that began at the time start, and has not been served. Only the long limit applies if a message
-// was lost since then, or if followsLoss says that an earlier loss explains the failure.
-func (m *monitor) fail(o obligation, start, now time.Duration, followsLoss bool) {
+// fail records an attempt that has not been served, and counts from the time start. Only the long limit applies unless
+// the core has been steady since then, and has lost no message.
+func (m *monitor) fail(o obligation, a *attempt, start, now time.Duration) {
 	m.recovery.owe(o, m.startOfOutage(start), now).failures++
-	if start >= max(m.steadySince, m.lossAt) && !followsLoss {
+	if start >= max(m.steadySince, m.lossAt) && !m.isExcused(steadyFailure, a, now) {
 		m.steady.owe(o, start, now).failures++
 	}
 }

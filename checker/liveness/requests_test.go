@@ -24,7 +24,7 @@ func TestDuplicateExplainsOnlyTheTransactionThatItMayHaveAborted(t *testing.T) {
 		m.attempts = []attempt{test.attempt}
 		m.observeDuplicate(1, test.receiver)
 		m.attempts[0].refusal = protocols.Aborted
-		if got := m.mayBeDueToReordering(&m.attempts[0], 0); got != test.want {
+		if got := m.mayBeVotedTwice(&m.attempts[0], 0); got != test.want {
 			t.Errorf("%s: the abort is explained: %t", name, got)
 		}
 	}
