@@ -84,7 +84,6 @@ var excuses = []excuse{
 	{"large-messages-lost", nodeFailure | lag | unsettled | flood, (*monitor).areLargeMessagesLost},
 	{"damaged-node", halt, (*monitor).isDamaged},
 	{"locked-by-loss", steadyFailure, (*monitor).mayMeetLockOfLoss},
-	{"reordering", singleFailure, (*monitor).mayBeReordered},
 	{"duplicate-vote", singleFailure, (*monitor).mayBeVotedTwice},
 	// The clients and their load.
 	{"client-starting", failure, (*monitor).isUnsent},
@@ -202,10 +201,6 @@ func (m *monitor) mayMeetLockOfLoss(a *attempt, _ time.Duration) bool {
 	return len(a.keys) > 0 && (a.isContended || a.isRetry) && a.start < m.lossAt+m.timing.timeout
 }
 
-func (m *monitor) mayBeReordered(a *attempt, now time.Duration) bool {
-	return m.hasGivenUpWithin(a, now, m.timing.reordering)
-}
-
 // Only a participant's first NO says that a condition has failed, and its answer to a duplicate may arrive before that.
 func (*monitor) mayBeVotedTwice(a *attempt, _ time.Duration) bool {
 	return a.refusal == protocols.Aborted && a.mayBeVotedTwice
@@ -224,14 +219,10 @@ func (m *monitor) mayHaveStartedOver(a *attempt, _ time.Duration) bool {
 	return a.isContended && m.isOptimisticWrite(a)
 }
 
+// hasGivenUpEarly reports whether a client has timed out sooner than the load and the links can take.
 func (m *monitor) hasGivenUpEarly(a *attempt, now time.Duration) bool {
-	return m.hasGivenUpWithin(a, now, 0)
-}
-
-// hasGivenUpWithin reports whether a client has timed out sooner than the load, the links and a further delay can take.
-func (m *monitor) hasGivenUpWithin(a *attempt, now, delay time.Duration) bool {
 	backlog := max(a.backlog, m.backlog(now))
-	return a.refusal == "" && now-a.start < delay+backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(a.bytes)
+	return a.refusal == "" && now-a.start < backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(a.bytes)
 }
 
 // hasGivenUpAtOnce reports whether a client has timed out before even a typical answer. A slow server may lead for as

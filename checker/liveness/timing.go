@@ -25,8 +25,6 @@ type timing struct {
 	usualResponse time.Duration
 	// fsync is the longest time that a disk takes, and clientRoundTrip the longest between a client and its node.
 	fsync, clientRoundTrip time.Duration
-	// reordering is the time that a datagram may cost by overtaking another. Its receiver may drop it, and a tick repairs that.
-	reordering time.Duration
 	// toleratedLatency is the longest such time for which the timeouts suffice, or 0 if the protocol does not say.
 	toleratedLatency time.Duration
 	// narrowest is the link with the least bandwidth.
@@ -56,9 +54,6 @@ func timingOf(run *checker.MonitoredRun) timing {
 				t.narrowest = link
 			}
 		}
-	}
-	if setup.Protocol.Links == protocols.Datagram {
-		t.reordering = 2 * setup.Tick
 	}
 	t.fsync = run.Fsync.Longest()
 	t.clientRoundTrip = 2 * run.ClientDelay.Longest()
