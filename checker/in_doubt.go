@@ -131,7 +131,9 @@ func (m *inDoubtMeter) addInterval(vote yesVote, end time.Duration) {
 
 // LockingBranch is the part of a transaction for which a running participant is in doubt and holds locks.
 type LockingBranch struct {
-	Node        protocols.NodeID
+	// Node is the participant.
+	Node protocols.NodeID
+	// Transaction is the ID of the transaction.
 	Transaction uint64
 	// VotedAt is the time of the participant's yes vote.
 	VotedAt time.Duration

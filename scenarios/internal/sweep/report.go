@@ -139,9 +139,12 @@ type Invocation struct {
 
 // LivenessCount counts the runs of a sweep by their verdict on liveness. Each run is counted once.
 type LivenessCount struct {
-	Held     uint64 `json:"held"`
+	// Held counts the runs in which it held.
+	Held uint64 `json:"held"`
+	// Violated counts those in which it was violated, even if the scenario expects that.
 	Violated uint64 `json:"violated"`
-	Unknown  uint64 `json:"unknown"`
+	// Unknown counts those that could not decide it.
+	Unknown uint64 `json:"unknown"`
 	// NotRequired counts the runs that do not check liveness, or accept any verdict on it.
 	NotRequired uint64 `json:"not_required"`
 }
