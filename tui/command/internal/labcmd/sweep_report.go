@@ -71,8 +71,8 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	}
 	l.printSweepGoals(report)
 	l.printSweepGaps(report)
-	l.printParagraph(i18n.New("command.sweep.liveness", "Runs", labcli.Count("command.count.runs", report.Runs), "Held", report.Liveness.Held,
-		"Violated", report.Liveness.Violated, "Unknown", report.Liveness.Unknown, "NotRequired", report.Liveness.NotRequired))
+	l.printParagraph(i18n.New("command.sweep.liveness", "Runs", labcli.Count("command.count.runs", report.Runs), "Held", cli.GroupDigits(report.Liveness.Held),
+		"Violated", report.Liveness.Violated, "Unknown", cli.GroupDigits(report.Liveness.Unknown), "NotRequired", cli.GroupDigits(report.Liveness.NotRequired)))
 	if report.SafetyOnlyOverride != "" {
 		l.printParagraph(i18n.New("command.sweep.safety-only", "Setting", report.SafetyOnlyOverride))
 	}
