@@ -1,4 +1,4 @@
-package checker
+package liveness
 
 import (
 	"maps"
@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
@@ -24,8 +25,6 @@ type timing struct {
 	usualResponse time.Duration
 	// fsync is the longest time that a disk takes, and clientRoundTrip the longest between a client and its node.
 	fsync, clientRoundTrip time.Duration
-	// reordering is the time that a datagram may cost by overtaking another. Its receiver may drop it, and a tick repairs that.
-	reordering time.Duration
 	// toleratedLatency is the longest such time for which the timeouts suffice, or 0 if the protocol does not say.
 	toleratedLatency time.Duration
 	// narrowest is the link with the least bandwidth.
@@ -34,10 +33,10 @@ type timing struct {
 	isDeclared bool
 }
 
-func timingOf(run *MonitoredRun) timing {
+func timingOf(run *checker.MonitoredRun) timing {
 	setup := run.Setup
 	timeouts := setup.Protocol.Timeouts
-	t := timing{timeout: run.failureTimeout(), isDeclared: !run.Real && (timeouts.Failure != "" || timeouts.Latencies != nil)}
+	t := timing{timeout: run.FailureTimeout(), isDeclared: !run.Real && (timeouts.Failure != "" || timeouts.Latencies != nil)}
 	t.shortest = t.timeout
 	if ticks, err := strconv.Atoi(setup.Parameters[timeouts.Join]); err == nil {
 		t.shortest = min(t.timeout, time.Duration(ticks)*setup.Tick)
@@ -48,16 +47,13 @@ func timingOf(run *MonitoredRun) timing {
 	var delay, usualDelay time.Duration
 	for from := range protocols.NodeID(len(setup.Names)) {
 		for to := range protocols.NodeID(len(setup.Names)) {
-			link := run.Faults.normal(from+1, to+1)
+			link := run.Faults.NormalLink(from+1, to+1)
 			delay = max(delay, link.LongestDelay())
 			usualDelay = max(usualDelay, link.Delay.Typical())
 			if link.Bandwidth > 0 && (t.narrowest.Bandwidth == 0 || link.Bandwidth < t.narrowest.Bandwidth) {
 				t.narrowest = link
 			}
 		}
-	}
-	if setup.Protocol.Links == protocols.Datagram {
-		t.reordering = 2 * setup.Tick
 	}
 	t.fsync = run.Fsync.Longest()
 	t.clientRoundTrip = 2 * run.ClientDelay.Longest()

@@ -1,12 +1,12 @@
-package checker
+package liveness
 
 import (
 	"errors"
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
@@ -73,7 +73,7 @@ func newNodeTracker(setup *sim.Setup) nodeTracker {
 }
 
 // observeNode records what a node has done in a step.
-func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
+func (m *monitor) observeNode(view invariant.View, step *sim.Step) {
 	servers := len(m.nodes)
 	isServer := int(step.Node) <= servers
 	if e, ok := step.Event.(protocols.Received); ok && isServer && int(e.From) > servers {
@@ -107,7 +107,7 @@ func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
 		}
 	}
 	if isServer {
-		m.work += countWork(step, servers)
+		m.work += checker.CountWork(step, servers)
 		m.observeLeader(step, m.leaderOf(view, step.Node))
 	}
 }
@@ -122,28 +122,28 @@ type handshake struct {
 
 // beginHandshake records an application's request for a connection. Its previous one has failed if it is still open,
 // unless the application has given up too soon.
-func (m *livenessMonitor) beginHandshake(application, server protocols.NodeID, now time.Duration) {
+func (m *monitor) beginHandshake(application, server protocols.NodeID, now time.Duration) {
 	previous, isOpen := m.handshakes[application]
 	m.handshakes[application] = handshake{server: server, start: now}
 	hasFailed := previous.isRefused || now-previous.start >= latenciesPerRequest*m.timing.usualResponse
-	if isOpen && hasFailed && previous.start >= m.start && m.isWatched(previous.server) && m.hasHealthyLinks() {
-		m.fail(obligation{duty: serveConnection, node: previous.server}, previous.start, now, false)
+	if isOpen && hasFailed && previous.start >= m.start && m.isWatched(previous.server) && !m.isNodeExcused(unsettled, previous.server, now) {
+		m.fail(obligation{duty: serveConnection, node: previous.server}, &attempt{node: previous.server, start: previous.start}, previous.start, now)
 	}
 }
 
 // sampleHandshakes is like checkWait, for the applications that have got no answer at all and have not asked again.
-func (m *livenessMonitor) sampleHandshakes(now time.Duration) {
+func (m *monitor) sampleHandshakes(now time.Duration) {
 	for application := protocols.NodeID(len(m.nodes) + 1); int(application) <= len(m.state.World.Nodes); application++ {
 		h, isOpen := m.handshakes[application]
 		if !isOpen || h.isRefused || h.start < m.start || now-h.start < m.recovery.limit {
 			continue
 		}
-		if !m.mustServe(h.server) || !m.hasHealthyLinks() || !m.state.isRunning(application) || !m.state.areConnected(application, h.server) {
+		if !m.mustServe(h.server) || m.isNodeExcused(unsettled, h.server, now) || !m.state.IsRunning(application) || !m.state.AreConnected(application, h.server) {
 			continue
 		}
 		late := debt{obligation: obligation{duty: answerInTime, node: h.server}, since: h.start}
-		if now-m.nodes[h.server-1].deliveredAt < m.recovery.limit/2 { // It may wait behind the applications' load, which is not known.
-			m.doubt = i18n.Sentences(m.describe(late, now), i18n.New("check.liveness.excused"))
+		if late.excuse = m.findExcuse(lateConnection, &attempt{node: h.server, start: h.start}, now); late.excuse != "" {
+			m.doubt = m.describeExcused(late, now)
 		} else {
 			m.recovery.owe(late.obligation, h.start, now)
 		}
@@ -151,7 +151,7 @@ func (m *livenessMonitor) sampleHandshakes(now time.Duration) {
 }
 
 // observeAnswer records a server's message to an application.
-func (m *livenessMonitor) observeAnswer(step *sim.Step, send *protocols.Send) {
+func (m *monitor) observeAnswer(step *sim.Step, send *protocols.Send) {
 	_, isAccepted := send.Message.(protocols.Handshake)
 	if isAccepted {
 		m.serve(obligation{duty: serveConnection, node: step.Node}, step.Time)
@@ -176,35 +176,28 @@ func (t *nodeTracker) forgetNode(id protocols.NodeID) {
 	t.nodes[id-1] = watchedNode{applied: applied}
 }
 
-// hasHealthyLinks reports whether no fault slows a link down or limits the size of its messages.
-func (m *livenessMonitor) hasHealthyLinks() bool {
-	m.currentCore()
-	return !m.state.Health.LinksDegraded && len(m.state.Health.FaultyMTUs) == 0
-}
-
 // checkCause records a violation if a note says that a node has given up, and nothing explains that.
-func (m *livenessMonitor) checkCause(step *sim.Step, note *protocols.Note) {
+func (m *monitor) checkCause(step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Halted:
-		if int(step.Node) <= len(m.nodes) && !m.run.Faults.explainsHalt(step.Node, step.Time, &m.run.Setup.Protocol) {
-			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", roundTime(step.Time), "Reason", note.Text))
+		if int(step.Node) <= len(m.nodes) && !m.isNodeExcused(halt, step.Node, step.Time) {
+			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", checker.RoundTime(step.Time), "Reason", note.Text))
 		}
 	case protocols.Suspended, protocols.ExpiryLearned:
-		if m.hasBeenFaultless(step.Time) {
-			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", roundTime(step.Time)))
+		if m.hasBeenFaultless(step.Time) && !m.isNodeExcused(lostSession, step.Node, step.Time) && len(m.currentCore().Nodes) > 0 {
+			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", checker.RoundTime(step.Time)))
 		}
 	}
 }
 
 // hasBeenFaultless is like isUndisturbed, for a run in which nothing has failed so far. Only the last messages of the
 // first election may then make a node doubt its leader.
-func (m *livenessMonitor) hasBeenFaultless(now time.Duration) bool {
-	return len(m.run.Faults.spans) == 0 && m.lossAt == 0 && now-m.timing.commitLatency-m.run.Setup.Tick > m.agreedAt &&
-		m.timing.areTimeoutsSufficient(m.largestRequest) && m.isCoreClosed()
+func (m *monitor) hasBeenFaultless(now time.Duration) bool {
+	return !m.run.Faults.HasAny() && m.lossAt == 0 && now-m.timing.commitLatency-m.run.Setup.Tick > m.agreedAt
 }
 
 // observeNote records what a server reports.
-func (m *livenessMonitor) observeNote(step *sim.Step, note *protocols.Note) {
+func (m *monitor) observeNote(step *sim.Step, note *protocols.Note) {
 	n := &m.nodes[step.Node-1]
 	switch note.Kind {
 	case protocols.Role:
@@ -214,8 +207,8 @@ func (m *livenessMonitor) observeNote(step *sim.Step, note *protocols.Note) {
 		n.applied, n.appliedAt = note.Slot, step.Time
 	case protocols.Delivered:
 		n.applied, n.appliedAt = note.Slot, step.Time
-		if _, isRequest := note.Value.(protocols.CommandCarrier); isRequest && m.backlog(step.Time) > m.timing.timeout {
-			m.recovery.cancel(func(d debt) bool { return d.node == anyNode && (d.duty == serveWrite || d.duty == serveSwap) }) // An overloaded core may be late for every client.
+		if _, isRequest := note.Value.(protocols.CommandCarrier); isRequest && len(m.recovery.debts) > 0 && m.isNodeExcused(noWrites, step.Node, step.Time) {
+			m.recovery.cancel(func(d debt) bool { return d.node == anyNode && (d.duty == serveWrite || d.duty == serveSwap) })
 		}
 	case protocols.MembershipChanged, protocols.TransferringLeadership:
 		// Applications ask for changes, too. Zab and Paxos report their initial members with Term 0.
@@ -229,7 +222,7 @@ func (m *livenessMonitor) observeNote(step *sim.Step, note *protocols.Note) {
 }
 
 // leaderOf returns the leader that a server follows, or 0, or noLeaderNeeded.
-func (m *livenessMonitor) leaderOf(view invariant.View, id protocols.NodeID) protocols.NodeID {
+func (m *monitor) leaderOf(view invariant.View, id protocols.NodeID) protocols.NodeID {
 	if replicator, ok := protocols.As[protocols.Replicator](view.Node(id)); ok && m.hasLeader {
 		return replicator.CurrentLeader()
 	}
@@ -240,16 +233,17 @@ func (m *livenessMonitor) leaderOf(view invariant.View, id protocols.NodeID) pro
 }
 
 // observeLeader records whom the server of a step follows.
-func (m *livenessMonitor) observeLeader(step *sim.Step, leader protocols.NodeID) {
+func (m *monitor) observeLeader(step *sim.Step, leader protocols.NodeID) {
 	n := &m.nodes[step.Node-1]
 	if leader == n.leader {
 		return
 	}
-	if slices.Contains(m.currentCore().nodes, step.Node) {
+	if slices.Contains(m.currentCore().Nodes, step.Node) {
 		hasStarted := n.leader != noLeaderNeeded && leader != noLeaderNeeded // A bootstrap node hides its replicator until then.
-		if hasStarted && !m.guarantees.ElectsWithoutFault && (m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)) {
+		isCalm := m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)
+		if hasStarted && isCalm && !m.isNodeExcused(lostLeader, step.Node, step.Time) {
 			name := m.run.Setup.Name
-			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", roundTime(step.Time)))
+			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", checker.RoundTime(step.Time)))
 		}
 		m.setSteady(false, step.Time)
 	}
@@ -263,17 +257,17 @@ func (m *livenessMonitor) observeLeader(step *sim.Step, leader protocols.NodeID)
 
 // hasKeptLeader reports whether a node follows a leader. If the protocol declares no timeouts, by which its elections
 // could be checked, that leader must serve or stay in office for a while.
-func (m *livenessMonitor) hasKeptLeader(n *watchedNode, now time.Duration) bool {
+func (m *monitor) hasKeptLeader(n *watchedNode, now time.Duration) bool {
 	if n.leader == noLeaderNeeded || m.run.Real {
 		return true
 	}
 	since := max(n.leaderSince, m.start)
-	hasRival := slices.ContainsFunc(m.core.nodes, func(id protocols.NodeID) bool { return id != n.leader && m.nodes[id-1].leader == id })
+	hasRival := slices.ContainsFunc(m.core.Nodes, func(id protocols.NodeID) bool { return id != n.leader && m.nodes[id-1].leader == id })
 	hasLasted := m.lastServedAt > m.sampledAt || now-since >= min(leaderTimeouts*m.timing.timeout, m.recovery.limit/4)
-	return n.leader != 0 && (!hasRival || m.run.Setup.Protocol.Lab.LeadsWithoutQuorum) && m.state.isRunning(n.leader) && (hasLasted || m.timing.isDeclared)
+	return n.leader != 0 && (!hasRival || m.run.Setup.Protocol.Lab.LeadsWithoutQuorum) && m.state.IsRunning(n.leader) && (hasLasted || m.timing.isDeclared)
 }
 
-func (m *livenessMonitor) setSteady(isSteady bool, now time.Duration) {
+func (m *monitor) setSteady(isSteady bool, now time.Duration) {
 	if isSteady && m.timing.isDeclared {
 		m.steadySince = min(m.steadySince, now)
 	} else {
@@ -283,32 +277,32 @@ func (m *livenessMonitor) setSteady(isSteady bool, now time.Duration) {
 }
 
 // newestSlot returns the last slot that a node of the core has applied. Any other may have applied what the core has given up.
-func (m *livenessMonitor) newestSlot() (newest uint64) {
-	for _, id := range m.currentCore().quorum {
+func (m *monitor) newestSlot() (newest uint64) {
+	for _, id := range m.currentCore().Quorum {
 		newest = max(newest, m.nodes[id-1].applied)
 	}
 	return newest
 }
 
 // sample updates the debts that need no request.
-func (m *livenessMonitor) sample(now time.Duration) {
-	before, quorumBefore := m.core.nodes, m.core.quorum
+func (m *monitor) sample(now time.Duration) {
+	before, quorumBefore := m.core.Nodes, m.core.Quorum
 	m.state = nil // The members may have changed.
 	c := m.currentCore()
-	if !slices.Equal(quorumBefore, c.quorum) {
+	if !slices.Equal(quorumBefore, c.Quorum) {
 		m.recovery.cancel(func(d debt) bool { return slices.Contains(quorumBefore, d.node) && !m.isWatched(d.node) })
 	}
-	if !slices.Equal(before, c.nodes) {
+	if !slices.Equal(before, c.Nodes) {
 		m.recovery.cancel(func(d debt) bool {
-			return len(c.quorum) == 0 || slices.Contains(before, d.node) && !m.isWatched(d.node)
+			return len(c.Quorum) == 0 || slices.Contains(before, d.node) && !m.isWatched(d.node)
 		})
 		m.setSteady(false, now)
 	}
-	isSteady := len(c.nodes) > 0 && m.hasHealthyLinks()
+	isSteady := len(c.Nodes) > 0 && !m.isNodeExcused(unsettled, anyNode, now)
 	for id := protocols.NodeID(1); int(id) <= len(m.nodes); id++ {
 		isUpToDate := m.sampleNode(id, now)
-		if leader := m.nodes[id-1].leader; slices.Contains(c.nodes, id) {
-			hasHealthyLeader := leader == noLeaderNeeded || slices.Contains(c.nodes, leader) && m.nodes[leader-1].leader == leader
+		if leader := m.nodes[id-1].leader; slices.Contains(c.Nodes, id) {
+			hasHealthyLeader := leader == noLeaderNeeded || slices.Contains(c.Nodes, leader) && m.nodes[leader-1].leader == leader
 			isSteady = isSteady && isUpToDate && hasHealthyLeader
 		}
 	}
@@ -322,13 +316,13 @@ func (m *livenessMonitor) sample(now time.Duration) {
 		m.sampleHandshakes(now)
 		m.sampleTransactions(now)
 		m.sampleTraffic(now)
-		m.recovery.update(obligation{duty: adoptVoters}, !m.hasHealthyLinks() || m.hasWantedVoters(), now, now)
+		m.recovery.update(obligation{duty: adoptVoters}, m.isNodeExcused(unsettled, anyNode, now) || m.hasWantedVoters(), now, now)
 	}
 	m.sampledAt = now
 }
 
 // startOfDebt returns the time from which a debt counts that a sample finds. The first of a period finds what the fault has left.
-func (m *livenessMonitor) startOfDebt(now time.Duration) time.Duration {
+func (m *monitor) startOfDebt(now time.Duration) time.Duration {
 	if m.sampledAt == m.start {
 		return m.start
 	}
@@ -336,20 +330,21 @@ func (m *livenessMonitor) startOfDebt(now time.Duration) time.Duration {
 }
 
 // sampleNode updates the debts of one server, and reports whether it has all the data that it should have.
-func (m *livenessMonitor) sampleNode(id protocols.NodeID, now time.Duration) bool {
+func (m *monitor) sampleNode(id protocols.NodeID, now time.Duration) bool {
 	n, health, newest := &m.nodes[id-1], &m.state.Health, m.newestSlot()
 	since := m.startOfDebt(now)
-	isExempt := !m.isWatched(id) || !m.mustReplicate()
+	isExempt := !m.isWatched(id) || m.isNodeExcused(lag, id, now)
+	mayBeSlow := m.isNodeExcused(slowRecovery, id, now)
 	m.recovery.update(obligation{duty: findLeader, node: id}, isExempt || m.hasKeptLeader(n, now), since, now)
-	isRepaired := !health.NeedsRepair(id, now) || !m.state.mayVote(id)
-	m.recovery.update(obligation{duty: repairDisk, node: id}, isExempt || isRepaired || health.LinksDegraded, since, now)
+	isRepaired := !health.NeedsRepair(id, now) || !m.state.MayVote(id)
+	m.recovery.update(obligation{duty: repairDisk, node: id}, isExempt || isRepaired || mayBeSlow, since, now)
 	lacksVote := slices.Contains(m.state.Membership.Unadmitted, id) || slices.Contains(m.state.Membership.Dropped, id)
-	m.recovery.update(obligation{duty: becomeVoter, node: id}, isExempt || !lacksVote || health.LinksDegraded, since, now)
+	m.recovery.update(obligation{duty: becomeVoter, node: id}, isExempt || !lacksVote || mayBeSlow, since, now)
 
 	hasReachedTarget := n.applied >= min(n.target, newest)
 	// A snapshot that took long to arrive is out of date, so a node that gets nothing else never catches up.
 	isOutdated := n.restoredAt > n.targetAt && now-n.targetAt > usualTimeouts*m.timing.timeout && n.applied < newest
-	isAdvancing := health.LinksDegraded && n.appliedAt > m.sampledAt
+	isAdvancing := mayBeSlow && n.appliedAt > m.sampledAt
 	m.recovery.update(obligation{duty: catchUp, node: id}, isExempt || isAdvancing || hasReachedTarget && !isOutdated, now, now)
 	if hasReachedTarget {
 		n.target, n.targetAt = newest, now
@@ -358,20 +353,14 @@ func (m *livenessMonitor) sampleNode(id protocols.NodeID, now time.Duration) boo
 	return isRepaired && hasReachedTarget
 }
 
-// mustReplicate reports whether every node of the core must follow the leader. If links lose large messages, a
-// faulty leader may stay until a client sends one.
-func (m *livenessMonitor) mustReplicate() bool {
-	return len(m.state.Health.FaultyMTUs) == 0 && !slices.Contains(m.guarantees.Waived, property.Convergence)
-}
-
 // sampleTransactions updates the debts of the participants that are in doubt.
-func (m *livenessMonitor) sampleTransactions(now time.Duration) {
+func (m *monitor) sampleTransactions(now time.Duration) {
 	canDecide := m.guarantees.CanDecide
-	if m.hasHealthyLinks() && (!m.core.lacksShards || canDecide != nil && canDecide(m.core.nodes)) {
-		for _, b := range m.run.inDoubt.lockingBranches(m.state.World) {
-			if o := (obligation{duty: learnOutcome, node: b.node, subject: b.transaction}); m.isWatched(b.node) {
+	if !m.isNodeExcused(unsettled, anyNode, now) && (!m.core.LacksShards || canDecide != nil && canDecide(m.core.Nodes)) {
+		for _, b := range m.run.InDoubt(m.state.World) {
+			if o := (obligation{duty: learnOutcome, node: b.Node, subject: b.Transaction}); m.isWatched(b.Node) {
 				m.recovery.owe(o, m.startOfDebt(now), now)
-				backoff := m.start - m.run.inDoubt.open[b].at // A timeout that has doubled during the faults may be as long as they were.
+				backoff := m.start - b.VotedAt // A timeout that has doubled during the faults may be as long as they were.
 				if m.steadySince != sim.Forever && now >= m.start+backoff {
 					m.steady.owe(o, now, now)
 				}
@@ -381,7 +370,7 @@ func (m *livenessMonitor) sampleTransactions(now time.Duration) {
 	isDecided := func(d debt) bool { return d.duty == learnOutcome && d.lastSeen < now }
 	m.recovery.cancel(isDecided)
 	m.steady.cancel(isDecided)
-	if !m.core.lacksShards && now-m.steady.limit >= m.steadySince {
+	if !m.core.LacksShards && now-m.steady.limit >= m.steadySince {
 		for _, use := range m.keys {
 			use.mayBeBlocked = false
 		}
@@ -389,12 +378,12 @@ func (m *livenessMonitor) sampleTransactions(now time.Duration) {
 }
 
 // sampleTraffic updates the debts of the servers that send more than their work explains. They need not be in the core.
-func (m *livenessMonitor) sampleTraffic(now time.Duration) {
+func (m *monitor) sampleTraffic(now time.Duration) {
 	servers := len(m.nodes)
-	usual := idleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + messagesPerEvent*m.work
+	usual := checker.IdleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + checker.MessagesPerEvent*m.work
+	mayFlood := m.isNodeExcused(flood, anyNode, now)
 	for i := range servers {
-		// Where large messages are lost, a transfer of the log fails and starts again for as long as that lasts.
-		isQuiet := slices.Max(m.sent[i*servers:(i+1)*servers]) <= usual || len(m.state.Health.FaultyMTUs) > 0 || !m.timing.isDeclared
+		isQuiet := slices.Max(m.sent[i*servers:(i+1)*servers]) <= usual || mayFlood || !m.timing.isDeclared
 		o := obligation{duty: stopFlooding, node: protocols.NodeID(i + 1)}
 		mayTakeLonger := m.isWatched(o.node) && m.recovery.limit > m.traffic.limit // A snapshot may take many messages.
 		m.recovery.update(o, isQuiet || !mayTakeLonger, now, now)
@@ -402,7 +391,7 @@ func (m *livenessMonitor) sampleTraffic(now time.Duration) {
 	}
 	clear(m.sent)
 	m.work = 0
-	mustBeSilent := m.guarantees.IsSilentWhenIdle && len(m.core.nodes) == servers && m.hasHealthyLinks()
+	mustBeSilent := m.guarantees.IsSilentWhenIdle && len(m.core.Nodes) == servers && !m.isNodeExcused(unsettled, anyNode, now)
 	m.traffic.settle(obligation{duty: fallSilent})
 	if mustBeSilent && m.sentAt > now-m.timing.timeout {
 		m.traffic.owe(obligation{duty: fallSilent}, max(m.requestedAt, m.start), now)
@@ -410,17 +399,17 @@ func (m *livenessMonitor) sampleTraffic(now time.Duration) {
 }
 
 // hasWantedVoters reports whether the voters are those that the nodes' own parameters call for, or cannot become them.
-func (m *livenessMonitor) hasWantedVoters() bool {
+func (m *monitor) hasWantedVoters() bool {
 	setup := m.run.Setup
-	if setup.Protocol.Lab.WantedVoters == nil || len(m.core.nodes) == 0 {
+	if setup.Protocol.Lab.WantedVoters == nil || len(m.core.Nodes) == 0 {
 		return true
 	}
 	nodes := make([]protocols.Node, len(m.nodes))
 	for i := range nodes {
 		nodes[i] = m.state.World.Nodes[i].Node
 	}
-	config := serverConfig(setup, nil)
-	config.Members = setup.Protocol.Lab.WantedVoters(nodes, m.core.nodes, m.state.Membership.Latest)
+	config := checker.ServerConfig(setup, nil)
+	config.Members = setup.Protocol.Lab.WantedVoters(nodes, m.core.Nodes, m.state.Membership.Latest)
 	if config.Members == nil || slices.Equal(config.Members, m.state.Membership.Latest) {
 		return true
 	}

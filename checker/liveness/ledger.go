@@ -1,9 +1,10 @@
-package checker
+package liveness
 
 import (
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
@@ -59,6 +60,8 @@ type debt struct {
 	failures int
 	// lastSeen is the last time at which the obligation was seen to be unmet.
 	lastSeen time.Duration
+	// excuse names the row that has last kept the debt from being a violation, or is "".
+	excuse string
 }
 
 // ledger holds debts in the order in which they arose.
@@ -124,13 +127,13 @@ func (l *ledger) isOverdue(d debt, now time.Duration, isFinal bool) bool {
 
 // findBinding returns the oldest debt that satisfies a condition and counts against the core c. Of a quorum only one
 // node must serve, so the debt of a node that is merely in it counts if all its nodes have such a one.
-func (l *ledger) findBinding(c *core, condition func(debt) bool) (debt, bool) {
+func (l *ledger) findBinding(c *checker.Core, condition func(debt) bool) (debt, bool) {
 	isFree := func(id protocols.NodeID) bool {
 		return !slices.ContainsFunc(l.debts, func(d debt) bool { return d.node == id && condition(d) })
 	}
 	for _, d := range l.debts {
-		isMerelyInQuorum := slices.Contains(c.quorum, d.node) && !slices.Contains(c.nodes, d.node)
-		if condition(d) && (!isMerelyInQuorum || !slices.ContainsFunc(c.quorum, isFree)) {
+		isMerelyInQuorum := slices.Contains(c.Quorum, d.node) && !slices.Contains(c.Nodes, d.node)
+		if condition(d) && (!isMerelyInQuorum || !slices.ContainsFunc(c.Quorum, isFree)) {
 			return d, true
 		}
 	}
@@ -139,5 +142,5 @@ func (l *ledger) findBinding(c *core, condition func(debt) bool) (debt, bool) {
 
 // describe says what has not been done. debtor names the node.
 func (d debt) describe(debtor i18n.Message, now time.Duration) i18n.Message {
-	return i18n.New(string(d.duty), "Node", debtor, "Failures", d.failures, "For", roundTime(now-d.since))
+	return i18n.New(string(d.duty), "Node", debtor, "Failures", d.failures, "For", checker.RoundTime(now-d.since))
 }

@@ -1,15 +1,14 @@
-package checker
+package liveness
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
-	"quorumlab/checker/expect"
-	"quorumlab/checker/measure"
+	"quorumlab/checker"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 )
@@ -32,7 +31,7 @@ type attempt struct {
 	overtakenAt time.Duration
 	// restartedAt is the last time at which a served write may have made this one start over, or else its start.
 	restartedAt time.Duration
-	// backlog is the result of livenessMonitor.backlog at its start.
+	// backlog is the result of monitor.backlog at its start.
 	backlog time.Duration
 	// refusal is the node's reason, or "" if it has given none.
 	refusal string
@@ -87,7 +86,7 @@ func newRequestTracker(setup *sim.Setup) requestTracker {
 }
 
 // observeClient records that a client has begun, repeated or ended an operation.
-func (m *livenessMonitor) observeClient(c *sim.ClientStep, now time.Duration) {
+func (m *monitor) observeClient(c *sim.ClientStep, now time.Duration) {
 	if int(c.Client) > len(m.attempts) {
 		return
 	}
@@ -107,7 +106,7 @@ func (m *livenessMonitor) observeClient(c *sim.ClientStep, now time.Duration) {
 }
 
 // checkSupport makes it an ordinary failure if a program calls a kind of request unsupported that it has served before.
-func (m *livenessMonitor) checkSupport(a *attempt, isServed bool) {
+func (m *monitor) checkSupport(a *attempt, isServed bool) {
 	if _, isForProgram := a.command.(external.Request); !isForProgram {
 		return
 	}
@@ -130,7 +129,7 @@ func isPlain(command protocols.Command) bool {
 	return ok && (c.Op == kv.Get || c.Op == kv.Put)
 }
 
-func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
+func (m *monitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 	a := &m.attempts[c.Client-1]
 	*a = attempt{client: c.Client, operation: c.Operation, command: c.Command, node: c.Node, start: now, backlog: m.backlog(now), isRetry: !c.Invoked}
 	a.restartedAt = now
@@ -156,7 +155,7 @@ func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 		}
 	}
 	a.isOpen = true
-	a.isOwed = now >= m.start && m.isOwed(a)
+	a.isOwed = now >= m.start && m.isOwed(a, now)
 	for _, key := range a.keys {
 		m.keys[key].mayBeBlocked = m.keys[key].mayBeBlocked || !a.isOwed
 	}
@@ -168,7 +167,7 @@ func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 
 // workOf returns for how long an attempt occupies a cluster that works on one request at a time. An application makes a sync
 // and a write of it, and its server must forward each to the leader.
-func (m *livenessMonitor) workOf(a *attempt) time.Duration {
+func (m *monitor) workOf(a *attempt) time.Duration {
 	const latenciesAtApplication = 4
 	if int(a.node) > len(m.nodes) {
 		return latenciesAtApplication * m.timing.latencyOf(a.bytes)
@@ -178,7 +177,7 @@ func (m *livenessMonitor) workOf(a *attempt) time.Duration {
 
 // isOptimisticWrite reports whether an attempt is a write at an application. That reads, writes if nothing has changed,
 // and otherwise starts over without telling its client. Any two can conflict, because all check one counter of deletions.
-func (m *livenessMonitor) isOptimisticWrite(a *attempt) bool {
+func (m *monitor) isOptimisticWrite(a *attempt) bool {
 	return int(a.node) > len(m.nodes) && m.dutyOf(a.command) != serveRead
 }
 
@@ -195,7 +194,7 @@ func (t *requestTracker) measureCommand(command protocols.Command) int {
 
 // backlog returns for how long a new request may have to wait behind others. Either the links and disks are full, or
 // the protocol works on one request at a time. The speed of real links and disks is not known.
-func (m *livenessMonitor) backlog(now time.Duration) time.Duration {
+func (m *monitor) backlog(now time.Duration) time.Duration {
 	if m.run.Real {
 		return 0
 	}
@@ -203,33 +202,33 @@ func (m *livenessMonitor) backlog(now time.Duration) time.Duration {
 }
 
 // isOwed reports whether the core must serve an attempt.
-func (m *livenessMonitor) isOwed(a *attempt) bool {
+func (m *monitor) isOwed(a *attempt, now time.Duration) bool {
 	c, setup := m.currentCore(), m.run.Setup
 	client := &setup.Clients[a.client-1]
-	isInCore := func(id protocols.NodeID) bool { return slices.Contains(c.nodes, id) }
+	isInCore := func(id protocols.NodeID) bool { return slices.Contains(c.Nodes, id) }
 	switch command := a.command.(type) {
 	case protocols.TransferLeadership:
 		return false
 	case protocols.Reconfigure:
-		return isInCore(a.node) && len(selectNodes(command.Members, isInCore)) == len(command.Members)
+		return isInCore(a.node) && len(checker.SelectNodes(command.Members, isInCore)) == len(command.Members)
 	}
 	switch {
-	case a.node == 0, client.Place != 0 && !reachEachOther(m.state.World, client.Place, a.node):
+	case a.node == 0, client.Place != 0 && !checker.ReachEachOther(m.state.World, client.Place, a.node):
 		return false
-	case client.Timeout < time.Duration(m.guarantees.ServingTicks)*setup.Tick:
+	case m.isExcused(owed, a, now):
 		return false
 	case int(a.node) > setup.Servers(): // An application chooses its server.
-		return len(c.nodes) > 0 && m.state.isRunning(a.node) && !m.state.IsImpaired(a.node) && m.state.isConnectedToAll(a.node, c.nodes)
-	case c.lacksShards:
+		return len(c.Nodes) > 0 && m.state.IsRunning(a.node) && !m.state.IsImpaired(a.node) && m.state.IsConnectedToAll(a.node, c.Nodes)
+	case c.LacksShards:
 		isOutOfReach := func(key string) bool { return m.keys[key].mayBeBlocked || !isInCore(m.guarantees.Owner(key)) }
-		canDecide := m.guarantees.CanDecide == nil || m.guarantees.CanDecide(c.nodes)
+		canDecide := m.guarantees.CanDecide == nil || m.guarantees.CanDecide(c.Nodes)
 		return isInCore(a.node) && canDecide && !slices.ContainsFunc(a.keys, isOutOfReach)
 	}
 	return m.isWatched(a.node)
 }
 
 // observeLostCall records that the network has lost a client's request or its reply.
-func (m *livenessMonitor) observeLostCall(call uint64) {
+func (m *monitor) observeLostCall(call uint64) {
 	m.currentCore()
 	for i := range m.attempts {
 		if m.state.World.Clients[i].Call == call {
@@ -238,7 +237,7 @@ func (m *livenessMonitor) observeLostCall(call uint64) {
 	}
 }
 
-func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
+func (m *monitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
 	a.isOpen = false
 	latency := m.timing.latencyOf(a.bytes)
 	m.openWork -= m.workOf(a)
@@ -259,11 +258,11 @@ func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duratio
 	if isServed && m.isOptimisticWrite(a) {
 		m.restartOptimisticWrites(now)
 	}
-	isRejected := !isServed && (a.refusal == protocols.Unsupported || a.refusal == protocols.Declined)
-	if isRejected && isPlain(a.command) { // As above a quota, no success could settle earlier failures. They stay in the ledger unserved.
+	isFinalAnswer := !isServed && m.isExcused(unanswered, a, now)
+	if isFinalAnswer && m.isDeclined(a, now) { // No success could settle earlier failures. They stay in the ledger unserved.
 		m.recovery.settle(obligation{duty: m.dutyOf(a.command), node: anyNode})
 	}
-	if a.start < m.start || isRejected || a.refusal == protocols.SessionExpired && a.isRetry {
+	if a.start < m.start || isFinalAnswer {
 		return
 	}
 	m.checkWait(a, isServed, now)
@@ -275,13 +274,13 @@ func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duratio
 				other.overtakenAt = now
 			}
 		}
-	} else if a.isOwed {
+	} else if !isServed {
 		m.blame(a, now)
 	}
 }
 
 // restartOptimisticWrites records that a write has won against the open ones. That is no cause for one that is late already.
-func (m *livenessMonitor) restartOptimisticWrites(now time.Duration) {
+func (m *monitor) restartOptimisticWrites(now time.Duration) {
 	for i := range m.attempts {
 		if a := &m.attempts[i]; a.isOpen && now-a.restartedAt < m.recovery.limit {
 			a.restartedAt = now
@@ -290,49 +289,48 @@ func (m *livenessMonitor) restartOptimisticWrites(now time.Duration) {
 }
 
 // updateUnserved records the end of an attempt in the ledger unserved, whatever the cause of a failure.
-func (m *livenessMonitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
+func (m *monitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
 	if isServed {
 		m.unserved.settle(m.obligationOf(a))
 		return
 	}
-	isUnsupported := a.refusal == protocols.Unsupported && !isPlain(a.command)
 	couldServe := a.isOwed && m.mustServe(a.node) || m.reachesLeaderOfCore(a)
-	if !couldServe || a.isRetry || isUnsupported || m.mayReferToLeader(a) {
+	if !couldServe || m.isExcused(unserved, a, now) {
 		return
 	}
 	d := m.unserved.owe(m.obligationOf(a), max(a.start, a.overtakenAt), now)
 	d.failures++
+	d.excuse = cmp.Or(m.findExcuse(unanswered|failure|nodeFailure, a, now), d.excuse)
 	if m.unserved.isOverdue(*d, now, false) {
-		m.doubt = i18n.Sentences(m.describe(*d, now), i18n.New("check.liveness.excused"))
+		m.doubt = m.describeExcused(*d, now)
 	}
 }
 
 // reachesLeaderOfCore reports whether a plain request has gone to a healthy voter outside the core, which is connected
 // to the node that happens to lead.
-func (m *livenessMonitor) reachesLeaderOfCore(a *attempt) bool {
-	nodes, place := m.currentCore().nodes, m.run.Setup.Clients[a.client-1].Place
-	if len(nodes) == 0 || m.mustServe(a.node) || !isPlain(a.command) || !m.state.mayVote(a.node) || place != 0 && place != a.node {
+func (m *monitor) reachesLeaderOfCore(a *attempt) bool {
+	nodes, place := m.currentCore().Nodes, m.run.Setup.Clients[a.client-1].Place
+	if len(nodes) == 0 || m.mustServe(a.node) || !isPlain(a.command) || !m.state.MayVote(a.node) || place != 0 && place != a.node {
 		return false
 	}
 	leader := m.nodes[nodes[0]-1].leader
-	isHealthy := m.state.isRunning(a.node) && !m.state.IsImpaired(a.node) && !m.state.Health.NeedsRepair(a.node, m.start)
-	return isHealthy && slices.Contains(nodes, leader) && m.state.areConnected(a.node, leader)
+	isHealthy := m.state.IsRunning(a.node) && !m.state.IsImpaired(a.node) && !m.state.Health.NeedsRepair(a.node, m.start)
+	return isHealthy && slices.Contains(nodes, leader) && m.state.AreConnected(a.node, leader)
 }
 
 // checkWait checks a client that is more patient than the time limit, and so causes no series of failures. One request that is
 // never answered may have been lost in an election, so it proves nothing if the core serves others.
-func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration) {
+func (m *monitor) checkWait(a *attempt, isServed bool, now time.Duration) {
 	since, limit := m.startOfOutage(a.start), m.recovery.limit
 	if !a.isOwed || a.start < m.start || now-since < limit || now-a.start < limit/2+latenciesPerRequest*a.backlog {
 		return
 	}
-	if !m.mustServe(a.node) || m.state.Health.LinksDegraded {
+	if !m.mustServe(a.node) || m.isNodeExcused(slowRecovery, a.node, now) {
 		return
 	}
-	if isServed && m.hasServed && a.isContended && m.isOptimisticWrite(a) {
+	if excuse := m.findExcuse(lateAnswer, a, now); isServed && m.hasServed && excuse != "" {
 		if now-a.restartedAt >= limit { // A write whose client has given up may have won, too.
-			late := debt{obligation: obligation{duty: answerInTime, node: a.node}, since: a.restartedAt}
-			m.doubt = i18n.Sentences(m.describe(late, now), i18n.New("check.liveness.excused"))
+			m.doubt = m.describeExcused(debt{obligation: obligation{duty: answerInTime, node: a.node}, since: a.restartedAt, excuse: excuse}, now)
 		}
 		return
 	}
@@ -345,48 +343,35 @@ func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration
 }
 
 // mustServe reports whether a node that gets an owed request must serve it itself: it is in the core, or is an application.
-func (m *livenessMonitor) mustServe(id protocols.NodeID) bool {
-	return slices.Contains(m.currentCore().nodes, id) || int(id) > m.run.Setup.Servers()
+func (m *monitor) mustServe(id protocols.NodeID) bool {
+	return slices.Contains(m.currentCore().Nodes, id) || int(id) > m.run.Setup.Servers()
 }
 
-// blame records a failed attempt. If it has a cause, the core must still serve some request of its kind.
-func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
-	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().nodes, a.node)
-	// A client's program may wait for its node, but also for a busy machine. The ledger unserved still counts that.
-	isUnsent := m.run.Real && a.refusal == measure.ClientStarting
-	if m.state.Health.LinksDegraded || isUnsent || !m.isOwed(a) {
+// blame records a failed attempt. If its node has an excuse, the core must still serve some request of its kind.
+func (m *monitor) blame(a *attempt, now time.Duration) {
+	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().Nodes, a.node)
+	if m.isExcused(failure, a, now) {
 		return
 	}
-	if !m.hasCause(a, now) {
-		// A lost message makes a transaction keep its locks. That may be an earlier attempt at the same request.
-		followsLoss := len(a.keys) > 0 && (a.isContended || a.isRetry) && a.start < m.lossAt+m.timing.timeout
-		m.fail(m.obligationOf(a), max(a.start, a.overtakenAt), now, followsLoss)
+	if !m.isExcused(nodeFailure, a, now) {
+		m.fail(m.obligationOf(a), a, max(a.start, a.overtakenAt), now)
 		if isInCore {
-			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a.start, now, followsLoss)
-			if !a.isContended && m.isUndisturbed(a.start) && !m.mayBeDueToReordering(a, now) {
+			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a, a.start, now)
+			if m.isUndisturbed(a.start) && !m.isExcused(singleFailure, a, now) {
 				m.steady.owe(obligation{duty: explainFailure, node: a.node}, a.start, now)
 			}
 		}
 	}
 	if m.mustServe(a.node) {
 		m.isRequested = true
-		if !m.hasMissedLeader(a) && (a.refusal != "" || now-a.start >= m.shortestFairWait()) {
+		if !m.isExcused(coreFailure, a, now) {
 			m.recovery.owe(obligation{duty: duty, node: anyNode}, m.startOfOutage(a.start), now).failures++
 		}
 	}
 }
 
-// mayBeDueToReordering reports whether a datagram that has overtaken another explains a failure. It never explains a series.
-func (m *livenessMonitor) mayBeDueToReordering(a *attempt, now time.Duration) bool {
-	if a.refusal == "" {
-		return m.hasGivenUpTooSoon(a, now, m.timing.reordering)
-	}
-	// Only a participant's first NO says that a condition has failed, and its answer to a duplicate may arrive before that.
-	return a.refusal == protocols.Aborted && a.mayBeVotedTwice
-}
-
 // observeDuplicate records that the network has duplicated a message between two servers.
-func (m *livenessMonitor) observeDuplicate(from, to protocols.NodeID) {
+func (m *monitor) observeDuplicate(from, to protocols.NodeID) {
 	if m.guarantees.Owner == nil {
 		return
 	}
@@ -400,75 +385,26 @@ func (m *livenessMonitor) observeDuplicate(from, to protocols.NodeID) {
 	}
 }
 
-// hasMissedLeader reports whether only the leader could have served an attempt, and the client has asked another node.
-// That says nothing about the core, because the client may never ask the leader.
-func (m *livenessMonitor) hasMissedLeader(a *attempt) bool {
-	leaders := selectNodes(m.currentCore().nodes, func(id protocols.NodeID) bool { return m.nodes[id-1].leader == id })
-	return m.guarantees.ServesOnlyAtLeader && a.refusal == protocols.NotLeader && len(leaders) > 0 && !slices.Contains(leaders, a.node)
-}
-
-// shortestFairWait returns the time before which a client that gives up says nothing about the core. A slow server
-// may lead for as long as it answers within the failure timeout.
-func (m *livenessMonitor) shortestFairWait() time.Duration {
-	for id := protocols.NodeID(1); int(id) <= len(m.nodes); id++ {
-		if m.state.isRunning(id) && m.state.IsImpaired(id) && !slices.Contains(m.state.Health.HungDisks, id) {
-			return m.timing.usualResponse + m.timing.timeout
-		}
-	}
-	return m.timing.usualResponse
-}
-
-// mayReferToLeader reports whether an attempt has failed only because a protocol need not forward requests.
-func (m *livenessMonitor) mayReferToLeader(a *attempt) bool {
-	_, isChange := a.command.(protocols.Reconfigure)
-	isLeader := int(a.node) <= len(m.nodes) && m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
-	isReferral := a.refusal == protocols.NotLeader && !isLeader && !m.guarantees.ForwardsRequests
-	return isChange || isReferral || m.guarantees.ServesOnlyAtLeader
-}
-
-// hasCause reports whether a correct node may fail an attempt while the core serves others.
-func (m *livenessMonitor) hasCause(a *attempt, now time.Duration) bool {
-	switch {
-	case m.mayReferToLeader(a), a.isContended && m.isOptimisticWrite(a):
-		return true
-	case a.isRetry && m.run.Expect.Properties["ac1"] == expect.Any:
-		return true // The first attempt may have both committed and aborted, and then no answer is true.
-	case a.isRetry && m.run.Real:
-		return true // The client returns to its first node, so it could not settle the debt of this one.
-	case len(m.state.Health.FaultyMTUs) > 0:
-		return true // The node may need a large message from a leader that has not noticed its fault.
-	case a.refusal == "":
-		return m.hasGivenUpTooSoon(a, now, 0)
-	}
-	return a.isContended || max(a.backlog, m.backlog(now)) > m.timing.timeout
-}
-
-// hasGivenUpTooSoon reports whether a client has waited for less than the load, the links and a further delay can take.
-func (m *livenessMonitor) hasGivenUpTooSoon(a *attempt, now, delay time.Duration) bool {
-	backlog := max(a.backlog, m.backlog(now))
-	return now-a.start < delay+backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(a.bytes)
-}
-
 // startOfOutage returns the time from which a failure of a request that began at the given time counts. One soon after a
 // fault continues that fault's outage, unless the core has served since.
-func (m *livenessMonitor) startOfOutage(start time.Duration) time.Duration {
+func (m *monitor) startOfOutage(start time.Duration) time.Duration {
 	if !m.hasServed && start < m.start+m.recovery.limit/2 {
 		return m.start
 	}
 	return start
 }
 
-// fail records a request that began at the time start, and has not been served. Only the long limit applies if a message
-// was lost since then, or if followsLoss says that an earlier loss explains the failure.
-func (m *livenessMonitor) fail(o obligation, start, now time.Duration, followsLoss bool) {
+// fail records an attempt that has not been served, and counts from the time start. Only the long limit applies unless
+// the core has been steady since then, and has lost no message.
+func (m *monitor) fail(o obligation, a *attempt, start, now time.Duration) {
 	m.recovery.owe(o, m.startOfOutage(start), now).failures++
-	if start >= max(m.steadySince, m.lossAt) && !followsLoss {
+	if start >= max(m.steadySince, m.lossAt) && !m.isExcused(steadyFailure, a, now) {
 		m.steady.owe(o, start, now).failures++
 	}
 }
 
 // serve records that a node has served a request.
-func (m *livenessMonitor) serve(o obligation, now time.Duration) {
+func (m *monitor) serve(o obligation, now time.Duration) {
 	m.settle(o)
 	m.settle(obligation{duty: o.duty, node: anyNode})
 	if o.duty == serveConnection || o.duty == serveChange {
@@ -483,13 +419,13 @@ func (m *livenessMonitor) serve(o obligation, now time.Duration) {
 	}
 }
 
-func (m *livenessMonitor) settle(o obligation) {
+func (m *monitor) settle(o obligation) {
 	m.recovery.settle(o)
 	m.steady.settle(o)
 }
 
 // dutyOf returns the duty to serve a command.
-func (m *livenessMonitor) dutyOf(command protocols.Command) duty {
+func (m *monitor) dutyOf(command protocols.Command) duty {
 	switch c := command.(type) {
 	case protocols.Reconfigure:
 		return serveChange
@@ -515,7 +451,7 @@ func (m *livenessMonitor) dutyOf(command protocols.Command) duty {
 			return serveSwap
 		}
 	}
-	for _, mtu := range m.run.Faults.faultyMTUs {
+	for _, mtu := range m.run.Faults.FaultyMTUs() {
 		if uint64(sizeOf(command)) > mtu {
 			return serveLargeWrite
 		}

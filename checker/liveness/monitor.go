@@ -1,10 +1,16 @@
-package checker
+// Package liveness checks that the healthy part of a cluster keeps working. The rule is stated in ../verified.md.
+//
+// A period is a time in which no fault begins or ends. In each, the monitor writes into a ledger what the core
+// ([checker.Core]) has yet to do for its clients (requests.go) and by itself (nodes.go). A debt that outlasts the
+// ledger's limit is a violation, unless a row of the table in excuses.go waives it.
+package liveness
 
 import (
 	"cmp"
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
@@ -13,10 +19,6 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
-
-// The rule for liveness is stated in verified.md. A period is a time in which no fault begins or ends. In each, the
-// monitor writes into a ledger what the core (healthy_core.go) has yet to do for its clients (liveness_requests.go) and
-// by itself (liveness_nodes.go). A debt that outlasts the ledger's limit is a violation.
 
 // These constants are times in failure timeouts.
 const (
@@ -36,12 +38,15 @@ const (
 // These are the numbers of failed requests in a row that rule out chance, within the two limits.
 const recoveryFailures, steadyFailures = 3, 6
 
+// A degraded link is merely slow if delaysPerTimeout of its longest delays fit into the shortest timeout.
+const delaysPerTimeout = 8
+
 // period is what the monitor knows of the time since a fault last began or ended.
 type period struct {
 	start time.Duration
 	// state and core describe the cluster at the last sample. state is nil until they are needed.
-	state *Recording
-	core  core
+	state *checker.Recording
+	core  checker.Core
 	// hasServed is true once the core has served a request. servedAt is when it first did, and servedSlot the last slot
 	// that a node had applied then.
 	hasServed  bool
@@ -55,14 +60,16 @@ type period struct {
 	lossAt time.Duration
 }
 
-// livenessMonitor checks property.Liveness.
-type livenessMonitor struct {
+// monitor checks property.Liveness.
+type monitor struct {
 	period
 	requestTracker
 	nodeTracker
-	run        MonitoredRun
+	run        checker.MonitoredRun
 	guarantees protocols.Guarantees
 	timing     timing
+	// excuses is the table of that name. Its rows call the monitor, which therefore cannot refer to the variable.
+	excuses []excuse
 	// recovery holds all debts of the period. steady holds those that have arisen since steadySince.
 	recovery, steady ledger
 	// traffic holds the debts of nodes that flood their peers, or do not fall silent.
@@ -78,23 +85,23 @@ type livenessMonitor struct {
 	past []pastPeriod
 	// doubt describes a debt that looked like a violation, and says why that is not certain.
 	doubt  i18n.Message
-	result Verdict
+	result verdict.Verdict
 }
 
-// Liveness defines the monitor of property.Liveness. It watches the runs that expect that property or limit the time for
+// Monitor defines the monitor of property.Liveness. It watches the runs that expect that property or limit the time for
 // recovery.
-func Liveness() MonitorDefinition {
-	return MonitorDefinition{Property: property.Liveness, Rank: RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newLivenessMonitor}
+func Monitor() checker.MonitorDefinition {
+	return checker.MonitorDefinition{Property: property.Liveness, Rank: checker.RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newMonitor}
 }
 
-func newLivenessMonitor(run MonitoredRun) Monitor {
+func newMonitor(run checker.MonitoredRun) checker.Monitor {
 	if run.Expect.Liveness == 0 && !run.Expect.Names(property.Liveness) {
 		return nil
 	}
-	m := &livenessMonitor{
+	m := &monitor{
 		period: period{steadySince: sim.Forever}, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
-		run: run, guarantees: guaranteesOf(run.Setup, nil), timing: timingOf(&run),
-		result: Verdict{Property: property.Liveness, Status: verdict.Holds},
+		run: run, guarantees: checker.GuaranteesOf(run.Setup, nil), timing: timingOf(&run), excuses: excuses,
+		result: verdict.Verdict{Property: property.Liveness, Status: verdict.Holds},
 	}
 	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
 	m.steady = ledger{limit: max(steadyTimeouts*m.timing.timeout, m.timing.settling, steadyFailures*m.timing.usualResponse), failuresMin: steadyFailures}
@@ -103,12 +110,12 @@ func newLivenessMonitor(run MonitoredRun) Monitor {
 	return m
 }
 
-func (m *livenessMonitor) ledgers() [3]*ledger {
+func (m *monitor) ledgers() [3]*ledger {
 	return [...]*ledger{&m.recovery, &m.steady, &m.traffic}
 }
 
-// CheckStep implements Monitor.
-func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
+// CheckStep implements checker.Monitor.
+func (m *monitor) CheckStep(view invariant.View, step *sim.Step) {
 	if m.result.Status == verdict.Violated {
 		return
 	}
@@ -116,7 +123,7 @@ func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
 		m.checkRealStep(step)
 		return
 	}
-	if changedAt := m.run.Faults.changedAt; changedAt > m.start {
+	if changedAt := m.run.Faults.ChangedAt(); changedAt > m.start {
 		m.beginPeriod(step, changedAt)
 	} else if changedAt == step.Time { // Several faults may share an instant.
 		m.state = nil
@@ -139,13 +146,13 @@ func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
 }
 
 // beginPeriod closes the ledgers when a fault begins or ends.
-func (m *livenessMonitor) beginPeriod(step *sim.Step, now time.Duration) {
+func (m *monitor) beginPeriod(step *sim.Step, now time.Duration) {
 	m.violate(step, m.describeOverdueDebt(now, true))
 	if d, ok := m.recovery.findBinding(&m.core, func(d debt) bool { return d.failures > 0 && m.isSuspicious(d, now) && now-d.since >= m.recovery.limit }); ok {
-		m.doubt = i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.interrupted"))
+		m.doubt = m.describeExcused(d, now)
 	}
 	if d, ok := m.steady.findBinding(&m.core, func(d debt) bool { return d.failures >= recoveryFailures && m.isSuspicious(d, now) }); ok {
-		m.doubt = i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.interrupted"))
+		m.doubt = m.describeExcused(d, now)
 	}
 	m.period = period{start: now, steadySince: sim.Forever, lossAt: now}
 	for _, l := range m.ledgers() {
@@ -156,35 +163,35 @@ func (m *livenessMonitor) beginPeriod(step *sim.Step, now time.Duration) {
 }
 
 // currentCore returns the core. While links lose or hold messages, or are very slow, there is none.
-func (m *livenessMonitor) currentCore() *core {
+func (m *monitor) currentCore() *checker.Core {
 	if m.state == nil {
 		m.state = m.stateOfPeriod()
-		m.core = m.state.healthyCore(m.start)
+		m.core = m.state.HealthyCore(m.start)
 		isUnusable := m.state.Health.LinksDegraded && m.state.Health.DelayMax > m.timing.shortest/delaysPerTimeout
-		if isUnusable || m.core.lacksShards && m.guarantees.Owner == nil {
-			m.core = core{}
+		if isUnusable || m.core.LacksShards && m.guarantees.Owner == nil {
+			m.core = checker.Core{}
 		}
-		if !slices.Equal(m.unservedCore, m.core.nodes) {
-			m.unservedCore = m.core.nodes
-			m.unserved.cancel(func(d debt) bool { return !slices.Contains(m.core.nodes, d.node) })
+		if !slices.Equal(m.unservedCore, m.core.Nodes) {
+			m.unservedCore = m.core.Nodes
+			m.unserved.cancel(func(d debt) bool { return !slices.Contains(m.core.Nodes, d.node) })
 		}
 	}
 	return &m.core
 }
 
 // isWatched reports whether a server can run into debt.
-func (m *livenessMonitor) isWatched(id protocols.NodeID) bool {
+func (m *monitor) isWatched(id protocols.NodeID) bool {
 	c := m.currentCore()
-	return slices.Contains(c.nodes, id) || slices.Contains(c.quorum, id)
+	return slices.Contains(c.Nodes, id) || slices.Contains(c.Quorum, id)
 }
 
 // observeNetwork notices what the scenario's own links lose, and connections that turn out to be broken.
-func (m *livenessMonitor) observeNetwork(step *sim.Step) {
+func (m *monitor) observeNetwork(step *sim.Step) {
 	if step.Choice.Kind == sim.Duplicate {
 		m.observeDuplicate(step.Choice.Node, step.Choice.Peer)
 	}
 	from, to := step.Choice.Node, step.Choice.Peer
-	if e, ok := step.Event.(protocols.Disconnected); ok && len(m.run.Faults.spans) > 0 { // Otherwise its peer had not started yet.
+	if e, ok := step.Event.(protocols.Disconnected); ok && m.run.Faults.HasAny() { // Otherwise its peer had not started yet.
 		from, to = e.Peer, step.Node
 	} else if step.Choice.Kind == sim.Lose && step.Done {
 		m.observeLostCall(step.Choice.ID)
@@ -198,33 +205,13 @@ func (m *livenessMonitor) observeNetwork(step *sim.Step) {
 	}
 }
 
-// isUndisturbed reports whether nothing could explain an election or a failed request at the given time: the timeouts
-// suit the links and disks, and the core has been steady and has lost no message for long.
-func (m *livenessMonitor) isUndisturbed(at time.Duration) bool {
-	if m.steadySince == sim.Forever || !m.timing.areTimeoutsSufficient(m.largestRequest) || !m.isCoreClosed() {
-		return false
-	}
-	return at >= max(m.steadySince, m.lossAt)+aftermathTimeouts*m.timing.timeout
-}
-
-// isCoreClosed reports whether the clocks of the core are right, and no faulty server can disturb it with messages.
-func (m *livenessMonitor) isCoreClosed() bool {
-	nodes := m.currentCore().nodes
-	w := m.state.World
-	for id := protocols.NodeID(1); int(id) <= m.run.Setup.Servers(); id++ {
-		if slices.Contains(nodes, id) {
-			if w.Nodes[id-1].Clock.Drift != 0 || m.run.Faults.edits[id].Tick != 0 {
-				return false
-			}
-		} else if m.state.isRunning(id) && slices.ContainsFunc(nodes, func(peer protocols.NodeID) bool { return w.Network.Reachable(id, peer) }) {
-			return false
-		}
-	}
-	return len(nodes) > 0
+// isUndisturbed reports whether at the given time the core had been steady, and had lost no message, for long.
+func (m *monitor) isUndisturbed(at time.Duration) bool {
+	return m.steadySince != sim.Forever && at >= max(m.steadySince, m.lossAt)+aftermathTimeouts*m.timing.timeout
 }
 
 // violate records the first violation. It does nothing if detail is the zero Message.
-func (m *livenessMonitor) violate(step *sim.Step, detail i18n.Message) {
+func (m *monitor) violate(step *sim.Step, detail i18n.Message) {
 	if !detail.IsZero() && m.result.Status != verdict.Violated {
 		m.result = m.violation(detail)
 		m.result.Step = step.Number
@@ -232,25 +219,25 @@ func (m *livenessMonitor) violate(step *sim.Step, detail i18n.Message) {
 }
 
 // violation returns the verdict on a violation. Unless the scenario is about one, it says what each node waits for.
-func (m *livenessMonitor) violation(detail i18n.Message) Verdict {
+func (m *monitor) violation(detail i18n.Message) verdict.Verdict {
 	if cmp.Or(m.run.Expect.Properties[property.Liveness], expect.Holds) == expect.Holds && !m.run.Expect.Waived {
-		detail = i18n.Sentences(detail, m.run.State().describeNodes())
+		detail = i18n.Sentences(detail, describeNodes(m.run.State()))
 	}
-	return Verdict{Property: property.Liveness, Status: verdict.Violated, Detail: detail, Exercised: 1}
+	return verdict.Verdict{Property: property.Liveness, Status: verdict.Violated, Detail: detail, Exercised: 1}
 }
 
 // describeOverdueDebt describes a debt that has outlasted its limit, or returns the zero Message. isFinal is true at the
 // end of a period.
-func (m *livenessMonitor) describeOverdueDebt(now time.Duration, isFinal bool) i18n.Message {
+func (m *monitor) describeOverdueDebt(now time.Duration, isFinal bool) i18n.Message {
 	for _, l := range m.ledgers() {
 		if d, ok := l.findBinding(&m.core, func(d debt) bool { return l.isOverdue(d, now, isFinal && l == &m.recovery && d.lastSeen > m.servedAt) }); ok {
-			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", roundTime(now), "Since", roundTime(m.start)))
+			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", checker.RoundTime(now), "Since", checker.RoundTime(m.start)))
 		}
 	}
 	return i18n.Message{}
 }
 
-func (m *livenessMonitor) describe(d debt, now time.Duration) i18n.Message {
+func (m *monitor) describe(d debt, now time.Duration) i18n.Message {
 	if d.node == anyNode {
 		return d.describe(i18n.New("check.liveness.core"), now)
 	}
@@ -258,7 +245,7 @@ func (m *livenessMonitor) describe(d debt, now time.Duration) i18n.Message {
 }
 
 // isSuspicious reports whether a debt is more than work in progress, chance, or a failure before the core's recovery.
-func (m *livenessMonitor) isSuspicious(d debt, now time.Duration) bool {
+func (m *monitor) isSuspicious(d debt, now time.Duration) bool {
 	if d.duty == fallSilent { // Backoffs make the last retries rare.
 		return now-d.since >= m.steady.limit
 	}
@@ -271,21 +258,21 @@ func (m *livenessMonitor) isSuspicious(d debt, now time.Duration) bool {
 
 // hasRecovered reports whether the period has shown that the core works: it has served a request, which all its nodes
 // have applied. Without requests it must have kept one leader for a while.
-func (m *livenessMonitor) hasRecovered(now time.Duration) bool {
-	return len(m.currentCore().quorum) > 0 && (m.hasServed || !m.hasClients && m.run.Setup.Protocol.HasLeader()) &&
-		!slices.ContainsFunc(m.core.nodes, func(id protocols.NodeID) bool {
+func (m *monitor) hasRecovered(now time.Duration) bool {
+	return len(m.currentCore().Quorum) > 0 && (m.hasServed || !m.hasClients && m.run.Setup.Protocol.HasLeader()) &&
+		!slices.ContainsFunc(m.core.Nodes, func(id protocols.NodeID) bool {
 			n := &m.nodes[id-1]
 			if m.hasServed {
-				return n.applied < m.servedSlot && !m.run.Real && m.mustReplicate()
+				return n.applied < m.servedSlot && !m.run.Real && !m.isNodeExcused(lag, id, now)
 			}
 			return !m.hasKeptLeader(n, now)
 		})
 }
 
-// Verdicts implements Monitor.
-func (m *livenessMonitor) Verdicts() []Verdict {
+// Verdicts implements checker.Monitor.
+func (m *monitor) Verdicts() []verdict.Verdict {
 	if m.result.Status == verdict.Violated {
-		return []Verdict{m.result}
+		return []verdict.Verdict{m.result}
 	}
 	// The last sample must leave no trace, because the run may go on.
 	final := *m
@@ -302,41 +289,43 @@ func (m *livenessMonitor) Verdicts() []Verdict {
 	now := m.run.State().Duration
 	final.advanceTo(&sim.Step{Time: now})
 	if final.result.Status == verdict.Violated {
-		return []Verdict{final.result}
+		return []verdict.Verdict{final.result}
 	}
 	final.sample(now)
 	if detail := final.describeOverdueDebt(now, true); !detail.IsZero() {
-		return []Verdict{m.violation(detail)}
+		return []verdict.Verdict{m.violation(detail)}
 	}
 	if why := final.whyUnknown(now); !why.IsZero() {
-		return []Verdict{{Property: property.Liveness, Status: verdict.Unknown, Detail: why}}
+		return []verdict.Verdict{{Property: property.Liveness, Status: verdict.Unknown, Detail: why}}
 	}
-	return []Verdict{{Property: property.Liveness, Status: verdict.Holds, Exercised: 1}}
+	return []verdict.Verdict{{Property: property.Liveness, Status: verdict.Holds, Exercised: 1}}
 }
 
 // unfinishedID is the ID of the message that says that a longer run would decide liveness.
 const unfinishedID = "check.liveness.unfinished"
 
 // IsUnfinished reports whether v is unknown because the run has ended while the core still owed something.
-func IsUnfinished(v Verdict) bool { return v.Status == verdict.Unknown && v.Detail.Has(unfinishedID) }
+func IsUnfinished(v verdict.Verdict) bool {
+	return v.Status == verdict.Unknown && v.Detail.Has(unfinishedID)
+}
 
 // whyUnknown says why a run without a violation does not show liveness, or returns the zero Message if it does.
-func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
+func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 	for _, l := range m.ledgers() {
 		if d, ok := l.findBinding(&m.core, func(d debt) bool { return m.isSuspicious(d, now) }); ok {
 			return i18n.Sentences(m.describe(d, now), i18n.New(unfinishedID))
 		}
 	}
-	unserved, isUnserved := m.unserved.findBinding(&m.core, func(d debt) bool { return d.failures >= steadyFailures && m.isSuspicious(d, now) })
+	oldest, isUnserved := m.unserved.findBinding(&m.core, func(d debt) bool { return d.failures >= steadyFailures && m.isSuspicious(d, now) })
 	switch {
 	case !m.doubt.IsZero():
 		return m.doubt
 	case m.state.Health.LinksDegraded:
 		return i18n.New("check.liveness.links-degraded")
-	case len(m.core.quorum) == 0:
+	case len(m.core.Quorum) == 0:
 		return i18n.New("check.liveness.no-quorum", "From", m.start)
 	case isUnserved:
-		return i18n.Sentences(m.describe(unserved, now), i18n.New("check.liveness.excused"), i18n.New(unfinishedID))
+		return i18n.Sentences(m.describeExcused(oldest, now), i18n.New(unfinishedID))
 	case m.hasRecovered(now):
 		return i18n.Message{}
 	case m.hasClients && !m.isRequested:
@@ -345,10 +334,7 @@ func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
 	return i18n.Sentences(i18n.New("check.liveness.not-recovered", "From", m.start), i18n.New(unfinishedID))
 }
 
-// HasRecovered reports whether the run checks liveness, and that would hold if the run ended now.
-func (r *Recorder) HasRecovered() bool {
-	return slices.ContainsFunc(r.monitors[RankTiming], func(m Monitor) bool {
-		liveness, ok := m.(*livenessMonitor)
-		return ok && liveness.hasRecovered(r.world.Now) && liveness.Verdicts()[0].Status == verdict.Holds
-	})
+// HasRecovered implements checker.RecoveryReporter.
+func (m *monitor) HasRecovered(now time.Duration) bool {
+	return m.hasRecovered(now) && m.Verdicts()[0].Status == verdict.Holds
 }
