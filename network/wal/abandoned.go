@@ -21,7 +21,7 @@ func (s *Store) abandonedFiles() []string {
 	if owner.adoptLabel() != nil || owner.options.Identity == s.options.Identity {
 		return nil
 	}
-	if label, _, err := owner.loadLabel(); err != nil || !s.options.IsProvisional(label) {
+	if label, err := owner.loadLabel(); err != nil || !s.options.IsProvisional(label) {
 		return nil
 	}
 	names, err := owner.listFolders()
@@ -33,7 +33,7 @@ func (s *Store) abandonedFiles() []string {
 }
 
 // holdsNoData reports whether the files with the given names include no snapshot, and only segments that end after
-// their first frame. The label cannot tell, because it may be an older copy.
+// their first frame and the labels that the files include. The label cannot tell, because it may be an older copy.
 func (s *Store) holdsNoData(names []string) bool {
 	for _, name := range names {
 		if strings.HasPrefix(name, "snapshot-") || isSegmentName(name) && filepath.Ext(name) != "" {
@@ -41,7 +41,9 @@ func (s *Store) holdsNoData(names []string) bool {
 		}
 	}
 	segments, err := s.readSegments(segmentsAmong(names, ""), "")
-	isData := func(f frame) bool { return f.kind != kindSegmentStart }
+	isData := func(f frame) bool {
+		return f.kind != kindSegmentStart && (f.kind != kindLabel || f.damaged || s.label.precedes(labelIn(&f)))
+	}
 	return err == nil && !slices.ContainsFunc(segments, func(content segmentContent) bool {
 		return content.endsUnreadably() || slices.ContainsFunc(content.frames, isData)
 	})

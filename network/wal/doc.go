@@ -7,8 +7,8 @@
 //     were reported as durable. Each write is kept completely or not at all. The only exception is
 //     that the last redundant snapshots may be missing (see protocols.SaveSnapshot).
 //   - Persist never waits for the disk. One goroutine writes everything that is queued with a single
-//     fsync (group commit) and then reports the mark. Other goroutines write snapshots and remove
-//     obsolete files.
+//     fsync (group commit) and then reports the mark. Other goroutines write snapshots and the label
+//     files, and remove obsolete files. So a batch takes the time of one fsync, unless it has a snapshot that is not redundant.
 //   - Unreadable data is reported as damaged at every start until the node replaces or truncates it.
 //     The protocol decides whether to halt or to repair it (see protocols.Disk.Damaged).
 //   - Intact frames are kept whatever follows them, and no value of a client can pass for a frame.
@@ -36,7 +36,7 @@
 //	                the log may have pointed. [Store.Salvage] reads them.
 //
 // A segment holds two copies of its key, a page apart, and then a sequence of frames, which zeros
-// follow. A frame holds one write: a record, the metadata, a pointer to a snapshot, or new bounds of
+// follow. A frame holds one write: a record, the metadata, a label, a pointer to a snapshot, or new bounds of
 // the log. A full segment is followed by a new one, and is obsolete once all its records have been
 // compacted away. Until then its frames are never overwritten. Only those of a torn write are cut off.
 //
@@ -70,7 +70,7 @@
 // is reported. A log that has lost complete frames at its end, together with its sync marker, looks
 // like an older copy of the disk, which is left to package bootstrap.
 //
-// The sync marker is itself synced only at a start and with each new snapshot. If the disk loses synced frames
+// The sync marker is itself synced only at a start and after each new snapshot. If the disk loses synced frames
 // in a power failure, those since then may go unnoticed in the same way.
 //
 // If the sync marker is lost, and the log ends with unreadable bytes or before the newest snapshot, a promise

@@ -45,6 +45,8 @@ const (
 	// can restore those promises, so one damaged frame must not lose them (Alagappan et al.,
 	// Protocol-Aware Recovery, FAST 2018).
 	kindMetaCopy frameKind = 9
+	// kindLabel marks a frame that holds a numberedLabel.
+	kindLabel frameKind = 10
 )
 
 // frame is one checksummed entry in a file of the write-ahead log, such as a log record or the

@@ -11,48 +11,82 @@ import (
 	"quorumlab/protocols"
 )
 
-// A label file has four parts: a line with the format version and Options.Identity, the 8 bytes of
+// A new label becomes durable as a frame of the log, in order and with the fsync of its batch. Replacing the
+// two label files takes three fsyncs, so another goroutine does that afterwards, and before the frame's segment
+// is removed. Labels are numbered, and recovery takes the latest from either place.
+//
+// A label file has four parts: a line with the format version, a slash, the label's number and Options.Identity, the 8 bytes of
 // Store.firstKeyedSegment, the canonical bytes of protocols.Disk.Label, and a line with the checksum of
-// all that. A new store writes a
+// all that. Earlier programs wrote no slash and no number. A new store writes a
 // label file with an empty label before its first segment, so a log without a label file is always
 // a sign of damage or of a wrong folder.
 
-// ReadLabel returns protocols.Disk.Label. Like Check it changes no file, so it may run while the node does.
+// numberedLabel is an encoded label. A later one has a higher number.
+type numberedLabel struct {
+	number uint64
+	// payload is empty if the node has not written a label.
+	payload []byte
+}
+
+// labelIn returns the label in a frame, or the zero value if the frame has none.
+func labelIn(f *frame) numberedLabel {
+	if f.kind != kindLabel || len(f.payload) < 8 {
+		return numberedLabel{}
+	}
+	return numberedLabel{binary.BigEndian.Uint64(f.payload), f.payload[8:]}
+}
+
+// precedes reports whether l, which is from a file, is older than a label in the log. A file without a number is
+// not: an earlier program has written it, which does not look into the log.
+func (l numberedLabel) precedes(logged numberedLabel) bool {
+	return l.number != 0 && l.number < logged.number
+}
+
+// ReadLabel returns the label in the files, which lacks the changes of the last moments before a crash. Like Check
+// it changes no file, so it may run while the node does.
 func (s *Store) ReadLabel() (protocols.Record, error) {
 	if s.abandonedFiles() != nil {
 		return nil, nil
 	}
-	label, _, err := s.loadLabel()
+	label, err := s.loadLabel()
 	return label, s.wrapError(err)
 }
 
-// loadLabel returns the label, the record that identifies this disk and its cluster, and its encoding.
-// Both are empty if the node has not written one.
-func (s *Store) loadLabel() (label protocols.Record, payload []byte, err error) {
-	if payload, err = s.findLabel(); err != nil || len(payload) == 0 {
-		return nil, nil, err
+// loadLabel sets s.label to the label in the files, and returns it decoded.
+func (s *Store) loadLabel() (_ protocols.Record, err error) {
+	if s.label, err = s.findLabel(); err != nil {
+		return nil, err
 	}
-	if label, err = s.options.Codec.DecodeCompatible(payload); err != nil {
-		return nil, nil, newDecodeError("the label", err)
-	}
-	s.hasLabel = true
-	return label, payload, nil
+	return s.decodeLabel()
 }
 
-// findLabel returns the encoded label, the record that identifies this disk and its cluster. It
-// reads the label's file or, if that is unusable, the file's copy. It returns nil if the store is
-// new. A log without a label file is an error.
-func (s *Store) findLabel() (payload []byte, err error) {
-	payload, err = s.readLabelFile(labelName)
-	if err == nil {
-		return payload, nil
+// decodeLabel returns the record in s.label, or nil if the node has not written one.
+func (s *Store) decodeLabel() (protocols.Record, error) {
+	if !s.hasLabel() {
+		return nil, nil
 	}
-	if payload, copyErr := s.readLabelFile(labelCopyName); copyErr == nil {
+	label, err := s.options.Codec.DecodeCompatible(s.label.payload)
+	if err != nil {
+		return nil, newDecodeError("the label", err)
+	}
+	return label, nil
+}
+
+func (s *Store) hasLabel() bool { return len(s.label.payload) > 0 }
+
+// findLabel reads the label's file or, if that is unusable, the file's copy. It returns the zero value if the store is
+// new. A log without a label file is an error.
+func (s *Store) findLabel() (numberedLabel, error) {
+	label, err := s.readLabelFile(labelName)
+	if err == nil {
+		return label, nil
+	}
+	if label, copyErr := s.readLabelFile(labelCopyName); copyErr == nil {
 		s.reportDamage(labelName, "is damaged or missing, so its copy is used")
-		return payload, nil
+		return label, nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+		return label, err
 	}
 	hasLog, err := s.hasSegments(s.logDir())
 	if hasLog && s.options.LogDir != "" {
@@ -61,36 +95,37 @@ func (s *Store) findLabel() (payload []byte, err error) {
 	} else if hasLog {
 		err = fmt.Errorf("the folder holds a log, but the file %q that identifies its cluster is missing\n  hint: %s", labelName, Advice)
 	}
-	return nil, err
+	return label, err
 }
 
 // readLabelFile reads one copy of the label, the record that identifies this disk and its cluster,
 // and returns it undecoded. It fails if the file is damaged, has another format version, or belongs
 // to another node. It sets s.firstKeyedSegment.
-func (s *Store) readLabelFile(name string) ([]byte, error) {
+func (s *Store) readLabelFile(name string) (label numberedLabel, _ error) {
 	content, err := s.readFile(name)
 	if err != nil {
-		return nil, err
+		return label, err
 	}
 	header, rest, _ := bytes.Cut(content, []byte("\n"))
 	var version uint64
-	scanned, _ := fmt.Sscanf(string(header), "%d", &version)
+	scanned, _ := fmt.Sscanf(string(header), "%d/%d", &version, &label.number)
 	trailerBytes := min(len(rest), len(labelTrailer(nil)))
 	payload := rest[:len(rest)-trailerBytes]
 	trailer := string(rest[len(payload):])
-	isIntact := scanned == 1
+	isIntact := scanned >= 1
 	if version == FormatVersion {
 		isIntact = len(payload) >= 8 && trailer == labelTrailer(content[:len(content)-trailerBytes])
 	}
 	if !isIntact {
-		return nil, fmt.Errorf("the file %q that identifies the cluster is damaged\n  hint: %s", name, Advice)
+		return label, fmt.Errorf("the file %q that identifies the cluster is damaged\n  hint: %s", name, Advice)
 	}
 	_, identity, _ := bytes.Cut(header, []byte(" "))
 	if err := checkIdentity(version, string(identity), s.options.Identity); err != nil {
-		return nil, err
+		return label, err
 	}
 	s.firstKeyedSegment = binary.BigEndian.Uint64(payload)
-	return payload[8:], nil
+	label.payload = payload[8:]
+	return label, nil
 }
 
 // labelTrailer returns the last line of a label file, which holds the checksum of content.
@@ -98,30 +133,61 @@ func labelTrailer(content []byte) string {
 	return fmt.Sprintf("\n%08x\n", crc32.Checksum(content, castagnoli))
 }
 
-// setLabel durably replaces the label, the record that identifies this disk and its cluster. It
-// first syncs the write-ahead log, so that a crash cannot keep the new label but lose an earlier
-// write.
-func (s *Store) setLabel(label protocols.Record) error {
+// appendLabel adds a new label to the log.
+func (s *Store) appendLabel(label protocols.Record) error {
 	payload, err := s.options.Codec.AppendCanonical(nil, label)
 	if err != nil {
 		return err
 	}
-	if s.sequence > s.syncedSequence {
-		if err := s.sync(); err != nil {
-			return err
-		}
+	s.label = numberedLabel{s.label.number + 1, payload}
+	return s.appendFrame(kindLabel, append(encodeUint64s(s.label.number), payload...))
+}
+
+// startLabelCopy starts a goroutine that calls copyLabel, if the label has changed. All frames must be durable.
+func (s *Store) startLabelCopy() {
+	if s.syncedLabel.Load().number == s.label.number {
+		return
 	}
-	s.hasLabel = true
-	return s.writeLabelFiles(payload)
+	s.syncedLabel.Store(new(s.label))
+	s.labelCopies.Go(func() {
+		if err := s.copyLabel(); err != nil {
+			s.fail(err)
+		}
+	})
+}
+
+// copyLabel returns when the label files hold the latest label that is durable in the log. Any goroutine may call it.
+func (s *Store) copyLabel() error {
+	s.labelMu.Lock()
+	defer s.labelMu.Unlock()
+	if label := s.syncedLabel.Load(); label.number > s.copiedLabel && s.labelErr == nil {
+		s.copiedLabel, s.labelErr = label.number, s.writeLabelFiles(*label)
+	}
+	return s.labelErr
+}
+
+// recoverLabel returns the later of the label in the files and the last one in the log, and writes it to the files under a
+// new number. It does so in either case, because a killed process may have replaced only one file, or not synced the folder.
+func (s *Store) recoverLabel(logged numberedLabel) (protocols.Record, error) {
+	if s.label.precedes(logged) {
+		s.label.payload = bytes.Clone(logged.payload)
+	}
+	s.label.number = max(s.label.number, logged.number) + 1
+	label, err := s.decodeLabel()
+	if err != nil {
+		return nil, err
+	}
+	s.syncedLabel.Store(new(s.label))
+	return label, s.copyLabel()
 }
 
 // writeLabelFiles replaces both copies of the label, the record that identifies this disk and its
 // cluster, and returns when they are durable. There are two because even an intact log is useless
 // without that record.
-func (s *Store) writeLabelFiles(payload []byte) error {
-	content := fmt.Appendf(nil, "%d %s\n", FormatVersion, s.options.Identity)
+func (s *Store) writeLabelFiles(label numberedLabel) error {
+	content := fmt.Appendf(nil, "%d/%d %s\n", FormatVersion, label.number, s.options.Identity)
 	content = binary.BigEndian.AppendUint64(content, s.firstKeyedSegment)
-	content = append(content, payload...)
+	content = append(content, label.payload...)
 	content = append(content, labelTrailer(content)...)
 	for _, name := range []string{labelName, labelCopyName} {
 		if err := s.replaceFile(name, content); err != nil {
@@ -135,7 +201,7 @@ func (s *Store) writeLabelFiles(payload []byte) error {
 // was rolled back to an earlier state. Counting begins once the node has written the record that
 // identifies its disk.
 func (s *Store) countWrite() {
-	if s.hasLabel {
+	if s.hasLabel() {
 		s.writes++
 	}
 }

@@ -5,8 +5,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -56,6 +60,9 @@ func TestLabel(t *testing.T) {
 			}
 		}
 	}
+	if err := os.WriteFile(name, intact[:1], 0o600); err != nil { // Each start has repaired it.
+		t.Fatal(err)
+	}
 	for _, name := range []string{"label-copy", "label"} {
 		os.Remove(filepath.Join(dir, name))
 		_, err := recoverAs("a")
@@ -94,4 +101,71 @@ func TestWritesAreCountedAsInTheSimulator(t *testing.T) {
 	if disk := writeAndClose(t, dir); disk.Label != "again" || disk.Writes >= before.Writes {
 		t.Errorf("without its log the disk has the label %q and %d writes", disk.Label, disk.Writes)
 	}
+}
+
+// A node takes a write that needs several fsyncs in a row for a stalled disk, and no simulation would show that.
+func TestEveryBatchTakesOneFsync(t *testing.T) {
+	const fsyncTime = 3 * time.Second
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.files.hook = func(call fileCall) error {
+			if strings.HasPrefix(call.method, "Sync") {
+				virtualtime.Sleep(fsyncTime)
+			}
+			return nil
+		}
+		others := []protocols.Write{protocols.SetLabel{Label: "label"}, protocols.SetMeta{Meta: Entry{}}, protocols.SaveSnapshot{Snapshot: Entry{}, Redundant: true}}
+		for mark := range uint64(12) { // Each batch also starts a segment.
+			start := time.Now()
+			f.store.Persist(protocols.Persist{Mark: mark + 1, Writes: []protocols.Write{appendRecord(1), others[mark%3], appendRecord(2)}})
+			f.must(f.listener.await(mark + 1))
+			// The pointer to a finished snapshot may be ahead of the batch.
+			if took, isAfterSnapshot := time.Since(start), mark > 2; took > 2*fsyncTime || took > fsyncTime && !isAfterSnapshot {
+				t.Errorf("batch %d, with a %T, took %v", mark+1, others[mark%3], took)
+			}
+		}
+	})
+}
+
+func TestLabelIsDurableBeforeItsFilesAreWritten(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		resume := make(chan struct{})
+		f.files.hook = func(call fileCall) error {
+			if call.is("Create", "label") {
+				<-resume
+			}
+			return nil
+		}
+		f.persist(protocols.SetLabel{Label: "label"}, appendRecord(1))
+		f.persist(compactBefore(2)) // The segment with the label is now obsolete.
+		crashed := f.memory.crash()
+		close(resume)
+		f.must(f.listener.await(2))
+		options := f.options
+		options.FS = crashed
+		store, _, disk := recoverStore(t, "/node", options)
+		if f.must(store.Close()); disk.Label != "label" {
+			t.Errorf("the label is %v", disk.Label)
+		}
+	})
+}
+
+// The loss of a label's frame must not cost the metadata, and with it the node's vote.
+func TestLabelInALostPartOfTheLog(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 0
+		f.open()
+		text := func(s string) protocols.Write { return protocols.Append{Record: Entry{Text: s}} }
+		f.persist(protocols.SetLabel{Label: "first"}, protocols.SetMeta{Meta: Entry{}}, appendRecord(1))
+		f.persist(text("from here"), protocols.SetLabel{Label: "second"}, text("to here"), appendRecord(4))
+		f.close()
+		path := paths(f.memory, "log-")[0]
+		content := f.memory.content(t, path)
+		clear(content[bytes.Index(content, []byte("from here")):bytes.Index(content, []byte("to here"))])
+		f.memory.replace(path, content)
+		if disk := f.open(); disk.Label != "second" || disk.MetaDamaged || !slices.Equal(disk.Damaged, []uint64{2, 3}) {
+			t.Errorf("the disk is %+v", disk)
+		}
+	})
 }

@@ -32,6 +32,8 @@ type replayState struct {
 	// meta is the latest encoded metadata, such as the term and vote, and snapshot is the encoded
 	// pointer to the latest snapshot file. Each is nil if there is none.
 	meta, snapshot []byte
+	// label is the last readable label in the log.
+	label numberedLabel
 	// metaDamaged and snapshotDamaged are true if the latest metadata or snapshot is unreadable.
 	metaDamaged, snapshotDamaged bool
 	// ownerKnown is true if the files have confirmed that the log belongs to this cluster and node.
@@ -59,8 +61,7 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err := s.removeAbandonedFiles(); err != nil {
 		return protocols.Disk{}, err
 	}
-	label, encodedLabel, err := s.loadLabel()
-	if err != nil {
+	if _, err := s.loadLabel(); err != nil {
 		return protocols.Disk{}, err
 	}
 	if err := s.checkSegmentFormat(); err != nil {
@@ -81,7 +82,7 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err != nil {
 		return disk, err
 	}
-	disk.Label, disk.Writes = label, state.writes
+	disk.Writes = state.writes
 	// A damaged segment stays until the log is compacted. Once the segment is closed and the node
 	// has repaired its data, the damage is not worth a warning at every start.
 	for _, first := range state.damagedSegments {
@@ -102,9 +103,9 @@ func (s *Store) load() (protocols.Disk, error) {
 	}
 	if len(s.segments) == 0 {
 		s.firstKeyedSegment = 1
-		if err := s.writeLabelFiles(encodedLabel); err != nil {
-			return disk, err
-		}
+	}
+	if disk.Label, err = s.recoverLabel(state.label); err != nil {
+		return disk, err
 	}
 	err = s.resumeWriting(state, markerValid, disk.Damaged)
 	s.removeMu.Lock() // Wait for the removal: a leftover snapshot file may have the name of the next one.
@@ -293,11 +294,11 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 		state.meta, state.metaDamaged = nil, true
 		state.damagedSegments = append(state.damagedSegments, s.openSegment().first)
 	case state.sequence < syncedSequence: // Only the marker knows of the last frames.
-		state.skipMissingFrames(&frame{sequence: syncedSequence + 1, bounds: marker.bounds})
+		state.skipMissingFrames(&frame{sequence: syncedSequence + 1, bounds: marker.bounds}, false)
 		state.sequence, state.writes = syncedSequence, marker.writes
 	case !state.ownerKnown: // The log is new.
 		state = &replayState{bounds: bounds{1, 1}}
-		if !s.hasLabel {
+		if !s.hasLabel() {
 			// Counting starts at 1, so that a label that has lost its log is ahead of the new log.
 			state.writes = 1
 		}
@@ -386,7 +387,7 @@ func (s *Store) replaySegment(state *replayState, index int, frames []frame, syn
 			s.reportDamage(fmt.Sprintf(segmentName, s.segments[index-1].first), "is damaged at its end, or the next segment is missing")
 		}
 		if intact = intact && (!missing || f.sequence == current.first) && !f.damaged; missing {
-			state.skipMissingFrames(f)
+			state.skipMissingFrames(f, i > 0)
 		}
 		if f.kind == kindSegmentStart && !f.damaged {
 			if err := checkSegmentStart(f.payload, s.options.Identity); err != nil {
@@ -423,6 +424,10 @@ func (r *replayState) applyFrame(f *frame) {
 		r.log[len(r.log)-1] = f.payload
 	case kindMeta:
 		r.meta, r.metaDamaged = f.payload, f.damaged
+	case kindLabel:
+		if !f.damaged {
+			r.label = labelIn(f)
+		}
 	case kindMetaCopy:
 		if !f.damaged {
 			r.meta, r.metaDamaged = f.payload, false
@@ -455,12 +460,13 @@ func (r *replayState) resizeLog(b bounds) {
 
 // skipMissingFrames handles a gap in the write-ahead log during recovery. It marks as damaged
 // whatever the missing entries (frames) may have held. f is the first readable frame after the gap.
+// isWithinSegment is true if the frame before the gap is in the same segment.
 //
 // Each frame records the length of the consensus log. If that length grew by one record for each
-// missing frame, the frames held just those records. Otherwise they may have held anything, so the
+// missing frame other than a label, of which the files have a copy, the frames held just those records. Otherwise they may have held anything, so the
 // node's metadata (such as its term and vote), its snapshot and the end of its log all count as
 // damaged.
-func (r *replayState) skipMissingFrames(f *frame) {
+func (r *replayState) skipMissingFrames(f *frame, isWithinSegment bool) {
 	r.hasNewDamage = true
 	missing, next := f.sequence-r.sequence-1, f.next
 	if missing == 1 && (r.lastKind == kindMeta || f.kind == kindMetaCopy) {
@@ -468,6 +474,11 @@ func (r *replayState) skipMissingFrames(f *frame) {
 	}
 	if f.kind == kindRecord {
 		next--
+	}
+	// The first frames of a segment, and those that compact the log, do not count as writes either.
+	isAmongRecords := isWithinSegment && (r.lastKind == kindRecord || r.lastKind == kindLabel)
+	if isAmongRecords && f.first == r.first && next == r.next+r.countMissingWrites(f) {
+		missing = next - r.next
 	}
 	if r.first == 0 {
 		r.resizeLog(bounds{f.first, next})
@@ -477,6 +488,19 @@ func (r *replayState) skipMissingFrames(f *frame) {
 		r.resizeLog(bounds{r.first, max(r.first, min(r.next, next-min(next, missing)))})
 	}
 	r.resizeLog(bounds{r.first, max(r.first, next)})
+}
+
+// countMissingWrites returns how many of the frames that are missing before f can be writes that protocols.Disk.Writes counts.
+func (r *replayState) countMissingWrites(f *frame) uint64 {
+	missing := f.sequence - r.sequence - 1
+	if isCounting := r.writes > 1 && f.writes >= r.writes; !isCounting {
+		return missing
+	}
+	writes := f.writes - r.writes
+	if f.kind == kindRecord {
+		writes--
+	}
+	return min(missing, writes)
 }
 
 // discardLog gives up on a log of which no frame could be replayed. It renames

@@ -54,7 +54,7 @@ func (s *Store) Salvage() ([]Reading, error) {
 }
 
 func (s *Store) salvageFolder() ([]Reading, error) {
-	label, _, err := s.loadLabel()
+	label, err := s.loadLabel()
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +193,7 @@ func (r *replayState) dropReplacedRecords(f frame) {
 	if f.kind == kindRecord {
 		next--
 	}
-	refilled := min(f.sequence-r.sequence-2, next)
+	refilled := min(max(r.countMissingWrites(&f), 1)-1, next)
 	r.resizeLog(bounds{r.first, max(r.first, min(r.next, next-refilled))})
 	r.resizeLog(bounds{f.first, max(f.first, next)})
 }

@@ -152,7 +152,7 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 		start = time.Now()
 		return err
 	})
-	return errors.Join(err, file.Sync(), file.Close(), s.fs.SyncFolder(s.dir))
+	return errors.Join(err, s.syncNewFile(file, s.dir), file.Close())
 }
 
 // throttleSnapshot sleeps for pause between two pieces of a snapshot that is being written in the

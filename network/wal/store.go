@@ -9,6 +9,7 @@ import (
 	"math"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -86,16 +87,17 @@ type Store struct {
 	sequence uint64
 	// syncedSequence is the number of the last frame that is durable.
 	syncedSequence uint64
-	// markedSnapshot is the pointer to the snapshot as of the last sync of the marker.
+	// markedSnapshot is the pointer to the snapshot as of the last sync of the marker that was begun.
 	markedSnapshot []byte
 	// bounds is the range of record indices that the log has after the last appended frame.
 	bounds bounds
 	// writes counts the node's writes up to the last appended frame. Peers compare it to detect a
 	// rolled-back disk (see protocols.Disk.Writes).
 	writes uint64
-	// hasLabel is true if the node has written its label, the record that identifies the disk and
-	// its cluster.
-	hasLabel bool
+	// label is the latest record that identifies the disk and its cluster, whether it is durable or not.
+	label numberedLabel
+	// isSegmentNew is true if the open segment's entry in its folder has not been synced.
+	isSegmentNew bool
 	// meta is the latest encoded metadata, such as the term and vote, and snapshot is the encoded
 	// pointer to the latest snapshot file. Every new segment repeats them.
 	meta, snapshot []byte
@@ -109,9 +111,19 @@ type Store struct {
 	// hasGrown is true if a segment has been filled since the free space was last checked.
 	hasGrown bool
 	// removeMu is held while obsolete files are being removed.
-	removeMu sync.Mutex
+	removeMu fileMutex
 	// archive lists the obsolete files that are kept. After Recover, removeMu guards it.
 	archive archive
+
+	// syncedLabel is the latest label that is durable.
+	syncedLabel atomic.Pointer[numberedLabel]
+	// labelCopies counts the goroutines that call copyLabel.
+	labelCopies sync.WaitGroup
+	// labelMu is held while the label files are replaced. It guards copiedLabel, the number of the label that was last
+	// written to them, and labelErr, the result of that.
+	labelMu     fileMutex
+	copiedLabel uint64
+	labelErr    error
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
@@ -138,6 +150,22 @@ type Store struct {
 	closing bool
 }
 
+// fileMutex is a mutex that is held during calls to the file system. It is a channel of capacity 1, because the virtual
+// time of a test stands still while a goroutine waits for a sync.Mutex.
+type fileMutex chan struct{}
+
+func (m fileMutex) Lock()   { m <- struct{}{} }
+func (m fileMutex) Unlock() { <-m }
+
+func (m fileMutex) TryLock() bool {
+	select {
+	case m <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
 // maxQueuedPersists is how many write requests may wait for the disk before the store fails. A node
 // that notices its stalled disk stops writing long before that. The limit bounds the memory of a
 // node that does not.
@@ -152,6 +180,7 @@ func New(dir string, options Options) *Store {
 	options.SegmentBytes = cmp.Or(options.SegmentBytes, defaultSegmentBytes)
 	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{})}
 	s.wake.L = &s.mu
+	s.removeMu, s.labelMu = make(fileMutex, 1), make(fileMutex, 1)
 	if options.Monitor != nil {
 		s.fs = monitoredFS{FS: s.fs, monitor: options.Monitor}
 	}

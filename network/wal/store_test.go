@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"quorumlab/network/tcp"
@@ -297,8 +298,9 @@ func TestDiskErrorsStopTheNode(t *testing.T) {
 // TestNoDiskErrorIsIgnored fails each file operation of a series of writes in turn, and checks that
 // the store reports the error. All other operations succeed, so that a later error cannot hide one
 // that was ignored.
-func TestNoDiskErrorIsIgnored(t *testing.T) {
-	// No file becomes obsolete, because the error of its removal could come after the last report.
+func TestNoDiskErrorIsIgnored(t *testing.T) { synctest.Test(t, failEachOperation) }
+
+func failEachOperation(t *testing.T) {
 	writes := []protocols.Write{appendRecord(1), protocols.SetLabel{Label: "label"}, protocols.SetMeta{Meta: Entry{}}, compactBefore(1)}
 	const segmentBytes = 200 // The first batch fills the first segment, so the second one starts another.
 	c := recordCodec(t)
@@ -313,7 +315,12 @@ func TestNoDiskErrorIsIgnored(t *testing.T) {
 			store.Persist(protocols.Persist{Mark: 2, Writes: []protocols.Write{appendRecord(2)}})
 			err = l.await(2)
 		}
+		synctest.Wait()
 		fault.on.Store(false)
+		if err == nil { // An error in the background comes after those reports.
+			store.Persist(protocols.Persist{Mark: 3})
+			err = l.await(3)
+		}
 		if err := store.Close(); err != nil {
 			t.Fatal(err)
 		}

@@ -73,19 +73,18 @@ func TestKernelSyncsBeforeAcknowledgement(t *testing.T) {
 	}
 }
 
-// tracedWrites returns the batches that the child writes. They cover every kind of write, and fill
-// several segments. They make no file obsolete: the sync after its removal would run in the
+// tracedWrites returns the batches that the child writes. They fill several segments. They
+// change no label and make no file obsolete: the syncs for that would run in the
 // background, where it may fail just before an acknowledgement that does not depend on it.
 func tracedWrites() [][]protocols.Write {
 	large := protocols.Append{Record: Entry{Text: strings.Repeat("x", 600)}}
 	return [][]protocols.Write{
-		{protocols.SetLabel{Label: Entry{Number: 1}}},
 		{protocols.SetMeta{Meta: Entry{Number: 2}}},
 		{appendRecord(1), large},
 		{appendRecord(3)},
 		{protocols.Truncate{From: 3}},
 		{compactBefore(1)},
-		{large, protocols.SetLabel{Label: Entry{Number: 2}}},
+		{large},
 		{appendRecord(4)},
 	}
 }
@@ -101,7 +100,7 @@ func runTracedRounds(c *codec.Codec, folder string) {
 		err := writeAndAnnounce(wal.New(filepath.Join(root, "data"), options), tracedWrites())
 		if err == nil {
 			announce(announceKilled)
-			err = writeAndAnnounce(wal.New(filepath.Join(root, "data"), options), tracedWrites()[1:2])
+			err = writeAndAnnounce(wal.New(filepath.Join(root, "data"), options), tracedWrites()[:1])
 		}
 		if err != nil {
 			announce(announceFailure)
@@ -184,13 +183,18 @@ func (c *syncChecker) onSync(call systemCall) exitHandler {
 		entry := filepath.Join(path, name.Name())
 		entries[entry] = inodeOf(entry)
 	}
+	// The marker's syncs after its first may run in the background.
+	mayFail := filepath.Base(path) != "sync-marker" || len(c.contents[inode]) == 0
 	return func(result int64) int64 {
 		if c.round == 0 && call.number == syscall.SYS_FDATASYNC {
 			if c.wasInterrupted = !c.wasInterrupted; c.wasInterrupted {
 				return -int64(syscall.EINTR)
 			}
 		}
-		if c.syncs++; c.syncs == c.round {
+		if mayFail {
+			c.syncs++
+		}
+		if mayFail && c.syncs == c.round {
 			c.hasFailed = true
 			return -int64(syscall.EIO)
 		}

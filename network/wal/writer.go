@@ -56,6 +56,7 @@ func (s *Store) runWriter() {
 	if s.snapshotJob != nil {
 		s.awaitSnapshot()
 	}
+	s.labelCopies.Wait()
 	s.removeMu.Lock() // This waits for a removal in flight, and prevents further ones.
 }
 
@@ -145,7 +146,7 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 	case protocols.SaveSnapshot:
 		return s.saveSnapshot(w)
 	case protocols.SetLabel:
-		return s.setLabel(w.Label)
+		return s.appendLabel(w.Label)
 	}
 	s.countWrite()
 	s.bounds.apply(write)
@@ -239,9 +240,7 @@ func (s *Store) startSegment(damagedIndices ...uint64) error {
 	if s.segmentFile = file; err != nil {
 		return err
 	}
-	if err := s.fs.SyncFolder(s.logDir()); err != nil {
-		return err
-	}
+	s.isSegmentNew = true
 	if next.key, err = drawKey(); err != nil {
 		return err
 	}
@@ -268,25 +267,32 @@ func (s *Store) startSegment(damagedIndices ...uint64) error {
 }
 
 // sync fsyncs everything that has been appended to the write-ahead log. It then updates the file
-// that records how far the log is synced, and starts to remove obsolete files.
+// that records how far the log is synced, and starts to copy the label and to remove obsolete files.
+// It takes the time of one fsync, as in a simulation.
 func (s *Store) sync() error {
-	if err := errors.Join(s.flush(), s.segmentFile.Sync()); err != nil {
+	err := s.flush()
+	if s.isSegmentNew {
+		err = errors.Join(err, s.syncNewFile(s.segmentFile, s.logDir()))
+	} else {
+		err = errors.Join(err, s.segmentFile.Sync())
+	}
+	if err != nil {
 		return err
 	}
-	s.syncedSequence = s.sequence
+	s.syncedSequence, s.isSegmentNew = s.sequence, false
 	if err := s.writeSyncMarker(); err != nil {
 		return err
 	}
-	// After a power failure, an older marker would let a log that has lost this pointer pass for whole,
-	// and the snapshot for an unfinished one.
-	if !bytes.Equal(s.snapshot, s.markedSnapshot) {
-		if err := s.markerFile.Sync(); err != nil {
-			return err
-		}
-		s.markedSnapshot = s.snapshot
-	}
+	s.startLabelCopy()
 	s.removeObsoleteFiles()
 	return nil
+}
+
+// syncNewFile makes a file and its entry in a folder durable, both at the same time.
+func (s *Store) syncNewFile(file File, folder string) error {
+	folderErr := make(chan error)
+	go func() { folderErr <- s.fs.SyncFolder(folder) }()
+	return errors.Join(file.Sync(), <-folderErr)
 }
 
 // writeSyncMarker records that the log is durable up to its last frame. It does not sync that record.
@@ -302,7 +308,7 @@ func (s *Store) removeObsoleteFiles() {
 		return // A removal is in flight. The next sync removes the rest.
 	}
 	obsolete := s.collectObsoleteFiles()
-	if len(obsolete.segments)+len(obsolete.snapshots) == 0 && !s.hasGrown {
+	if len(obsolete.segments)+len(obsolete.snapshots) == 0 && !obsolete.hasNewSnapshot && !s.hasGrown {
 		s.removeMu.Unlock()
 		return
 	}
@@ -319,6 +325,8 @@ func (s *Store) removeObsoleteFiles() {
 type obsoleteFiles struct {
 	segments  []segment
 	snapshots []uint64
+	// hasNewSnapshot is true if the marker has not been synced since the current snapshot was installed.
+	hasNewSnapshot bool
 }
 
 // collectObsoleteFiles takes the files that are no longer needed off the store's lists, and returns them.
@@ -339,11 +347,23 @@ func (s *Store) collectObsoleteFiles() (obsolete obsoleteFiles) {
 		}
 	}
 	s.snapshots = kept
+	obsolete.hasNewSnapshot = !bytes.Equal(s.snapshot, s.markedSnapshot)
+	s.markedSnapshot = s.snapshot
 	return obsolete
 }
 
 // removeFiles moves obsolete files to the archive if there is one, and discards those that are not retained.
 func (s *Store) removeFiles(obsolete obsoleteFiles) error {
+	// After a power failure, an older marker would let a log that has lost the pointer pass for whole,
+	// and the snapshot for an unfinished one.
+	if obsolete.hasNewSnapshot {
+		if err := s.markerFile.Sync(); err != nil {
+			return err
+		}
+	}
+	if err := s.copyLabel(); err != nil { // One of the segments may hold it.
+		return err
+	}
 	if s.options.Retention.Snapshots == 0 {
 		return s.discardFiles(obsolete, "")
 	}
