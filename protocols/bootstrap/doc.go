@@ -77,6 +77,14 @@
 // A starting node gives its peers time to answer before it starts the wrapped node, so a rollback
 // is normally found before the disk has voted.
 //
+// # Generations
+//
+// A real node numbers its own requests from [Node.Generation], which grows with every start and depends on no
+// clock. A new disk or an older copy does not know the generations that the node has had. So every Hello carries the
+// highest one of which its sender has heard, as in a Lamport clock, and a node whose disk is new to a peer continues
+// well above that. If no peer in reach has heard of its last disk, its generation may be too low until it reaches one that has
+// seen that disk, or else until its next start.
+//
 // # What cannot be detected
 //
 //   - A rollback goes unnoticed as long as the node reaches no peer that has observed the lost

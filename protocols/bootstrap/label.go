@@ -46,6 +46,8 @@ type Label struct {
 	Draws uint64
 	// IsTrimmed is true if the oldest boots have been removed from Incarnations.
 	IsTrimmed bool
+	// Generation is the highest Node.Generation that this node has had or heard of.
+	Generation uint64
 }
 
 // InitialDisk names the disk that an initial member had when the cluster first started.

@@ -38,6 +38,8 @@ type Hello struct {
 	Members []protocols.NodeID
 	// AwaitsData is the sender's Node.AwaitsData.
 	AwaitsData bool
+	// Generation is the sender's Label.Generation.
+	Generation uint64
 }
 
 // Progress is a message that tells a peer how many durable writes the sender's disk now holds. With

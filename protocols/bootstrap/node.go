@@ -24,6 +24,9 @@ const (
 	// before saving it. The count serves to detect that the peer's disk was restored from an
 	// outdated backup.
 	saveDelay = 10 * time.Second
+	// newDiskGenerations is how far a node's Generation jumps when it has changed its disk. The gap is for
+	// starts with the earlier disk of which the peer has not heard.
+	newDiskGenerations = 1 << 10
 )
 
 // These are the timers that this package sets. startTimer ends a starting node's wait for its
@@ -86,6 +89,8 @@ type Node struct {
 	// Entropy is the random number that the node was given when it booted. The node derives from it
 	// the ID of this boot and any new serial number for its disk.
 	Entropy uint64
+	// Generation is higher than in the node's earlier starts: see the package comment. It is durable while BarrierMark is 0.
+	Generation uint64
 
 	// Recovered is what the node read from its disk when it booted. It is kept until the wrapped
 	// consensus node is started with it.
@@ -112,6 +117,9 @@ type Node struct {
 	// LabelDirty is true if the node has learned something about its peers' disks that it has not
 	// yet asked its own disk to save.
 	LabelDirty bool
+	// IsSaveDue is true once the label has been dirty for half of saveDelay. It is then saved with the wrapped
+	// node's next write, whose fsync it shares. An fsync of its own would delay that write.
+	IsSaveDue bool
 
 	// AwaitsData is true if the cluster must not serve clients before it has loaded data from elsewhere. The
 	// caller of New sets it. A node also learns it from its peers, just before its note Bootstrapped. The
@@ -130,9 +138,10 @@ type Node struct {
 // PendingPersist describes a request to write to disk that is not durable yet.
 type PendingPersist struct {
 	// IsLabel is true if the request saves the Label, the record that identifies the node's disk
-	// and cluster. It is false if the request comes from the consensus node that this package
-	// wraps.
+	// and cluster.
 	IsLabel bool
+	// IsInner is true if the request comes from the wrapped consensus node. It may save the Label too.
+	IsInner bool
 	// InnerMark is the sequence number that the wrapped consensus node gave the request.
 	InnerMark uint64
 	// Writes is the amount by which the request raises the disk's count of durable writes.
@@ -246,6 +255,8 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 		return
 	}
 	n.Label.Incarnations = append(n.Label.Incarnations, current)
+	n.Label.Generation++
+	n.Generation = n.Label.Generation
 
 	switch {
 	case n.Writes < label.Writes: // The log is older than the label beside it.
@@ -289,7 +300,12 @@ func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.
 	case retryTimer:
 		n.retryBootstrap(out)
 	case saveTimer:
-		n.saveLabel(out)
+		if n.IsSaveDue {
+			n.saveLabel(out)
+		} else {
+			n.IsSaveDue = true
+			out.SetTimer(saveTimer, saveDelay/2, saveDelay/2)
+		}
 	default:
 		return false
 	}
@@ -364,7 +380,10 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 		switch e := (*out)[i].(type) {
 		case protocols.Persist:
 			n.LastMark++
-			n.Pending = append(n.Pending, PendingPersist{InnerMark: e.Mark, Writes: countWrites(e.Writes)})
+			n.Pending = append(n.Pending, PendingPersist{IsInner: true, InnerMark: e.Mark, Writes: countWrites(e.Writes)})
+			if n.IsSaveDue {
+				e.Writes = append(slices.Clip(e.Writes), n.addLabelToLastPersist(out))
+			}
 			(*out)[i] = protocols.Persist{Mark: n.LastMark, Writes: e.Writes}
 		case protocols.Send:
 			if n.isClient(e.To) {
@@ -401,6 +420,14 @@ func countWrites(writes []protocols.Write) (count uint64) {
 // it knows about its peers' disks. Writes reach the disk in order, so the Label is durable before
 // any later write of the consensus protocol that n wraps.
 func (n *Node) saveLabel(out *protocols.Effects) {
+	n.LastMark++
+	n.Pending = append(n.Pending, PendingPersist{})
+	write := n.addLabelToLastPersist(out)
+	out.Persist(n.LastMark, write)
+}
+
+// addLabelToLastPersist returns the write of the Label, which the caller must make part of the request LastMark.
+func (n *Node) addLabelToLastPersist(out *protocols.Effects) protocols.Write {
 	if n.LabelDirty {
 		out.CancelTimer(saveTimer)
 	}
@@ -409,10 +436,12 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	}
 	n.Label.Writes = n.Writes
 	n.LabelDirty = false
+	n.IsSaveDue = false
 	label := n.Label.clone()
-	n.LastMark++
-	n.Pending = append(n.Pending, PendingPersist{IsLabel: true, Observations: label.Observations})
-	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
+	last := &n.Pending[len(n.Pending)-1]
+	last.IsLabel = true
+	last.Observations = label.Observations
+	return protocols.SetLabel{Label: label}
 }
 
 // hasCheckedAllPeers reports whether the node has compared its disk with the observations of every node that
@@ -446,10 +475,11 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	hasInner := false
 	for _, p := range n.Pending[:completed] {
 		n.Writes += p.Writes
-		if !p.IsLabel {
+		if p.IsInner {
 			innerMark = p.InnerMark
 			hasInner = true
-		} else if len(p.Observations) > 0 {
+		}
+		if len(p.Observations) > 0 {
 			out.Note(protocols.Note{Kind: Observed, Value: p.Observations})
 		}
 	}

@@ -483,3 +483,62 @@ func TestDiskIsOutOfDateOnceAnotherHasSpokenForItsNode(t *testing.T) {
 		c.expect(1, Running, test.staysInitial)
 	}
 }
+
+// TestLabelCostsNoFsyncOfItsOwn checks that the counts of a peer's writes are saved in time, and delay no write.
+func TestLabelCostsNoFsyncOfItsOwn(t *testing.T) {
+	c := newRunningCluster(t, 3)
+	c.crash(3)
+	c.settle()
+	isSaved := func() bool { return c.disks[1].Label.(Label).Observations[0].Writes == c.disks[2].Writes }
+	c.promise(2, 1)
+	c.settle()
+	c.emit(1, protocols.Send{To: 3, Message: "heartbeat"})
+	c.deliver(3, 1) // The attempt to connect fails.
+	if c.fire(1, saveTimer); len(c.unsynced[1]) > 0 {
+		t.Fatalf("the node writes %+v", c.unsynced[1])
+	}
+	c.emit(1, protocols.Persist{Mark: 7, Writes: []protocols.Write{protocols.Append{Record: "entry"}}})
+	if c.sync(1); !isSaved() || len(c.unsynced[1]) > 0 || !slices.Contains(c.inner(1).events, "persisted 7") {
+		t.Errorf("one fsync has not completed both the label and the entry: %+v", c.disks[1])
+	}
+	c.promise(2, 1)
+	c.settle()
+	for waited := time.Duration(0); waited < saveDelay && c.timers[1][saveTimer] > 0; c.fire(1, saveTimer) {
+		waited += c.timers[1][saveTimer]
+	}
+	if c.settle(); !isSaved() {
+		t.Error("a node that writes nothing has not saved the label in time")
+	}
+}
+
+func TestGenerationGrowsWhateverTheDisk(t *testing.T) {
+	c := newRunningCluster(t, 4)
+	restart := func(id protocols.NodeID, disk protocols.Disk) {
+		c.crash(id)
+		c.settle()
+		c.replaceDisk(id, disk)
+		c.boot(id)
+		c.settle()
+	}
+	last := c.nodes[1].Generation
+	check := func(what string, disk protocols.Disk) {
+		t.Helper()
+		restart(1, disk)
+		n := c.nodes[1]
+		if n.Phase != Running || n.Generation <= last || c.disks[1].Label.(Label).Generation < n.Generation {
+			t.Errorf("with %s, the node is %s in generation %d, after %d", what, n.Phase, n.Generation, last)
+		}
+		last = n.Generation
+	}
+	old := c.copyDisk(1)
+	check("the same disk", old)
+	check("an older copy", old)
+	replaced := c.copyDisk(1)
+	check("an empty disk", protocols.Disk{})
+	check("the disk that was replaced", replaced)
+	c.crash(1)
+	for _, id := range c.ids[1:] {
+		restart(id, protocols.Disk{})
+	}
+	check("an empty disk, among peers that have never seen the node", protocols.Disk{})
+}

@@ -132,7 +132,11 @@ func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effec
 	if slices.ContainsFunc(m.Observations, func(o Observation) bool { return n.Label.isBehind(o, n.Writes) }) {
 		n.onRollback(out)
 	}
-	if n.Label.Complete && n.recordHello(p, out) {
+	generation := n.Generation
+	mustSave := n.Label.Complete && n.recordHello(p, out)
+	if n.Generation != generation {
+		n.saveLabelAndWait(out)
+	} else if mustSave {
 		n.saveLabel(out)
 	}
 }
@@ -148,6 +152,7 @@ func (n *Node) recordHello(p *Peer, out *protocols.Effects) (mustSave bool) {
 	if !n.HasFixedNodes {
 		mustSave = n.Label.addNodes(m.Nodes)
 	}
+	mustSave = n.recordGeneration(m) || mustSave
 	// The peer's new incarnation replaces the previous one only after the peer has checked its disk
 	// against that one. Otherwise a lost Hello would destroy the evidence of a rollback.
 	if m.Echo != 0 {
@@ -156,6 +161,23 @@ func (n *Node) recordHello(p *Peer, out *protocols.Effects) (mustSave bool) {
 		n.observeWrites(p.ID, m.Writes, out)
 	}
 	return mustSave
+}
+
+// recordGeneration passes the highest generation in the cluster on to the label, and reports whether that has changed.
+// If this node may have had that generation with another disk, it takes a higher one.
+func (n *Node) recordGeneration(m *Hello) (hasChanged bool) {
+	isKnownDisk := slices.Contains(n.Label.InitialDisks, InitialDisk{n.Self, n.Label.Serial})
+	if len(m.Observations) > 0 {
+		isKnownDisk = m.Observations[0].Serial == n.Label.Serial
+	}
+	highest := max(n.Label.Generation, m.Generation)
+	if !isKnownDisk && m.Generation >= n.Generation {
+		highest += newDiskGenerations
+		n.Generation = highest
+	}
+	hasChanged = highest > n.Label.Generation
+	n.Label.Generation = highest
+	return hasChanged
 }
 
 // isOtherCluster reports whether this node and the sender of m belong to different clusters. A
@@ -185,7 +207,7 @@ func (n *Node) onRollback(out *protocols.Effects) {
 func (n *Node) observeWrites(peer protocols.NodeID, writes uint64, out *protocols.Effects) {
 	if n.Label.observeWrites(peer, writes) && !n.LabelDirty {
 		n.LabelDirty = true
-		out.SetTimer(saveTimer, saveDelay, saveDelay)
+		out.SetTimer(saveTimer, saveDelay/2, saveDelay/2)
 	}
 }
 
@@ -199,11 +221,12 @@ func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *
 	}
 	p := n.peer(e.Peer)
 	innerUsedLink := p.IsOpen || len(p.Held) > 0
+	wasConnected := p.Hello.Round != 0 // Otherwise an attempt to connect has failed, as it does again and again.
 	*p = Peer{ID: p.ID, HasAnswered: p.HasAnswered, WasUnreachable: n.Phase == Starting}
 	if innerUsedLink {
 		n.stepInner(now, e, out)
 	}
-	if n.LabelDirty {
+	if n.LabelDirty && wasConnected {
 		n.saveLabel(out)
 	}
 	if n.isForming() {
@@ -236,7 +259,7 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 			Serial: n.Label.Serial, Incarnation: n.Label.currentIncarnation().ID, Writes: n.Writes,
 			InitialDisks: n.Label.InitialDisks, Complete: n.Label.Complete, Running: running,
 			Observations: slices.Clone(n.Label.Observations[start:end]), Nodes: n.Label.Nodes,
-			AwaitsData: n.AwaitsData,
+			AwaitsData: n.AwaitsData, Generation: n.Label.Generation,
 		}
 		if !n.Label.Complete {
 			hello.Members = n.Members
