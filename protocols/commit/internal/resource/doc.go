@@ -32,7 +32,7 @@
 //
 // Waiters are served in order of arrival, so neither readers nor small transactions starve the others.
 // Only a waiter for a transaction that has timed out in doubt may be overtaken. A queue that is both
-// long and slow is cut short: see [Store.Wake].
+// long and slow is cut short, and so is the one for transactions in doubt: see [Store.Wake].
 //
 // A read-only participant may release its locks when it votes only if the transaction has taken all
 // its locks at all nodes by then. Otherwise locking would not be two-phase, and the transaction not

@@ -174,6 +174,8 @@ func (s *Store) isAnyStalled(ids []ID) bool {
 // Wake returns the waiting requests that the caller must execute again, in order of arrival. These are the ones
 // whose turn has come, and the ones to refuse: those that have waited for longer than timeout, and still have
 // queueMax others ahead of them on one key. A longer queue would serve only clients that have given up.
+// Those who wait for stalled transactions form one queue whatever their keys, and it is cut short at once. It may not move for
+// hours, and each waiter is one of the few requests that its coordinator takes at a time.
 func (s *Store) Wake(now, timeout time.Duration, queueMax int) (woken []Request) {
 	shouldWake := s.ShouldWake && len(s.Waiting) > 0
 	s.ShouldWake = false
@@ -182,6 +184,7 @@ func (s *Store) Wake(now, timeout time.Duration, queueMax int) (woken []Request)
 	}
 	reserved := KeySet{}
 	lengths := map[string]int{}
+	behindStalled := 0
 	isFull := func(c kv.Command) bool { return lengths[c.Key] >= queueMax }
 	for i := range s.Waiting {
 		w := &s.Waiting[i]
@@ -192,10 +195,15 @@ func (s *Store) Wake(now, timeout time.Duration, queueMax int) (woken []Request)
 		// A refusal is logged. If the queue moves, it shares the fsync of the next holder, and does not delay that.
 		isLate := now-w.Since > timeout && len(woken) > 0 || now-w.Since > 2*timeout
 		w.IsExpired = isLate && slices.ContainsFunc(w.Commands, isFull)
+		isStalled := s.isAnyStalled(holders)
+		if isStalled {
+			behindStalled++
+			w.IsExpired = w.IsExpired || behindStalled > queueMax
+		}
 		if w.IsExpired || len(holders) == 0 && !reserved.Conflicts(w.Commands) {
 			woken = append(woken, w.Request)
 		}
-		if !s.isAnyStalled(holders) {
+		if !isStalled {
 			reserved.Add(w.Commands)
 		}
 		for _, key := range slices.Concat(keysOf(w.Commands)) {

@@ -308,6 +308,22 @@ func TestLongSlowQueueIsCutShort(t *testing.T) {
 	expectVote(t, s.Execute(woken[0]), resource.No, protocols.Conflict)
 }
 
+func TestFewRequestsWaitForStalledTransactions(t *testing.T) {
+	s := newStore(t, nil)
+	for n, key := range []string{"a", "b", "c", "d"} {
+		holder := request(uint64(n+1), 0, both, put(key, "1"))
+		s.Execute(holder)
+		s.Execute(request(uint64(n+11), 0, alone, get(key)))
+		s.MarkStalled(holder.Transaction)
+	}
+	for _, r := range wake(&s) {
+		expectVote(t, s.Execute(r), resource.No, protocols.Conflict)
+	}
+	if len(s.Waiting) != 2 {
+		t.Errorf("%d requests wait", len(s.Waiting))
+	}
+}
+
 func TestRetryWaitsForItsEarlierAttempt(t *testing.T) {
 	s := newStore(t, nil)
 	for n := range uint64(4) {

@@ -16,6 +16,10 @@ import (
 // coordinator's memory and traffic would grow for as long as the participant is away.
 const overdueMax = 4
 
+// silentWaitersMax is the number of deferred requests behind which none waits for a silent participant. A real node takes
+// only so many requests at a time, and those for other participants need the room.
+const silentWaitersMax = 8
+
 // timerAdmission names the timer that fires at each tick while requests are deferred or a link is congested.
 const timerAdmission = "admission"
 
@@ -67,7 +71,7 @@ func (s *Site) admit(p Protocol, now time.Duration, out *protocols.Effects) {
 		case obstacle == "" && s.begin(p, c, out):
 			s.addLoad(loads, s.IDs.Next, c)
 			c.claim(claimed)
-		case obstacle != "" && now-c.StartTime > s.Limits.Timeout:
+		case obstacle != "" && (now-c.StartTime > s.Limits.Timeout || kept >= silentWaitersMax && s.needsSilentNode(c)):
 			out.Refuse(c.Client, c.Request, obstacle)
 		default:
 			if kept == 0 && obstacle == protocols.Conflict { // Smaller transactions would starve it.
@@ -93,6 +97,11 @@ func (s *Site) findObstacle(c *ClientRequest, loads linkLoads, claimed resource.
 		return protocols.Conflict
 	}
 	return ""
+}
+
+// needsSilentNode reports whether a participant of c has left a probe unanswered for a timeout.
+func (s *Site) needsSilentNode(c *ClientRequest) bool {
+	return slices.ContainsFunc(c.Parts, func(part resource.Part) bool { return s.Links[part.Node].Silence > s.Limits.Timeout })
 }
 
 // begin begins a transaction for c, and reports whether it did. It cannot while no ID is reserved on disk.

@@ -52,6 +52,16 @@ func TestFullLinkIsRefusedAsBusy(t *testing.T) {
 	}
 }
 
+func TestFewRequestsWaitForASilentParticipant(t *testing.T) {
+	s, r := deferRequest()
+	for r.Client = 2; r.Client < 200; r.Client++ {
+		s.Step(idleProtocol{}, 0, r, new(protocols.Effects))
+	}
+	if len(s.Deferred) != silentWaitersMax {
+		t.Errorf("%d requests wait", len(s.Deferred))
+	}
+}
+
 // coordinator is the node n1, whose transactions stay undecided until a timer with their ID fires. It owns the keys
 // below "h", and n2 the others. Its window holds four writes or two transfers.
 type coordinator struct {
