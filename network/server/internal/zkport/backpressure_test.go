@@ -204,21 +204,22 @@ func TestClientDoesNotRead(t *testing.T) {
 // A client that takes longer than its session timeout to read one answer is not dropped, and the port
 // keeps its session while its ping waits.
 func TestSlowReaderKeepsItsSession(t *testing.T) {
-	s := newFixture(t, zkport.Config{Limits: zkport.Limits{StallTimeout: 400 * time.Millisecond}})
-	s.node.data = strings.Repeat("x", 1<<20)
-	const timeout = time.Second
-	c := s.unbuffered(timeout)
-	c.write(slices.Concat(list(1), call(-2, service.Ping)))
-	var start bytes.Buffer
-	for began := time.Now(); time.Since(began) < timeout*3/2; {
-		receive(t, s.node.backlogged)
-		io.CopyN(&start, c.conn, 10) // An error shows below.
-	}
-	c.in = bufio.NewReader(io.MultiReader(&start, c.conn))
-	c.answer(tree.GetChildren)
-	if got := c.answer(service.Ping); got.Xid != -2 {
-		t.Errorf("the ping got %+v", got)
-	}
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{StallTimeout: 400 * time.Millisecond}}, func(t *testing.T, s *fixture) {
+		s.node.data = strings.Repeat("x", 1<<20)
+		const timeout = time.Second
+		c := s.unbuffered(timeout)
+		c.write(slices.Concat(list(1), call(-2, service.Ping)))
+		var start bytes.Buffer
+		for began := time.Now(); time.Since(began) < timeout*3/2; {
+			receive(t, s.node.backlogged)
+			io.CopyN(&start, c.conn, 10) // An error shows below.
+		}
+		c.in = bufio.NewReader(io.MultiReader(&start, c.conn))
+		c.answer(tree.GetChildren)
+		if got := c.answer(service.Ping); got.Xid != -2 {
+			t.Errorf("the ping got %+v", got)
+		}
+	})
 }
 
 // A client whose request is held back gets an answer to its heartbeat meanwhile, and only one.
