@@ -2,6 +2,9 @@ package server
 
 import (
 	"io"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"quorumlab/network/tcp"
@@ -78,6 +81,7 @@ type FaultInjector interface {
 	// down.
 	AfterStep()
 	// BeforeSync is called before each batch of writes is written and synced. An error fails the batch.
+	// It is also called before a running node syncs a file outside its log, which it can only delay.
 	BeforeSync() error
 	// AfterSync is called after each successful fsync, before the node learns of it.
 	AfterSync()
@@ -90,10 +94,40 @@ type FaultInjector interface {
 func installInjector(injector FaultInjector, driver *tcp.Config, disk *wal.Options) {
 	driver.Clock = injector.Clock
 	driver.Observers = append(driver.Observers, func(tcp.Step) { injector.AfterStep() })
-	disk.BeforeSync, disk.FS = injector.BeforeSync, injector.FS()
+	files := &delayedFS{FS: injector.FS(), injector: injector}
+	driver.OnRecovered = func() { files.isRecovered.Store(true) }
+	disk.BeforeSync, disk.FS = injector.BeforeSync, files
 	observeSync := disk.OnSync
 	disk.OnSync = func(duration time.Duration) {
 		injector.AfterSync()
 		observeSync(duration)
 	}
+}
+
+// delayedFS makes an injected slow disk slow for the files that a running node creates beside its log, such as labels
+// and snapshots. A write that waited for one of them would otherwise seem to cost nothing.
+type delayedFS struct {
+	wal.FS
+	injector    FaultInjector
+	isRecovered atomic.Bool
+}
+
+// Create implements wal.FS.
+func (f *delayedFS) Create(name string) (wal.File, error) {
+	file, err := f.FS.Create(name)
+	if err != nil || !f.isRecovered.Load() || strings.HasPrefix(filepath.Base(name), "log-") {
+		return file, err
+	}
+	return delayedFile{file, f.injector}, nil
+}
+
+type delayedFile struct {
+	wal.File
+	injector FaultInjector
+}
+
+// Sync implements wal.File.
+func (f delayedFile) Sync() error {
+	f.injector.BeforeSync() // An error is left to the next batch.
+	return f.File.Sync()
 }
