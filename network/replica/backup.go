@@ -28,7 +28,7 @@ const (
 // Backup writes the state to w, with all commands that were acknowledged before the call. The replica goes on serving meanwhile.
 // After an error, what has been written is no backup, and Restore refuses it.
 func (r *Replica[M, C, R]) Backup(ctx context.Context, w io.Writer) error {
-	return r.backups.write(ctx, w)
+	return r.backups.write(tcp.AsOperator(ctx), w)
 }
 
 // Restore gives a new cluster the state in a backup. That may have another protocol and other members, but must have the same Config.Cluster, and no
@@ -36,7 +36,7 @@ func (r *Replica[M, C, R]) Backup(ctx context.Context, w io.Writer) error {
 //
 // The error wraps ErrNotDone or ErrUnknown. In both cases Restore may be called again, and is refused if it has succeeded.
 func (r *Replica[M, C, R]) Restore(ctx context.Context, backup io.Reader) error {
-	return r.backups.restore(ctx, backup)
+	return r.backups.restore(tcp.AsOperator(ctx), backup)
 }
 
 // backups hides the type of the snapshots from Replica.

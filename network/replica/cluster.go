@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"quorumlab/network/internal/realnode"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
@@ -84,6 +85,6 @@ func (r *Replica[M, C, R]) ChangeMembers(ctx context.Context, members ...ID) err
 	if node, missing := driver.FindMissingAddress(ctx, slices.Concat(h.client.Role().Members, members)); node != 0 {
 		return notDone(fmt.Errorf("the replica %d has no address for %d; add that to its Config.Peers, and reopen it", node, missing))
 	}
-	_, err = h.execute(ctx, protocols.Reconfigure{Members: members}, h.submitWrite)
+	_, err = h.execute(tcp.AsOperator(ctx), protocols.Reconfigure{Members: members}, h.submitWrite)
 	return err
 }

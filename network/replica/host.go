@@ -31,8 +31,6 @@ type host struct {
 	// leader and isRecovering are updated by the event loop, for Status.
 	leader       atomic.Uint32
 	isRecovering atomic.Bool
-	// knowsUsedNumbers is true once client numbers its requests above those of earlier processes.
-	knowsUsedNumbers atomic.Bool
 	// lastWarning is when a long step was last logged. It belongs to the event loop.
 	lastWarning time.Time
 

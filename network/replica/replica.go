@@ -111,16 +111,10 @@ func (h *host) isSuperseded(ctx context.Context, session realnode.Session) (isSu
 	return isSuperseded
 }
 
-// submitWrite submits a command in one of the replica's own sessions. Before the first, it finds out which numbers those have used.
+// submitWrite submits a command in one of the replica's own sessions, whose numbers are known once the node runs.
 func (h *host) submitWrite(ctx context.Context, command protocols.Command) tcp.Response {
-	if !h.knowsUsedNumbers.Load() {
-		err := h.inspectLatest(ctx, func(node protocols.Node) {
-			if !h.knowsUsedNumbers.Load() { // Many callers may have come this far.
-				h.client.SkipUsedNumbers(node)
-				h.knowsUsedNumbers.Store(true)
-			}
-		})
-		if err != nil {
+	if h.client.Driver() == nil {
+		if _, err := h.awaitDriver(ctx); err != nil {
 			return tcp.Response{Refusal: protocols.NoQuorum}
 		}
 	}

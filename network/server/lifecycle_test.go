@@ -304,7 +304,7 @@ func (silentLeader) Step(_ time.Duration, _ protocols.Event, out *protocols.Effe
 
 func TestShutdownGivesUpOnTheTransferAndOnRequests(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
-		s := c.add(1, "raft", "limits: {requests: 2}")
+		s := c.add(1, "raft", "limits: {requests: 1}")
 		s.protocol.New = func(protocols.Config) (protocols.Node, error) { return silentLeader{}, nil }
 		s.start().want("GET /backup", "501")
 		go s.put()

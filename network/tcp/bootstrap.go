@@ -63,6 +63,9 @@ func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, n
 	return nil, cmp.Or(d.Close(), ctx.Err())
 }
 
+// Generation returns the node's latest durable bootstrap.Node.Generation, or 0 if the driver was created by Start.
+func (d *Driver) Generation() uint64 { return d.generation.Load() }
+
 // randomID returns a random number from 1 to math.MaxInt64.
 func randomID() uint64 { return 1 + rand.Uint64N(math.MaxInt64) }
 

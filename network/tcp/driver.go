@@ -50,18 +50,21 @@ type Driver struct {
 	processID uint64
 	// identity holds the result of the method Identity.
 	identity atomic.Uint64
+	// generation holds the result of the method Generation.
+	generation atomic.Uint64
 	// hasReportedCall is true once the bootstrap node has been passed a bootstrap.Call.
 	hasReportedCall atomic.Bool
 	// foreignLog reports connections with nodes of other clusters.
 	foreignLog *LimitedLog
 	// peers holds the connection state of every other node, by ID. The map is never modified; it is
 	// replaced when a node is added, with peersMu held.
-	peers          atomic.Pointer[map[protocols.NodeID]*peer]
-	peersMu        sync.Mutex
-	clients        clientTable
-	scheduler      scheduler
-	acceptor       acceptor
-	requestLimiter requestLimiter
+	peers     atomic.Pointer[map[protocols.NodeID]*peer]
+	peersMu   sync.Mutex
+	clients   clientTable
+	scheduler scheduler
+	acceptor  acceptor
+	// requestLimiter counts the requests of clients, and operatorLimiter those of operators.
+	requestLimiter, operatorLimiter requestLimiter
 	// steps counts the events that the consensus node has handled.
 	steps atomic.Uint64
 	// backlogPauses counts how often the driver has stopped reading from its peers to wait for the disk.
@@ -428,6 +431,9 @@ func (d *Driver) step(event protocols.Event) {
 	d.updateBacklog(event)
 	d.effects = d.effects[:0]
 	d.root.Step(d.now, event, &d.effects)
+	if b := d.bootstrap; b != nil && b.BarrierMark == 0 && b.Generation != d.generation.Load() {
+		d.generation.Store(b.Generation)
+	}
 	for _, effect := range d.effects {
 		switch e := effect.(type) {
 		case protocols.Send:

@@ -27,6 +27,18 @@ type requestID struct {
 	request uint64
 }
 
+// operatorKey is the key of the value that AsOperator adds to a context.
+type operatorKey struct{}
+
+// AsOperator returns a context for an operator's requests. They are needed when the clients have filled the node, so every
+// limit on requests in flight counts them separately.
+func AsOperator(ctx context.Context) context.Context {
+	return context.WithValue(ctx, operatorKey{}, true)
+}
+
+// IsOperator reports whether ctx comes from AsOperator.
+func IsOperator(ctx context.Context) bool { return ctx.Value(operatorKey{}) != nil }
+
 // Request asks the node to execute a client's command, and waits for the reply. The arguments
 // client and request, a sequence number, together identify the request. The same request may be
 // submitted several times, even concurrently, and each call gets the reply. If ctx ends first, the
@@ -36,7 +48,11 @@ func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request
 	if sized, ok := command.(protocols.Sized); ok {
 		bytes = sized.Size()
 	}
-	if !d.requestLimiter.acquire(bytes, &d.config.Limits) {
+	limiter := &d.requestLimiter
+	if IsOperator(ctx) {
+		limiter = &d.operatorLimiter
+	}
+	if !limiter.acquire(bytes, &d.config.Limits) {
 		return Response{Err: ErrBusy}
 	}
 	name, answer, submitted := requestID{client, request}, make(chan Response, 1), false
@@ -46,17 +62,17 @@ func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request
 	}})
 	select {
 	case response := <-answer:
-		d.requestLimiter.release(1, bytes)
+		limiter.release(1, bytes)
 		return response
 	case <-ctx.Done():
 		d.mailbox.post(mailboxEntry{do: func() { d.removeWaiter(name, answer) }})
 	case <-d.done:
 		if !submitted {
-			d.requestLimiter.release(1, bytes)
+			limiter.release(1, bytes)
 			return Response{Err: ErrStopped}
 		}
 	}
-	d.requestLimiter.abandon(bytes)
+	limiter.abandon(bytes)
 	if len(answer) > 0 { // The reply arrived at the same instant.
 		return <-answer
 	}

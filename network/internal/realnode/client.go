@@ -17,14 +17,13 @@ import (
 type Client struct {
 	options ClientOptions
 	driver  atomic.Pointer[tcp.Driver]
-	// idle holds the sessions that have no request in flight.
-	idle chan Session
+	// idle holds the sessions for clients that have no request in flight, and idleForOperator those for tcp.AsOperator.
+	idle, idleForOperator chan Session
 	// lastRequest numbers the requests without a session. It starts at a random value, so that no two processes use the same numbers.
 	lastRequest atomic.Uint64
-	// floor is the lowest number for a request in a session.
-	floor    atomic.Uint64
+	// offset is random, and is part of every number in a session.
+	offset   uint64
 	isClosed atomic.Bool
-	id       protocols.NodeID
 
 	mu   sync.Mutex
 	role Role
@@ -49,47 +48,44 @@ type Session struct {
 	Request uint64
 }
 
-// SessionsPerNode is how many client IDs each node reserves. One carries one write at a time, so this also limits the writes in flight.
-const SessionsPerNode = 128
+// Each node reserves client IDs. One carries one write at a time, so their number also limits the writes in flight.
+const (
+	// SessionsPerNode is the number of those for clients, which count down from the highest ID.
+	SessionsPerNode = 128
+	// operatorSessions is the number of those for operators, which count up from above the IDs that callers may choose.
+	operatorSessions = 8
+)
 
-// NewClient returns the Client of a node. No other node uses its client IDs. Their request numbers start at the
-// wall-clock time, and so exceed those that the node used before a restart.
+// The numbers in a session begin at firstNumber + generation*numbersPerGeneration + Client.offset, with the generation of
+// tcp.Driver. They therefore exceed those of the node's earlier starts. If a generation is repeated after all, as after
+// a rollback that nobody has noticed, the offset keeps a request from being taken for a copy of an earlier one.
+const (
+	// firstNumber is above the numbers of earlier versions, which began at the microseconds since 1970.
+	firstNumber = 1 << 56
+	// numbersPerGeneration leaves each session 2^37 requests after the offset, and a cluster 2^26 generations.
+	numbersPerGeneration = 1 << 38
+)
+
+// NewClient returns the Client of a node. No other node uses its client IDs.
 func NewClient(id protocols.NodeID, options ClientOptions) *Client {
-	c := &Client{id: id, options: options, idle: make(chan Session, SessionsPerNode)}
-	for i := range protocols.ClientID(SessionsPerNode) {
-		c.idle <- Session{Client: c.clientID(i)}
+	c := &Client{
+		options: options, offset: rand.Uint64N(numbersPerGeneration / 2),
+		idle: make(chan Session, SessionsPerNode), idleForOperator: make(chan Session, operatorSessions),
 	}
-	c.floor.Store(uint64(time.Now().UnixMicro()) + 1)
+	for i := range protocols.ClientID(SessionsPerNode) {
+		c.idle <- Session{Client: math.MaxUint32 - protocols.ClientID(id)*SessionsPerNode - i}
+	}
+	for i := range protocols.ClientID(operatorSessions) {
+		c.idleForOperator <- Session{Client: math.MaxInt32 + 1 + protocols.ClientID(id)*operatorSessions + i}
+	}
 	c.role.epochCtx, c.endEpoch = context.WithCancel(context.Background())
 	c.lastRequest.Store(rand.Uint64() | 1<<63) // Package zookeeper numbers its own requests without the top bit.
 	return c
 }
 
-func (c *Client) clientID(index protocols.ClientID) protocols.ClientID {
-	return math.MaxUint32 - protocols.ClientID(c.id)*SessionsPerNode - index
-}
-
-// SkipUsedNumbers makes all later requests have higher numbers than the node has seen in their sessions. Replicas would
-// ignore them otherwise, after the clock has been set back.
-func (c *Client) SkipUsedNumbers(node protocols.Node) {
-	cache, _ := protocols.As[protocols.ResultCache](node)
-	floor := c.floor.Load()
-	for i := range protocols.ClientID(SessionsPerNode) {
-		isUsed := func(number uint64) bool {
-			_, isFound, isExpired := cache.CachedResult(c.clientID(i), number)
-			return isFound || isExpired
-		}
-		for bit := uint64(1) << 60; bit > 0 && isUsed(floor); bit /= 2 { // This is a binary search for the first number that is free.
-			if isUsed(floor + bit - 1) {
-				floor += bit
-			}
-		}
-	}
-	if floor > c.floor.Load() {
-		// A request of an earlier process may still be on its way, and that process may have made the same search.
-		margin := 1<<20 + uint64(time.Now().UnixMicro())%(1<<40)
-		c.floor.Store(floor + margin)
-	}
+// lowestNumber returns the lowest number for a request in a session. SetDriver must have been called.
+func (c *Client) lowestNumber() uint64 {
+	return firstNumber + c.Driver().Generation()*numbersPerGeneration + c.offset
 }
 
 // Driver returns the event loop that runs the node, or nil before the first call of SetDriver.
@@ -105,22 +101,27 @@ func (c *Client) Close() { c.isClosed.Store(true) }
 func (c *Client) NextNumber() uint64 { return c.lastRequest.Add(1) }
 
 // WithSession calls submit with the next request of a session that has none in flight. The error is tcp.ErrBusy if there is no such session.
+// SetDriver must have been called.
 func (c *Client) WithSession(ctx context.Context, submit func(Session) tcp.Response) tcp.Response {
+	idle := c.idle
+	if tcp.IsOperator(ctx) {
+		idle = c.idleForOperator
+	}
 	var session Session
 	select {
-	case session = <-c.idle:
+	case session = <-idle:
 	default:
 		if c.options.KnowsLeader == nil {
 			return tcp.Response{Err: tcp.ErrBusy}
 		}
 		select {
-		case session = <-c.idle:
+		case session = <-idle:
 		case <-ctx.Done():
 			return tcp.Response{Err: tcp.ErrBusy}
 		}
 	}
-	session.Request = max(session.Request+1, c.floor.Load())
-	defer func() { c.idle <- session }()
+	session.Request = max(session.Request+1, c.lowestNumber())
+	defer func() { idle <- session }()
 	return submit(session)
 }
 
@@ -194,7 +195,7 @@ func (c *Client) TransferLeadership() {
 	if driver == nil || !role.IsLeader {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	ctx, cancel := context.WithTimeout(tcp.AsOperator(context.Background()), time.Second)
 	defer cancel()
 	if answer := driver.Request(ctx, 0, c.NextNumber(), protocols.TransferLeadership{}); answer.Err == nil && answer.Refusal == "" {
 		select {

@@ -80,7 +80,7 @@ func TestRefusedRetryHasAnUnknownOutcome(t *testing.T) {
 }
 
 // The replicas discard a write whose request number is not above the last one of its client. That
-// must happen neither after a quick restart nor because of another node's writes.
+// must not happen because of another node's writes. Package realnode tests restarts.
 func TestNewWritesNeverLookLikeDuplicates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		latest, duplicates := map[protocols.ClientID]uint64{}, 0
@@ -91,19 +91,36 @@ func TestNewWritesNeverLookLikeDuplicates(t *testing.T) {
 			latest[r.Client] = r.Request
 			out.Reply(r.Client, r.Request, kv.Result{})
 		}
-		for range 2 {
-			for _, id := range []protocols.NodeID{1, 2} {
-				service := startFakeService(t, id, onRequest)
-				for range 300 { // This uses each client ID more than once.
-					if response := postWrite(service); response.Code != http.StatusOK {
-						t.Fatal(response.Body)
-					}
+		for _, id := range []protocols.NodeID{1, 2} {
+			service := startFakeService(t, id, onRequest)
+			for range 300 { // This uses each client ID more than once.
+				if response := postWrite(service); response.Code != http.StatusOK {
+					t.Fatal(response.Body)
 				}
 			}
-			virtualtime.Sleep(time.Millisecond)
 		}
 		if duplicates > 0 {
 			t.Errorf("%d new writes look like duplicates", duplicates)
 		}
 	})
+}
+
+func TestOperatorHasRoomWhenClientsFillTheNode(t *testing.T) {
+	const maxRequests = 4096 // This is the default of tcp.Limits.
+	large := `{"op":"put","key":"a","value":"` + strings.Repeat("x", 100<<10) + `"}`
+	for _, store := range []admin.Store{admin.JournalStore, admin.OpaqueStore} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t, admin.Config{ID: 1, Store: store, SupportsReconfigure: true}, nil)
+			f.play(ignore)
+			for _, body := range slices.Concat(slices.Repeat([]string{large}, 8), slices.Repeat([]string{get}, maxRequests)) {
+				go f.serve(f.newExchange(t.Context(), "POST /v1/command", body))
+				synctest.Wait()
+			}
+			f.play(apply)
+			f.send("POST /v1/command", get).want(429)
+			f.send("PUT /leader", `{"leader":2}`).want(200)
+			f.send("PUT /members", `{"members":[1]}`+strings.Repeat(" ", 100<<10)).want(200).after(0)
+			virtualtime.Sleep(time.Minute)
+		})
+	}
 }

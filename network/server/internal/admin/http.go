@@ -23,9 +23,8 @@ type request struct {
 	w http.ResponseWriter
 	// driver is the event loop that was running the node when the request arrived.
 	driver *tcp.Driver
-	// holdsLargeSlot is true if the request holds the semaphore that limits how many large requests
-	// and responses are handled at once.
-	holdsLargeSlot bool
+	// heldSlots is the semaphore for large requests and responses that the request holds, or nil.
+	heldSlots chan struct{}
 }
 
 // responseWritten is a marker that an HTTP handler returns in place of a result, to say that it has
@@ -50,12 +49,16 @@ const (
 // in bytes, is large or unknown (-1), it acquires a semaphore, which is released when the response
 // to r has been written. It returns a "busy" error if the wait is too long.
 func (s *Service) acquireLargeSlot(r *request, size int64) error {
-	if r.holdsLargeSlot || size >= 0 && size < minLargeBytes {
+	if r.heldSlots != nil || size >= 0 && size < minLargeBytes {
 		return nil
 	}
+	slots := s.largeSlots
+	if tcp.IsOperator(r.Context()) {
+		slots = s.operatorSlots
+	}
 	select {
-	case s.largeSlots <- struct{}{}:
-		r.holdsLargeSlot = true
+	case slots <- struct{}{}:
+		r.heldSlots = slots
 		return nil
 	case <-time.After(largeSlotTimeout):
 	case <-r.Context().Done():
@@ -90,8 +93,8 @@ func (s *Service) handle(serve endpoint) http.Handler {
 // respond calls an endpoint, and writes its result or its error as JSON.
 func (s *Service) respond(r *request, serve endpoint) {
 	defer func() {
-		if r.holdsLargeSlot {
-			<-s.largeSlots
+		if r.heldSlots != nil {
+			<-r.heldSlots
 		}
 	}()
 	var result any

@@ -114,7 +114,8 @@ type Service struct {
 	// probes lets concurrent requests for /readyz share one read.
 	probes metric.Coalescer[tcp.Response]
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
-	largeSlots chan struct{}
+	// operatorSlots is the same for an operator's requests.
+	largeSlots, operatorSlots chan struct{}
 	// digests holds the last two hashes of the node's data, the latest first. Replicas are compared
 	// by them.
 	digests atomic.Pointer[[2]*pendingDigest]
@@ -148,7 +149,8 @@ func New(config Config) *Service {
 	}
 	s := &Service{
 		config: config, metrics: newMetrics(config.ID), transfers: newTransfers(config.ID, config.Log),
-		largeSlots: make(chan struct{}, maxLargeRequests), node: realnode.NewClient(config.ID, realnode.ClientOptions{}),
+		largeSlots: make(chan struct{}, maxLargeRequests), operatorSlots: make(chan struct{}, maxLargeRequests),
+		node:           realnode.NewClient(config.ID, realnode.ClientOptions{}),
 		refusals:       tcp.NewLimitedLog(config.Log, slog.LevelWarn, "an admin request was refused", 10),
 		clientRefusals: tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's request was refused", 10),
 	}
@@ -267,7 +269,9 @@ func (s *Service) AdminHandler() http.Handler {
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
-	return mux
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mux.ServeHTTP(w, r.WithContext(tcp.AsOperator(r.Context())))
+	})
 }
 
 // ifSupported returns serve if supported is true. Otherwise it returns an endpoint that responds

@@ -120,7 +120,7 @@ func (s *Service) checkReady(ctx context.Context) error {
 // the read, so anybody could pile up thousands of them.
 func (s *Service) probe() tcp.Response {
 	// Slow links need long timeouts between nodes, so the read's timeout grows with those.
-	ctx, cancel := context.WithTimeout(context.Background(), max(minProbeTimeout, s.config.FailureTimeout/4))
+	ctx, cancel := context.WithTimeout(tcp.AsOperator(context.Background()), max(minProbeTimeout, s.config.FailureTimeout/4))
 	defer cancel()
 	return s.submitOnce(ctx, kv.Command{Op: kv.Get, Key: adminapi.ProbeKey})
 }
