@@ -129,8 +129,7 @@ failures: {late: {at: 40s, crash: europe}}`, 1)
 	viaLeader := [3]float64{100 + 60 + 60, 60, 80 + 60} // The regions are asia, east and europe.
 	nearestQuorum := [3]float64{100 + 60, 60, 80}
 	for id, want := range map[string][2][3]float64{
-		"zab": {viaLeader, viaLeader}, "paxos": {viaLeader, viaLeader},
-		"raft":  {viaLeader, {100 + 60 + 60, 60, 80 + 80}}, // A follower hears of a commit only after its own acknowledgement.
+		"zab": {viaLeader, viaLeader}, "paxos": {viaLeader, viaLeader}, "raft": {viaLeader, viaLeader},
 		"async": {{100, 0, 0}, {100 + 60, 0, 80}}, "quorum": {nearestQuorum, nearestQuorum},
 	} {
 		for k, kind := range []history.Kind{history.Read, history.Write} {

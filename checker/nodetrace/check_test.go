@@ -225,7 +225,8 @@ func TestTracesGetSameVerdictsAsSimulation(t *testing.T) {
 	} {
 		t.Run(c.protocol+c.mutant, func(t *testing.T) {
 			found, restored := map[string]int{}, 0
-			for seed := range seeds() {
+			const mutantSeedsMax = 100 // Few runs have the crash that a mutant needs.
+			for seed := uint64(0); seed < seeds() || c.breaks != "" && found[c.breaks] == 0 && seed < mutantSeedsMax; seed++ {
 				w := newTestCluster(t, c.protocol, c.mutant, seed, c.parameters)
 				w.skew[seed%clusterSize] = time.Duration(seed%5) * 7 * time.Millisecond
 				w.runWithRandomFaults(seed)

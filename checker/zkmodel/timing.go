@@ -304,7 +304,7 @@ func (c *Checker) extendStall(s *server, wait *stall, isWaiting bool, extra time
 
 // resubmitTimeout returns how long a server waits for its operations before it submits them again.
 func (s *server) resubmitTimeout() time.Duration {
-	return max(milliseconds(s.node.Options.MinSessionTimeout)/2, 10*s.node.Options.Tick)
+	return max(2*s.node.FailureTimeout(), 10*s.node.Options.Tick)
 }
 
 // retryLimit returns the time within which a server gets an operation committed in a calm period, even

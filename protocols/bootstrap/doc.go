@@ -92,7 +92,7 @@
 //     acknowledged data can be lost. Waiting for all peers would prevent that, but then no node
 //     could restart while another one is down.
 //   - A node saves an observed number of writes when the connection breaks, and otherwise within
-//     ten seconds. If a node and its leader lose power at once, a rollback of that node's disk by less
+//     ten seconds, plus the time of one fsync. If a node and its leader lose power at once, a rollback of that node's disk by less
 //     than ten seconds, within one incarnation, can go unnoticed for good.
 //   - A peer remembers the last eight disks of a node. An earlier disk, or one that it has never seen,
 //     is unknown to it.

@@ -300,7 +300,7 @@ func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.
 	case retryTimer:
 		n.retryBootstrap(out)
 	case saveTimer:
-		if n.IsSaveDue {
+		if n.IsSaveDue && len(n.Pending) == 0 {
 			n.saveLabel(out)
 		} else {
 			n.IsSaveDue = true
@@ -484,6 +484,9 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 		}
 	}
 	n.Pending = slices.Delete(n.Pending, 0, completed)
+	if n.IsSaveDue { // Only an idle disk syncs the label alone. The next write would have to wait for that.
+		out.SetTimer(saveTimer, saveDelay/2, saveDelay/2)
+	}
 	if hasInner {
 		n.stepInner(now, protocols.Persisted{Mark: innerMark}, out)
 	}

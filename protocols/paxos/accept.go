@@ -34,25 +34,10 @@ func (n *Node) propose(now time.Duration, out *protocols.Effects) (sent bool) {
 		if len(values) == 0 {
 			break
 		}
-		n.sendAccept(now, c, values, out)
+		n.sendAccept(now, values, out)
 		sent = true
 	}
 	return sent
-}
-
-// lastProposableSlot returns the last slot that the leader may propose now to the members of
-// configuration c. Three things limit it: the leader may run at most Options.Alpha slots ahead of
-// the applied ones, a membership change may replace c from some slot on, and the log may have a
-// maximum length.
-func (n *Node) lastProposableSlot(c *Configuration) uint64 {
-	last := n.Chosen + n.Options.Alpha
-	if later := n.configurationsFrom(c.From)[1:]; len(later) > 0 {
-		last = min(last, later[0].From-1)
-	}
-	if n.Options.MaxSlot > 0 {
-		last = min(last, n.Options.MaxSlot)
-	}
-	return last
 }
 
 // takeBatch returns the values for the leader's next Accept message, which covers slots from
@@ -85,23 +70,10 @@ func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 	return values
 }
 
-// proposalReason returns the text that explains in the trace why value is proposed: it is a no-op,
-// or an earlier leader left its slot undecided. The text is empty for a client's new command.
-func (proposer *Proposer) proposalReason(value protocols.Record) string {
-	_, noop := value.(Noop)
-	switch {
-	case noop:
-		return textNoop
-	case proposer.Stage == Recovering:
-		return textReproposed
-	}
-	return ""
-}
-
 // sendAccept proposes the given values for the leader's next free slots, by sending them to the
-// acceptors of configuration c. The leader also writes the values to its own log. That write counts
+// acceptors. The leader also writes the values to its own log. That write counts
 // as a vote only if the leader is itself an acceptor for those slots.
-func (n *Node) sendAccept(now time.Duration, c *Configuration, values []protocols.Record, out *protocols.Effects) {
+func (n *Node) sendAccept(now time.Duration, values []protocols.Record, out *protocols.Effects) {
 	proposer := &n.Proposer
 	first := proposer.Next
 	protocols.Assert(proposer.Stage >= Recovering, "phase 2 begins only after phase 1")
@@ -119,38 +91,15 @@ func (n *Node) sendAccept(now time.Duration, c *Configuration, values []protocol
 	}
 	proposer.Next += uint64(len(values))
 	proposer.Batches = append(proposer.Batches, proposer.Next-1)
-	bytes := wireSize(values)
-	var ready uint64 // These acceptors share one message.
 	for to := range proposer.Peers {
-		p := &proposer.Peers[to]
-		if to != n.Position && c.Voters&bit(to) != 0 && p.Next == first && !p.Window.IsFull() && bytes <= p.Window.BatchBytes() {
-			ready |= bit(to)
-			p.Next = proposer.Next
-			n.recordSent(now, p, bytes)
-		} else {
-			n.sendBacklog(now, to, out)
-		}
+		n.sendBacklog(now, to, out) // The Accept waits if the link is full.
 	}
-	n.broadcast(ready, n.newAccept(first, values), out)
 	if n.isAcceptor(first) {
 		n.deferMessage(n.Position, Accepted{
 			Ballot: proposer.Ballot, Disk: n.Incarnation.Disk, First: first, Last: proposer.Next - 1,
 		}, values)
 	}
 }
-
-// newAccept returns the Accept message that proposes values for consecutive slots, beginning at
-// firstSlot.
-func (n *Node) newAccept(firstSlot uint64, values []protocols.Record) Accept {
-	chosen := min(n.Chosen, firstSlot-1) // The receiver would ask for any later slot.
-	return Accept{
-		Ballot: n.Proposer.Ballot, First: firstSlot, Values: values, Chosen: chosen, Lineage: n.lineageAt(chosen),
-	}
-}
-
-// maxAcceptAhead returns how far ahead, in slots, a proposal may be of this node's last applied
-// slot. The limit bounds the log. A node ignores proposals beyond it until it has caught up.
-func (n *Node) maxAcceptAhead() uint64 { return 4*n.Options.Alpha + 1024 }
 
 // handle makes the acceptor n accept the values that m proposes, unless n has promised a higher
 // ballot. The reply, an Accepted message, is sent once the accepted values are on disk.
@@ -161,18 +110,17 @@ func (m Accept) handle(n *Node, now time.Duration, from int, out *protocols.Effe
 	}
 	n.follow(from, m.Ballot, out)
 	n.learnCommit(now, from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
-	last := m.First + uint64(len(m.Values)) - 1
-	if len(m.Values) > 0 && last <= n.Chosen+n.maxAcceptAhead() && n.isAcceptor(m.First) && n.hasReached(n.configurationAt(m.First)) {
-		n.raisePromise(m.Ballot)
-		for i, value := range m.Values {
-			slot := m.First + uint64(i)
-			// A slot that was compacted is covered by the snapshot.
-			if e := n.Log.entryAt(slot); slot >= min(n.Log.First, n.Chosen+1) && (e == nil || e.Ballot < m.Ballot) {
-				n.accept(slot, m.Ballot, value)
-			}
-		}
-		n.sendWhenDurable(from, Accepted{Ballot: m.Ballot, Disk: n.Incarnation.Disk, First: m.First, Last: last}, m.Values, out)
+	if !n.mayVoteOn(m) {
+		return
 	}
+	// Phase 2(b): promise the ballot, accept the values, and reply once they are on disk.
+	n.raisePromise(m.Ballot)
+	for i, value := range m.Values {
+		if slot := m.First + uint64(i); n.lacksVote(slot, m.Ballot) {
+			n.accept(slot, m.Ballot, value)
+		}
+	}
+	n.sendWhenDurable(from, Accepted{Ballot: m.Ballot, Disk: n.Incarnation.Disk, First: m.First, Last: m.lastSlot()}, m.Values, out)
 }
 
 // accept casts this node's vote for value in a slot and ballot.
@@ -191,8 +139,7 @@ func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Ef
 	if proposer.Stage < Recovering || m.Ballot != proposer.Ballot {
 		return
 	}
-	proposer.Peers[from].Window.AckThrough(now, m.Last, n.Options.electionTimeout())
-	n.sendBacklog(now, from, out)
+	n.recordAccepted(now, from, m, out)
 	for slot := max(m.First, n.Chosen+1); slot <= m.Last && slot < proposer.Next; slot++ {
 		c := n.configurationAt(slot)
 		open := &proposer.Open[slot-n.Chosen-1]
@@ -224,9 +171,7 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 		n.applyNext(now, out)
 		n.onValueApplied(n.Log.entryAt(n.Chosen).Value)
 	}
-	for len(proposer.Batches) > 0 && proposer.Batches[0] <= n.Chosen {
-		proposer.Batches = proposer.Batches[1:]
-	}
+	proposer.releaseBatches(n.Chosen)
 	for to := range proposer.Peers {
 		n.sendBacklog(now, to, out) // This comes first, because afterApply may compact the slots.
 	}
@@ -241,4 +186,60 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 		n.broadcastCommit(out)
 	}
 	n.establish(now, out)
+}
+
+// lastProposableSlot returns the last slot that the leader may propose now to the members of
+// configuration c. Three things limit it: the leader may run at most Options.Alpha slots ahead of
+// the applied ones, a membership change may replace c from some slot on, and the log may have a
+// maximum length.
+func (n *Node) lastProposableSlot(c *Configuration) uint64 {
+	last := n.Chosen + n.Options.Alpha
+	if later := n.configurationsFrom(c.From)[1:]; len(later) > 0 {
+		last = min(last, later[0].From-1)
+	}
+	if n.Options.MaxSlot > 0 {
+		last = min(last, n.Options.MaxSlot)
+	}
+	return last
+}
+
+// proposalReason returns the text that explains in the trace why value is proposed: it is a no-op,
+// or an earlier leader left its slot undecided. The text is empty for a client's new command.
+func (proposer *Proposer) proposalReason(value protocols.Record) string {
+	_, noop := value.(Noop)
+	switch {
+	case noop:
+		return textNoop
+	case proposer.Stage == Recovering:
+		return textReproposed
+	}
+	return ""
+}
+
+// newAccept returns the Accept message that proposes values for consecutive slots, beginning at
+// firstSlot.
+func (n *Node) newAccept(firstSlot uint64, values []protocols.Record) Accept {
+	chosen := min(n.Chosen, firstSlot-1) // The receiver would ask for any later slot.
+	return Accept{
+		Ballot: n.Proposer.Ballot, First: firstSlot, Values: values, Chosen: chosen, Lineage: n.lineageAt(chosen),
+	}
+}
+
+// maxAcceptAhead returns how far ahead, in slots, a proposal may be of this node's last applied
+// slot. The limit bounds the log. A node ignores proposals beyond it until it has caught up.
+func (n *Node) maxAcceptAhead() uint64 { return 4*n.Options.Alpha + 1024 }
+
+// lastSlot returns the slot of the last value.
+func (m Accept) lastSlot() uint64 { return m.First + uint64(len(m.Values)) - 1 }
+
+// mayVoteOn checks the conditions that the paper does not have: members change, and the log is bounded.
+func (n *Node) mayVoteOn(m Accept) bool {
+	isWithinReach := len(m.Values) > 0 && m.lastSlot() <= n.Chosen+n.maxAcceptAhead()
+	return isWithinReach && n.isAcceptor(m.First) && n.hasReached(n.configurationAt(m.First))
+}
+
+// lacksVote reports whether this node has yet to vote in the slot with that ballot. The snapshot covers a compacted slot.
+func (n *Node) lacksVote(slot uint64, ballot Ballot) bool {
+	e := n.Log.entryAt(slot)
+	return slot >= min(n.Log.First, n.Chosen+1) && (e == nil || e.Ballot < ballot)
 }

@@ -16,6 +16,8 @@ type cluster struct {
 	out   protocols.Effects
 	steps int
 	now   time.Duration
+	// unreachable is a node to which all messages are lost, or 0.
+	unreachable protocols.NodeID
 }
 
 // envelope is a message in flight between two nodes of a cluster.
@@ -66,7 +68,9 @@ func (c *cluster) step(id protocols.NodeID, event protocols.Event) {
 	for _, effect := range c.out {
 		switch x := effect.(type) {
 		case protocols.Send:
-			c.queue = append(c.queue, envelope{x.To, protocols.Received{From: id, Message: x.Message}})
+			if x.To != c.unreachable {
+				c.queue = append(c.queue, envelope{x.To, protocols.Received{From: id, Message: x.Message}})
+			}
 		case protocols.Persist:
 			c.queue = append(c.queue, envelope{id, protocols.Persisted{Mark: x.Mark}})
 		}

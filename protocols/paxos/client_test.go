@@ -12,7 +12,7 @@ func TestLateRequestDoesNotDisplaceTheNextOne(t *testing.T) {
 	for _, request := range []uint64{2, 1} {
 		c.step(2, protocols.Requested{Client: 1, Request: request, Command: kv.Command{Op: kv.Put, Key: "k"}})
 	}
-	if writes := c.nodes[2].Writes; len(writes) != 1 || writes[0].Request != 2 {
+	if writes := c.nodes[2].Writes.Sent; len(writes) != 1 || writes[0].Request != 2 {
 		t.Errorf("the client waits for request 2, but the node has %+v", writes)
 	}
 }
@@ -24,7 +24,7 @@ func TestReadBehindAnotherWaitsForNoTick(t *testing.T) {
 			c.step(id, protocols.Requested{Client: client, Request: 1, Command: kv.Command{Op: kv.Get, Key: "k"}})
 		}
 		c.drain()
-		if reads := c.nodes[id].Reads; len(reads) > 0 {
+		if reads := c.nodes[id].Reads.List; len(reads) > 0 {
 			t.Errorf("node %d has not answered %+v", id, reads)
 		}
 	}

@@ -1,9 +1,6 @@
 package paxos
 
-import (
-	"quorumlab/protocols"
-	"quorumlab/protocols/internal/flow"
-)
+import "quorumlab/protocols"
 
 // Two logs must never be considered equal just because they have the same slots. No run of
 // the protocol produces such logs as long as disks keep their data. But a node may get an
@@ -56,15 +53,6 @@ func (n *Node) shouldHandle(e protocols.Received) bool {
 	return n.DivergedFrom == 0 || part && e.From == n.DivergedFrom
 }
 
-// abandonSlowRepair runs when a message arrives. A node whose log has diverged allows for a thin link only while no
-// other peer addresses it, since that peer may need its vote, or may be a new leader.
-func (n *Node) abandonSlowRepair(sender protocols.NodeID) {
-	if n.DivergedFrom != 0 && sender != n.DivergedFrom && n.Incoming.Age > n.transferTimeout() {
-		n.DivergedFrom = 0
-		n.Incoming = IncomingSnapshot{}
-	}
-}
-
 // divergedOnTick runs periodically on a node whose log was found to conflict with a peer's. It
 // repeats the request for that peer's snapshot. If the transfer is idle for too long, the node
 // resumes with its old log, and will detect the conflict again.
@@ -72,7 +60,7 @@ func (n *Node) divergedOnTick(out *protocols.Effects) {
 	r := &n.Incoming
 	r.Age++
 	switch {
-	case r.Age > n.transferTimeout()+n.Options.intervals(flow.MaxTransmission(n.Options.SnapshotPartBytes)):
+	case r.Age > n.longestPartTimeout():
 		n.DivergedFrom = 0
 		n.Incoming = IncomingSnapshot{}
 	case r.Age > 1 && r.Slot == 0:

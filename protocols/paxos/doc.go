@@ -10,6 +10,18 @@
 // decreases. A value is chosen in a slot when a quorum has accepted it in the same
 // ballot.
 //
+// These functions take the steps of "Paxos Made Simple". Package simplepaxos has the same steps and nothing else, so read that first.
+//
+//	step        rule                                                 function
+//	phase 1(a)  choose a ballot, and send Prepare                    prepare
+//	phase 1(b)  promise no lower ballot, and report the votes        Prepare.handle, tryPromise, newPromise
+//	phase 2(a)  adopt the value of the highest ballot                Promise.handle, inheritVote
+//	            with a quorum, send Accept for it, or for any value  continueAttempt, takeBatch, sendAccept
+//	phase 2(b)  accept, unless a higher ballot has been promised     Accept.handle
+//	learning    a value that a quorum has accepted is chosen         Accepted.handle, learnCommit
+//
+// The files add what a server needs:
+//
 //   - Election (election.go): a node that hears no leader asks whether others do
 //     (pre-vote), and then tries to lead. This only selects a candidate: safety rests on
 //     ballots. After several failed attempts the next ones last longer, too, so that
@@ -28,8 +40,8 @@
 //     are far behind fetch a snapshot in parts (storage.go).
 //   - Clients (client.go): every node forwards commands to the leader, and replies when it
 //     has applied them. Sessions make sure that each command is executed once.
-//   - Reads (read.go): by a round of heartbeats (read index), by the
-//     leader's lease, as a command in the log, or locally.
+//   - Reads (read.go): by a round of heartbeats (heartbeat.go), by the
+//     leader's lease (lease.go), as a command in the log, or locally.
 //   - Members (membership.go): a command in slot i that changes the members takes
 //     effect from slot i+alpha on. Other nodes follow as learners.
 //   - Gray failures (gray_failure.go): a node whose disk has stalled is silent, and a leader

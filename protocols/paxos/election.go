@@ -33,10 +33,12 @@ func (n *Node) follow(from int, ballot Ballot, out *protocols.Effects) {
 	if n.Proposer.Stage == PreVoting || n.Proposer.Stage != 0 && n.Proposer.Ballot < ballot {
 		n.stepDown("heard another leader", out)
 	}
-	n.Leader = n.Nodes[from]
+	if n.Leader != n.Nodes[from] {
+		n.Leader = n.Nodes[from]
+		n.resubmit()
+	}
 	n.FailedAttempts = 0
 	n.QuorumLossReported = false
-	n.IgnoredPromisers = 0
 	n.Candidacy.OnLeaderWorks()
 	n.resetElectionTimer(out)
 }
@@ -94,13 +96,13 @@ func (n *Node) transferLeadership(e protocols.Requested, successor protocols.Nod
 
 // handOver asks another member to take over as the leader. The parameter successor names that
 // member; if it is 0, the member heard from most recently is chosen. handOver returns false if no
-// such member is responsive. The successor runs phase 1 like any candidate. If the message is lost,
+// such member has caught up. The successor runs phase 1 like any candidate. If the message is lost,
 // the other nodes hold an election.
 func (n *Node) handOver(successor protocols.NodeID, out *protocols.Effects) bool {
 	proposer := &n.Proposer
 	best := -1
 	for p, id := range n.Nodes {
-		if p != n.Position && proposer.AckedRound[p] > 0 && proposer.Silence[p] <= n.Options.ElectionTimeout && n.configurationAt(n.Chosen+1).hasAcceptor(id, proposer.AckedDisk[p]) &&
+		if p != n.Position && proposer.AckedRound[p] > 0 && n.isCaughtUp(p) && n.configurationAt(n.Chosen+1).hasAcceptor(id, proposer.AckedDisk[p]) &&
 			(successor == 0 || successor == id) && (best < 0 || proposer.Silence[p] < proposer.Silence[best]) {
 			best = p
 		}
@@ -233,7 +235,7 @@ func (n *Node) onElectionTimer(now time.Duration, out *protocols.Effects) {
 	skipsPreVote := !n.Options.PreVote || n.Options.AllPropose || n.IsSuccessor
 	n.IsSuccessor = false
 	votes := n.isAcceptor(n.Chosen + 1)
-	wanted := votes && n.Options.AllPropose && len(n.Writes) > 0
+	wanted := votes && n.Options.AllPropose && n.Writes.Len() > 0
 	if n.Proposer.Stage != 0 || n.Leader != 0 && !wanted || !n.isMember(n.Position, n.Chosen+1) || n.DiskHealth.Stalled {
 		return
 	}

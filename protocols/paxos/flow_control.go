@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/internal/flow"
+	"quorumlab/protocols/internal/pending"
 )
 
 // A full link must carry new data, not copies of what waits in it. Otherwise an overload outlasts its
@@ -14,19 +16,23 @@ import (
 //   - The leader sends each peer the log as fast as that peer's window allows, so a thin link holds
 //     up no other.
 //   - Each node limits the writes that it has submitted (client.go).
-//   - Much data is repeated only when the first copy has left the link. A leader knows that when the
-//     peer answers a later heartbeat. Other nodes send a Probe.
+//   - Much data is repeated only when the first copy has left the link. A proposal has when the
+//     peer answers a later heartbeat, and a reply has when the peer echoes a Probe.
 
 // Peer is what a leader has sent to one other node.
 type Peer struct {
 	// Next is the first slot that has not been sent to the node.
 	Next uint64
-	// Window holds the unacknowledged messages with values, each under the last slot sent by then.
+	// Window holds the messages with values that may still be in the link, each under the last slot sent by then.
 	Window flow.Window
 	// Round is the round of heartbeats that preceded the last of those messages, if they are large.
 	Round uint64
 	// Age counts the heartbeat intervals since that message.
 	Age uint64
+	// Received is the slot up to which the node is known to have the log, on disk or not.
+	Received uint64
+	// FirstUnsynced is as in its last HeartbeatReply.
+	FirstUnsynced uint64
 }
 
 // recordSent records that the leader has sent the peer p a message with values of the given size.
@@ -35,6 +41,77 @@ func (n *Node) recordSent(now time.Duration, p *Peer, bytes int) {
 	if flow.MaxTransmission(p.Window.Bytes) > 0 {
 		p.Round = n.Proposer.Round
 		p.Age = 0
+	}
+}
+
+// lastReceivedSlot returns the value of HeartbeatReply.Received.
+func (n *Node) lastReceivedSlot() uint64 {
+	slot := n.Chosen
+	for n.hasProposal(slot + 1) {
+		slot++
+	}
+	return slot
+}
+
+// firstUnsyncedSlot returns the value of HeartbeatReply.FirstUnsynced.
+func (n *Node) firstUnsyncedSlot() uint64 {
+	for _, held := range n.Storage.Deferred {
+		if m, ok := held.Message.(Accepted); ok {
+			return m.First
+		}
+	}
+	return 0
+}
+
+// recordArrival records that the messages up to the given slot have left the link to n.Nodes[from], and sends more.
+func (n *Node) recordArrival(now time.Duration, from int, slot uint64, out *protocols.Effects) {
+	n.Proposer.Peers[from].Window.AckThrough(now, slot, n.Options.electionTimeout())
+	n.recordSlotsReceived(from, n.Proposer.Peers[from].Received)
+	n.sendBacklog(now, from, out)
+}
+
+// recordAccepted is recordArrival for the values that m acknowledges. Earlier ones may be missing.
+func (n *Node) recordAccepted(now time.Duration, from int, m Accepted, out *protocols.Effects) {
+	if p := &n.Proposer.Peers[from]; m.First <= p.Received+1 {
+		p.Received = max(p.Received, m.Last)
+	}
+	n.recordArrival(now, from, m.Last, out)
+}
+
+// isCaughtUp reports whether n.Nodes[position] could vote or lead without delaying the clients.
+func (n *Node) isCaughtUp(position int) bool {
+	p := &n.Proposer.Peers[position]
+	isResponsive := n.Proposer.Silence[position] <= n.Options.ElectionTimeout
+	return isResponsive && p.Received+1 >= n.Log.First && catchup.IsCaughtUp(n.Log.valuesBetween(p.Received, n.Chosen), &p.Window)
+}
+
+// issueReceipt returns the receipt for the next heartbeats, and handles it for the leader's own clients.
+func (n *Node) issueReceipt(now time.Duration) pending.Receipt {
+	proposer := &n.Proposer
+	c := n.configurationAt(n.Chosen + 1)
+	received := make([]uint64, 0, 8) // With a constant capacity, the slice needs no allocation.
+	for p := range proposer.Peers {
+		if p == n.Position && c.Voters&bit(p) != 0 {
+			received = append(received, proposer.Next-1)
+		} else if c.Voters&bit(p) != 0 {
+			received = append(received, min(proposer.Peers[p].Received, proposer.Next-1))
+		}
+	}
+	slices.Sort(received)
+	last := received[len(received)-n.phase2Quorum(c)]
+	proposer.releaseBatches(last)
+	receipt := n.Writes.NewReceipt(n.Log.valuesBetween(max(proposer.LastReceipted, n.Chosen), last))
+	if receipt != nil {
+		proposer.LastReceipted = last
+		n.Writes.OnReceipt(now, receipt)
+	}
+	return receipt
+}
+
+// releaseBatches makes room in the pipeline, because the slots up to last have reached a quorum.
+func (proposer *Proposer) releaseBatches(last uint64) {
+	for len(proposer.Batches) > 0 && proposer.Batches[0] <= last {
+		proposer.Batches = proposer.Batches[1:]
 	}
 }
 
@@ -52,7 +129,7 @@ func (n *Node) sendBacklog(now time.Duration, to int, out *protocols.Effects) {
 			values = n.batchFrom(p.Next, p.Window.BatchBytes(), func(uint64) bool { return true })
 			out.Send(n.Nodes[to], n.newAccept(p.Next, values))
 		case p.Next <= n.Chosen:
-			m := n.newLearn(p.Next, n.Chosen, p.Window.BatchBytes())
+			m := n.newLearn(p.Next, p.Window.BatchBytes())
 			values = m.Values
 			m.Chosen = p.Next + uint64(len(values)) - 1 // The node need not ask for the rest.
 			out.Send(n.Nodes[to], m)
@@ -71,7 +148,7 @@ func (n *Node) batchFrom(first uint64, maxBytes int, isWanted func(slot uint64) 
 	for slot, bytes := first, 0; slot <= last && bytes < maxBytes && isWanted(slot); slot++ {
 		value := n.Log.entryAt(slot).Value
 		values = append(values, value)
-		bytes += flow.EntryOverhead + sizeOf(value)
+		bytes += catchup.SizeOf(value)
 	}
 	return values
 }
@@ -79,7 +156,7 @@ func (n *Node) batchFrom(first uint64, maxBytes int, isWanted func(slot uint64) 
 // wireSize returns the approximate size of a message with the given values.
 func wireSize(values []protocols.Record) (bytes int) {
 	for _, value := range values {
-		bytes += flow.EntryOverhead + sizeOf(value)
+		bytes += catchup.SizeOf(value)
 	}
 	return bytes
 }
@@ -97,7 +174,7 @@ func (n *Node) resendAccepts(now time.Duration, out *protocols.Effects) {
 		if delay > 0 {
 			p.Age++
 			if proposer.AckedRound[to] <= p.Round || n.Options.duration(p.Age) < delay {
-				continue // The values may still wait in the link, or for the peer's disk.
+				continue // The values may still wait in the link.
 			}
 			p.Window.Clear()
 			p.Next = max(p.Next, n.Chosen+1) // The node will ask for the chosen values.
@@ -114,7 +191,9 @@ func (n *Node) resendTo(now time.Duration, to int, out *protocols.Effects) {
 	p := &n.Proposer.Peers[to]
 	isMissing := func(slot uint64) bool {
 		open := &n.Proposer.Open[slot-n.Chosen-1]
-		return slot < p.Next && open.Age > 1 && !open.Chosen && open.Votes&bit(to) == 0 && n.isMember(to, slot)
+		awaitsDisk := p.FirstUnsynced != 0 && p.FirstUnsynced <= slot && slot <= p.Received
+		isOverdue := slot < p.Next && open.Age > 1 && !awaitsDisk
+		return isOverdue && !open.Chosen && open.Votes&bit(to) == 0 && n.isMember(to, slot)
 	}
 	for slot := n.Chosen + 1; slot < p.Next && !p.Window.IsFull(); {
 		values := n.batchFrom(slot, p.Window.BatchBytes(), isMissing)
@@ -124,18 +203,6 @@ func (n *Node) resendTo(now time.Duration, to int, out *protocols.Effects) {
 		}
 		slot += max(uint64(len(values)), 1)
 	}
-}
-
-// announce sends each of the receivers the message that build returns for the last chosen slot. A peer is
-// told only of the slots that it has been sent, or it would ask for those that wait for its window.
-func (n *Node) announce(receivers uint64, build func(chosen uint64) protocols.Message, out *protocols.Effects) {
-	for to := range n.Proposer.Peers {
-		if next := n.Proposer.Peers[to].Next; to != n.Position && receivers&bit(to) != 0 && next <= n.Chosen {
-			out.Send(n.Nodes[to], build(next-1))
-			receivers &^= bit(to)
-		}
-	}
-	n.broadcast(receivers, build(n.Chosen), out)
 }
 
 // Subject says what a peer has asked for: a promise, chosen values, or a part of a snapshot.
@@ -158,14 +225,8 @@ type LargeReply struct {
 	To int
 	// Subject is what the peer has asked for.
 	Subject Subject
-	// LastSlot is the last slot in the reply, if that has chosen values, and otherwise 0.
-	LastSlot uint64
 	// Window holds the reply until the peer asks for something else, and sets the size of the next.
 	Window flow.Window
-	// Round is the round of heartbeats that preceded the last copy, if this node led then.
-	Round uint64
-	// Age counts the heartbeat intervals since the first copy.
-	Age uint64
 	// Copy numbers the large replies to the peer.
 	Copy uint64
 	// MayBeInLink is true until a Probe has shown that the last of them has left the link.
@@ -199,7 +260,6 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 		return true
 	}
 	r := n.largeReplyTo(to, subject.isPromise())
-	proposer := &n.Proposer
 	if r == nil {
 		n.LargeReplies = append(n.LargeReplies, LargeReply{To: to})
 		r = &n.LargeReplies[len(n.LargeReplies)-1]
@@ -210,12 +270,6 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 		r.Window.Ack(now, 0, n.Options.electionTimeout())
 		r.Window.Add(now, 0, bytes)
 		r.Subject = subject
-		r.LastSlot = 0
-		r.Age = 0
-	case proposer.Stage >= Recovering && r.Round <= proposer.Round:
-		if proposer.AckedRound[to] <= r.Round {
-			return false
-		}
 	case r.MayBeInLink && subject.isPromise(): // The probe must not overtake the promise.
 		n.sendWhenDurable(to, Probe{Subject: subject, Copy: r.Copy}, nil, out)
 		return false
@@ -223,25 +277,9 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 		out.Send(n.Nodes[to], Probe{Subject: subject, Copy: r.Copy})
 		return false
 	}
-	r.Round = proposer.Round
 	r.Copy++
 	r.MayBeInLink = true
 	return true
-}
-
-// admitLearn is admitReply for chosen values. A peer that gets a few of them in another way asks for the rest again.
-// That request does not show that the last reply has arrived, so it counts as a repetition.
-func (n *Node) admitLearn(now time.Duration, to int, reply *Learn, out *protocols.Effects) bool {
-	subject := Subject{Slot: reply.First}
-	bytes := wireSize(reply.Values)
-	if r := n.largeReplyTo(to, false); r != nil && reply.First <= r.LastSlot {
-		subject = r.Subject
-	}
-	isAdmitted := n.admitReply(now, to, subject, bytes, out)
-	if isAdmitted && flow.MaxTransmission(bytes) > 0 {
-		n.largeReplyTo(to, false).LastSlot = reply.First + uint64(len(reply.Values)) - 1
-	}
-	return isAdmitted
 }
 
 // handle echoes a Probe.
@@ -256,18 +294,9 @@ func (m ProbeReply) handle(n *Node, _ time.Duration, from int, _ *protocols.Effe
 	}
 }
 
-// isLinkBusy reports whether the leader's heartbeats to n.Nodes[to] wait behind data, so that its silence means
-// nothing yet.
-func (n *Node) isLinkBusy(now time.Duration, to int) bool {
-	r := n.largeReplyTo(to, false)
-	isReplyInLink := r != nil && r.Window.IsBusy() && n.Proposer.AckedRound[to] <= r.Round && r.Age <= n.receiverTimeout()
-	return isReplyInLink || n.Proposer.Peers[to].Window.IsOnTime(now)
-}
-
 // largeRepliesOnTick forgets the replies to the peers that have stopped asking.
 func (n *Node) largeRepliesOnTick() {
 	for i := range n.LargeReplies {
-		n.LargeReplies[i].Age++
 		n.LargeReplies[i].Idle++
 	}
 	n.LargeReplies = slices.DeleteFunc(n.LargeReplies, func(r LargeReply) bool { return r.Idle > 2*n.transferTimeout() })

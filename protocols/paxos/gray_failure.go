@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/grayfailure"
 )
 
@@ -19,8 +18,6 @@ import (
 //     promises or votes, because its Prepare messages keep the others from trying.
 //   - If a follower reports lost writes, either it or the leader may be at fault. The leader pads
 //     its heartbeats, and backs off if no quorum answers those.
-//   - A candidate that could not learn the slots that a promise reported as chosen makes its next
-//     attempt without that promise. The other acceptors have those values as votes.
 
 // electionTimeout returns the election timeout as a duration.
 func (o *Options) electionTimeout() time.Duration { return o.duration(o.ElectionTimeout) }
@@ -32,13 +29,6 @@ func (o *Options) duration(intervals uint64) time.Duration {
 
 // intervals returns the number of whole heartbeat intervals in d.
 func (o *Options) intervals(d time.Duration) uint64 { return uint64(2 * d / o.Tick) }
-
-// commitTimeout returns how long a leader waits for the next slot to be chosen before it steps
-// down. The timeout leaves room for one retransmission, and for an acceptor to finish an earlier
-// fsync before it writes its vote.
-func (o *Options) commitTimeout() time.Duration {
-	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
-}
 
 // initialBackoff returns the extra election delay for a node that has just failed as a leader for
 // the first time, for example by getting no value chosen. It is long enough for the other nodes'
@@ -68,19 +58,12 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	if proposer.Stage < Preparing {
 		return
 	}
-	timeout := n.Options.commitTimeout() + time.Duration(proposer.OpenBytes/minBytesPerHalfTick)*n.Options.Tick/2
-	timeout += n.Options.duration(n.Grace.Intervals)
-	isWaiting := proposer.Stage == Preparing || len(proposer.Open) > 0 || n.awaitsNewMembers()
+	timeout := grayfailure.CommitTimeout(n.Options.electionTimeout()) + n.Options.duration(n.Grace.Intervals)
+	isWaiting := proposer.Stage == Preparing || len(proposer.Open) > 0
 	if proposer.Progress.Check(now, isWaiting, timeout) && proposer.Stage != Preparing {
 		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.initialBackoff(), out)
 		n.stepDown(grayfailure.CannotCommit, out)
 	}
-}
-
-// awaitsNewMembers reports whether the leader has commands that it cannot propose, because too few members of the
-// next slot's configuration have promised its ballot. Heartbeats need only a phase 2 quorum, which may be smaller.
-func (n *Node) awaitsNewMembers() bool {
-	return len(n.Proposer.Queue) > 0 && !n.hasPhase1Quorum(n.configurationAt(n.Chosen+1))
 }
 
 // stepDownWithoutQuorum makes a candidate or leader give up because no quorum has answered in time,
@@ -98,48 +81,13 @@ func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	case proposer.Progress.Waited > 0:
 		n.Candidacy.Fail(n.Options.initialBackoff(), out)
 	}
-	if n.Chosen < proposer.MaxPromiseChosen {
-		n.IgnoredPromisers |= proposer.Ahead
-	} else if proposer.Stage > PreVoting {
-		n.IgnoredPromisers = 0 // There may be no quorum without them.
-	}
 	n.stepDown(reason, out)
-}
-
-// ignoresPromise reports whether this candidate should disregard a promise from the acceptor
-// n.Nodes[from]. The promise says that all slots up to lastChosen are chosen, and a candidate that
-// uses it must fetch those slots before it can lead. The promise is disregarded if the candidate
-// lacks some of the slots, and fetching from that acceptor has already failed in an earlier attempt
-// to lead.
-func (n *Node) ignoresPromise(from int, lastChosen uint64) bool {
-	return n.IgnoredPromisers&bit(from) != 0 && lastChosen > n.Chosen
-}
-
-// ForwardedWrites returns this node's detector of lost writes. It notices when client writes that
-// the node forwards to the leader keep going unanswered.
-func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
-
-// watchForwardedWrites helps this follower notice that writes it forwards to the leader are getting
-// lost. It runs periodically, and records the size of the largest forwarded write that is not yet
-// applied.
-func (n *Node) watchForwardedWrites() {
-	if n.Leader == 0 || n.Leader == n.Self {
-		return
-	}
-	largest := 0
-	for i := range n.Writes {
-		if w := &n.Writes[i]; w.Submitted {
-			largest = max(largest, kv.SizeOf(w.Command))
-		}
-	}
-	n.Starvation.OnTick(n.Leader, largest)
 }
 
 // starvedBytes reports whether the network seems to lose the large writes that this follower
 // forwards to the leader. It returns the size in bytes from which writes get lost, or 0 if none do.
 func (n *Node) starvedBytes() int {
-	usual := n.Options.intervals(n.WriteWindow.RoundTrip)
-	return n.Starvation.Report(n.Leader, n.Options.ElectionTimeout+min(usual, 2*n.Options.ElectionTimeout))
+	return n.Writes.Starvation.Report(n.Leader, n.Options.ElectionTimeout)
 }
 
 // probeLargeMessages lets the leader test whether large messages get through. m is a heartbeat

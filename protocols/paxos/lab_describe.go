@@ -155,12 +155,12 @@ func (n *Node) ReportStatus() display.Status {
 	s.AddWait(!n.Repaired(), display.AwaitsRepair)
 	s.AddWait(n.Leader == 0 && p.Stage == 0, display.AwaitsLeader)
 	s.AddWait(p.Stage == PreVoting || p.Stage == Preparing, display.AwaitsVotes, nodesIn(current.Voters&^p.Responders)...)
-	s.AddWait(p.Ahead != 0, display.AwaitsSynchronization, nodesIn(p.Ahead)...)
+	s.AddWait(n.Chosen < p.MaxPromiseChosen, display.AwaitsSynchronization, nodesIn(p.Responders&^bit(n.Position))...)
 	if len(p.Open) > 0 {
 		s.AddWait(true, display.AwaitsAcknowledgments, nodesIn(current.Voters&^p.Open[0].Votes)...)
 	}
 	s.AddWait(n.Incoming.Slot > n.Chosen, display.AwaitsSnapshot, n.Nodes[n.Incoming.From])
-	s.AddWait(len(n.Reads) > 0, display.AwaitsReadIndex, n.Leader)
-	s.AddWait(len(n.Writes) > 0, display.AwaitsCommit)
+	s.AddWait(len(n.Reads.List) > 0, display.AwaitsReadIndex, n.Leader)
+	s.AddWait(n.Writes.Len()+len(n.AppliedChanges) > 0, display.AwaitsCommit)
 	return s
 }

@@ -192,7 +192,7 @@ var mutants = []protocols.Mutant{
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
 			n.Candidacy = grayfailure.Candidacy{}
-			n.Starvation = grayfailure.Starvation{}
+			n.Writes.Starvation = grayfailure.Starvation{}
 			n.Proposer.Progress = grayfailure.Watchdog{}
 		}),
 	},
@@ -373,7 +373,7 @@ func overrideGrant(n *Node, event protocols.Event) protocols.Event {
 // reuseIndex is a planted bug that can cause stale reads. It makes a node apply the leader's answer
 // to a ReadIndex request to all waiting reads, even those that arrived after the request was sent.
 func reuseIndex(n *Node, event protocols.Event) protocols.Event {
-	return mutant.ForgeReceived(event, func(reply *ReadIndexReply) { reply.Number = n.LastRead })
+	return mutant.ForgeReceived(event, func(reply *ReadIndexReply) { reply.Number = n.Reads.Count })
 }
 
 // endSession is a planted bug in which the leader drops the oldest client session on every tick,
@@ -386,12 +386,12 @@ func endSession(n *Node, event protocols.Event, _ *protocols.Effects) {
 
 // askOnceForReadIndex is a planted bug in which a follower waits for ever for the answer to a ReadIndex.
 func askOnceForReadIndex(n *Node, s mutant.Step) {
-	requested := n.RequestedRead
+	requested := n.Reads.Asked
 	s.Run()
 	if _, isTimer := s.Event.(protocols.TimerFired); !isTimer || requested == 0 || n.isLeader() {
 		return
 	}
-	n.RequestedRead = requested
+	n.Reads.Asked = requested
 	*s.Out = slices.DeleteFunc(*s.Out, func(effect protocols.Effect) bool {
 		send, _ := effect.(protocols.Send)
 		_, isRequest := send.Message.(ReadIndex)

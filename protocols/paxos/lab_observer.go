@@ -183,10 +183,10 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Position", "Options",
 	// These are volatile.
-	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Receivers", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Grace", "Proposer", "Lease", "Writes", "Reads", "LastRead", "RequestedRead",
-	"LargeReplies", "WriteWindow", "Overload", "WriteLeader", "IsSuccessor",
+	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Receivers", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Grace", "Proposer", "Lease", "Writes", "Reads", "AppliedChanges",
+	"LargeReplies", "IsSuccessor",
 	// These describe the health of one process.
-	"DivergedFrom", "QuorumLossReported", "DiskHealth", "Candidacy", "Starvation", "IgnoredPromisers",
+	"DivergedFrom", "QuorumLossReported", "DiskHealth", "Candidacy",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
 	"Promised", "LastDamagedSlot", "Incarnation.Boots", "Log", "Chosen", "Lineage", "DurableChosen", "Configurations", "Disks", "Sessions", "Snapshot",
 }

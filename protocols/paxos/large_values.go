@@ -20,16 +20,8 @@ func sizeOf(value protocols.Record) int {
 	return 0
 }
 
-// These constants limit how much data a leader has in flight, and scale its timeouts to that
-// amount.
-const (
-	// maxOpenBytes limits the total size of the values that are proposed but not yet applied. At
-	// this size the leader stops proposing.
-	maxOpenBytes = 16 << 20
-	// minBytesPerHalfTick is the throughput, in bytes per heartbeat interval, that disks and links
-	// are assumed to reach in the worst case.
-	minBytesPerHalfTick = 64 << 10
-)
+// maxOpenBytes limits the total size of the values that are proposed but not yet applied. At this size the leader stops proposing.
+const maxOpenBytes = 16 << 20
 
 // openBytes returns the total size of the values that this node has accepted but not yet applied.
 func (n *Node) openBytes() (bytes int) {
@@ -42,11 +34,8 @@ func (n *Node) openBytes() (bytes int) {
 }
 
 // stageTimeout returns how many heartbeat intervals a candidate may spend on one stage of becoming
-// the leader (pre-vote, phase 1, or finishing earlier leaders' slots). The timeout grows with the
-// size of the values that are accepted but not yet applied.
-func (n *Node) stageTimeout() uint64 {
-	return n.Proposer.Timeout + n.Grace.Intervals + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
-}
+// the leader (pre-vote, phase 1, or finishing earlier leaders' slots).
+func (n *Node) stageTimeout() uint64 { return n.Proposer.Timeout + n.Grace.Intervals }
 
 // extendGrace lengthens the timeouts for a new ballot, if it has to transmit large values.
 func (n *Node) extendGrace() {

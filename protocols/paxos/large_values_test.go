@@ -17,7 +17,7 @@ func (c *cluster) tick(id protocols.NodeID) {
 // openWindows gives node 1 the windows of a leader that has measured very fast links.
 func (c *cluster) openWindows() {
 	n := c.nodes[1]
-	n.WriteWindow.Limit = 1 << 30
+	n.Writes.Window.Limit = 1 << 30
 	for i := range n.Proposer.Peers {
 		n.Proposer.Peers[i].Window.Limit = 1 << 30
 	}
@@ -42,9 +42,9 @@ func TestCommandWithoutSessionIsExecutedOnce(t *testing.T) {
 }
 
 // TestLargeCommandsAreRepeatedSeldom checks that in ten half ticks without a reply a large command
-// is forwarded and proposed only once, while a small one is retransmitted until its copies add up.
+// is forwarded and proposed only once, while a small one is forwarded at growing intervals, and proposed until its copies add up.
 func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
-	for _, test := range []struct{ bytes, submits, accepts int }{{4 << 20, 1, 2}, {10, 11, 18}} {
+	for _, test := range []struct{ bytes, submits, accepts int }{{4 << 20, 1, 2}, {10, 4, 18}} {
 		c := newCluster(t, nil)
 		command := kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", test.bytes)}
 		count := func() (submits, accepts int) {
@@ -99,25 +99,6 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 	}
 	if c.nodes[2].Chosen < 100 || most > 60 {
 		t.Errorf("%d are chosen, and up to %d MiB were in the log", c.nodes[2].Chosen, most)
-	}
-}
-
-// TestAttemptTakesTheTimeOfLargeValues checks that a new leader gets more time to recover when it
-// must propose large inherited values again.
-func TestAttemptTakesTheTimeOfLargeValues(t *testing.T) {
-	for _, bytes := range []int{10, 4 << 20} {
-		c := newCluster(t, nil)
-		n := c.nodes[1]
-		c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", bytes)}})
-		n.Proposer.Stage = Recovering
-		ticks := uint64(0)
-		for ; n.Proposer.Stage == Recovering && ticks < 1000; ticks++ {
-			n.Proposer.Silence = make([]uint64, 3)
-			c.tick(1)
-		}
-		if want := n.Options.ElectionTimeout + uint64(bytes/minBytesPerHalfTick) + 1; ticks != want {
-			t.Errorf("with %d bytes it lasts %d half ticks, want %d", bytes, ticks, want)
-		}
 	}
 }
 

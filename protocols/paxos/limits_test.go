@@ -39,9 +39,9 @@ func TestWriteThatMeetsAFullQueueIsForwardedAgain(t *testing.T) {
 	if length := len(c.nodes[1].Proposer.Queue); length != maxQueueLength {
 		t.Fatalf("the queue has %d commands", length)
 	}
-	for _, want := range []int{1, 0} {
+	for _, want := range []int{1, 1, 0} {
 		c.drain()
-		if got := len(c.nodes[2].Writes); got != want {
+		if got := c.nodes[2].Writes.Len(); got != want {
 			t.Fatalf("%d writes wait, want %d", got, want)
 		}
 		c.tick(2)

@@ -5,9 +5,10 @@ import "quorumlab/protocols"
 // "Paxos Made Simple" assumes that an acceptor never forgets. This file has what the two phases need
 // when one does, because its disk was replaced or damaged. recovery.go explains why that is safe.
 
-// recordPromiser records with which disk n.Nodes[from] has promised, and a bound on the votes that it
-// has lost to disk damage.
+// recordPromiser counts the promise of n.Nodes[from]. It records with which disk that node has promised, and a bound
+// on the votes that it has lost to disk damage.
 func (proposer *Proposer) recordPromiser(from int, disk uint64, lostVotes VoteBound) {
+	proposer.Responders |= bit(from)
 	proposer.Disks[from] = disk
 	proposer.LostVotes[from] = lostVotes
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/pending"
 )
 
 // Configuration lists the acceptors that vote on a range of slots. The range begins at the slot
@@ -143,7 +144,7 @@ func (n *Node) isValidMembership(members []protocols.NodeID) bool {
 // mustPostpone reports whether a command is a change of members that the leader cannot propose yet.
 func (n *Node) mustPostpone(command protocols.Command) bool {
 	change, isChange := command.(protocols.Reconfigure)
-	return isChange && !n.knowsDisksOfQuorum(change.Members)
+	return isChange && !n.hasReadyQuorum(change.Members)
 }
 
 func isChangeOfMembers(value protocols.Record) bool {
@@ -152,18 +153,39 @@ func isChangeOfMembers(value protocols.Record) bool {
 	return isChange
 }
 
-// isExpiredChange reports whether w is a change of members that must not be sent again, because the leader would
-// have refused it by now. Its client may have given up, and a late copy would undo the next change.
-func (n *Node) isExpiredChange(w *PendingWrite) bool {
-	_, isChange := w.Command.(protocols.Reconfigure)
-	return isChange && w.Submitted && w.Age > n.requestTimeout()
+// isChangeOfService reports whether w is a change of members from the service that runs on this node, which has no session.
+func isChangeOfService(w pending.Write) bool { return w.IsChange() && w.Client == 0 }
+
+// AppliedChange is a change of members whose client gets its reply when the new members have taken over.
+type AppliedChange struct {
+	// Client is the client that waits.
+	Client protocols.ClientID
+	// Request is the sequence number of its request.
+	Request uint64
+	// From is the first slot of the new configuration.
+	From uint64
+}
+
+// awaitChange holds back the reply to e, a change of members that has been applied.
+func (n *Node) awaitChange(e protocols.Requested) {
+	if c := (AppliedChange{e.Client, e.Request, n.latestConfiguration().From}); !slices.Contains(n.AppliedChanges, c) {
+		n.AppliedChanges = append(n.AppliedChanges, c)
+	}
+}
+
+// answerChanges replies to the clients whose changes of members have taken effect.
+func (n *Node) answerChanges(out *protocols.Effects) {
+	for len(n.AppliedChanges) > 0 && n.AppliedChanges[0].From <= n.Chosen {
+		out.Reply(n.AppliedChanges[0].Client, n.AppliedChanges[0].Request, nil)
+		n.AppliedChanges = n.AppliedChanges[1:]
+	}
 }
 
 // refuseChangesOfService is called when the members have changed. The service has derived any change
 // that still waits from the former members, so that would undo this one.
 func (n *Node) refuseChangesOfService(out *protocols.Effects) {
-	n.Writes = slices.DeleteFunc(n.Writes, func(w PendingWrite) bool {
-		isOutdated := !w.Submitted && w.isChangeOfService()
+	n.Writes.DeleteFunc(func(w pending.Write) bool {
+		isOutdated := !w.IsSent && isChangeOfService(w)
 		if isOutdated {
 			out.Refuse(w.Client, w.Request, protocols.Conflict)
 		}
@@ -178,11 +200,12 @@ func (n *Node) onDisconnected(peer protocols.NodeID) {
 	}
 }
 
-// knowsDisksOfQuorum reports whether enough of the given members could vote with the disks that a change would
+// hasReadyQuorum reports whether enough of the given members could vote with the disks that a change would
 // list for them. Otherwise they could never choose their own readmission. The leader must have heard from
 // them lately, because a silent node may have any disk by now. That must hold for each new member, which would
 // otherwise enlarge the quorum without a vote: the loss of one more disk could then stop the cluster for good.
-func (n *Node) knowsDisksOfQuorum(members []protocols.NodeID) bool {
+// They must also have caught up, or no value could be chosen until they have.
+func (n *Node) hasReadyQuorum(members []protocols.NodeID) bool {
 	proposer := &n.Proposer
 	count := 0
 	for p, id := range n.Nodes {
@@ -190,7 +213,7 @@ func (n *Node) knowsDisksOfQuorum(members []protocols.NodeID) bool {
 		if proposer.AckedRound[p] > 0 {
 			hasListedDisk = proposer.AckedDisk[p] == n.Disks[p]
 		}
-		isKnown := hasListedDisk && proposer.Silence[p] <= n.Options.ElectionTimeout && proposer.Disconnected&bit(p) == 0
+		isKnown := hasListedDisk && proposer.Disconnected&bit(p) == 0 && n.isCaughtUp(p)
 		if p == n.Position {
 			isKnown = n.Incarnation.Disk == n.Disks[p]
 		}

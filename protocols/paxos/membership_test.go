@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/pending"
 )
 
 // TestRepairedWaitsForEveryConfiguration checks a node that was added with its old disk, just before
@@ -25,14 +26,14 @@ func TestSlowChangeOfAServiceIsAnswered(t *testing.T) {
 	c := newCluster(t, map[string]string{"alpha": "1"})
 	n := c.nodes[1]
 	c.step(1, protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}})
-	for range 2 * n.abandonmentTimeout() {
+	for range 16 * n.Options.ElectionTimeout {
 		n.clientsOnTick(0, &protocols.Effects{})
 	}
-	if len(n.Writes) != 1 {
+	if n.Writes.Len() != 1 {
 		t.Fatalf("these requests wait: %v", n.Writes)
 	}
 	c.drain()
-	if len(n.Writes) != 0 || len(n.latestConfiguration().Members) != 2 {
+	if n.Writes.Len() != 0 || len(n.latestConfiguration().Members) != 2 {
 		t.Errorf("the members are %v, and these requests wait: %v", n.latestConfiguration().Members, n.Writes)
 	}
 }
@@ -45,7 +46,7 @@ func TestChangeOfAServiceDoesNotUndoAnother(t *testing.T) {
 	c.step(1, protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2, 3}}})
 	c.drain()
 	n.clientsOnTick(0, &protocols.Effects{})
-	if len(n.Writes) != 0 || len(n.latestConfiguration().Members) != 2 {
+	if n.Writes.Len() != 0 || len(n.latestConfiguration().Members) != 2 {
 		t.Errorf("the members are %v, and these requests wait: %v", n.latestConfiguration().Members, n.Writes)
 	}
 }
@@ -53,11 +54,12 @@ func TestChangeOfAServiceDoesNotUndoAnother(t *testing.T) {
 func TestReelectedLeaderForgetsALostChangeOfItsService(t *testing.T) {
 	c := newCluster(t, nil)
 	n := c.nodes[1]
-	n.Writes = []PendingWrite{{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}, Submitted: true}}
+	change := protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}}
+	n.Writes.Sent = []pending.Write{{Requested: change, IsSent: true}}
 	n.stepDown("the test says so", &protocols.Effects{})
 	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 	c.drain()
-	if !n.isLeader() || len(n.Writes) > 0 {
+	if !n.isLeader() || n.Writes.Len() > 0 {
 		t.Errorf("it leads: %t, and these requests wait: %v", n.isLeader(), n.Writes)
 	}
 }

@@ -3,6 +3,7 @@ package paxos
 import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/grayfailure"
 )
@@ -175,6 +176,8 @@ type Heartbeat struct {
 	// Padding is filler that makes the heartbeat large, so that the leader can test whether large
 	// messages get through (gray_failure.go). It is usually empty.
 	Padding grayfailure.Padding
+	// Receipt names the undecided writes that have reached a quorum since the last heartbeat.
+	Receipt pending.Receipt
 }
 
 // HeartbeatReply reports that the sender received a Heartbeat while it had promised no higher
@@ -197,9 +200,10 @@ type HeartbeatReply struct {
 	// Padding echoes the filler in the Heartbeat, with which the leader tests whether large
 	// messages get through. It is usually empty.
 	Padding grayfailure.Padding
-	// Learned is the slot up to which the sender has applied the log, if it does not vote. Such a node
-	// acknowledges values in no other way.
-	Learned uint64
+	// Received is the slot up to which the sender has applied the log or has the leader's proposals, on disk or not.
+	Received uint64
+	// FirstUnsynced is the first slot whose Accepted waits for the sender's disk, or 0.
+	FirstUnsynced uint64
 }
 
 // PreVote asks whether the receiver would promise a ballot. It changes no durable state.
@@ -227,8 +231,7 @@ type PreVoteReply struct {
 type LearnRequest struct {
 	// From is the first slot that the sender lacks. The value 0 requests a snapshot in any case.
 	From uint64
-	// Last is the last slot that the sender lacks before a proposal of its leader, or 0 if it has none.
-	// If From is 0, it is the last slot that the snapshot should replace.
+	// Last is, if From is 0, the last slot that the snapshot should replace.
 	Last uint64
 }
 

@@ -40,14 +40,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	promised := n.Promised
 	chosen := n.Chosen
 	hadDiverged := n.DivergedFrom != 0
-	wasFull := n.WriteWindow.IsFull()
-	awaitedReadIndex := n.RequestedRead != 0
 	switch e := event.(type) {
 	case protocols.Received:
 		position, known := n.positionOf(e.From)
-		if known {
-			n.abandonSlowRepair(e.From)
-		}
 		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.shouldHandle(e) && !n.DiskHealth.Stalled && n.isWellFormed(e.Message) {
 			m.handle(n, now, position, out)
 		}
@@ -69,11 +64,8 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Disconnected: // Lost messages are retransmitted on a later tick.
 		n.onDisconnected(e.Peer)
 	}
-	if wasFull && !n.WriteWindow.IsFull() && n.DivergedFrom == 0 {
-		n.submitWaiting(now, out)
-	}
-	if awaitedReadIndex && n.RequestedRead == 0 {
-		n.requestReadIndex(now, out) // This is for the reads that have arrived meanwhile.
+	if n.DivergedFrom == 0 {
+		n.serveClients(now, out)
 	}
 	n.flush(out)
 	n.checkHealth(now, out)
@@ -118,7 +110,6 @@ func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	if n.DiskHealth.Stalled {
 		return
 	}
-	n.watchForwardedWrites()
 	n.graceOnTick()
 	n.leaderOnTick(now, out)
 	n.electionOnTick(now, out)

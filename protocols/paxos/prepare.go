@@ -50,18 +50,6 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// requestPromises sends Prepare to the acceptors of undecided slots that have not yet promised the
-// ballot.
-func (n *Node) requestPromises(out *protocols.Effects) {
-	proposer := &n.Proposer
-	missing := n.openSlotVoters() &^ proposer.Responders
-	for p, id := range n.Nodes {
-		if p != n.Position && missing&bit(p) != 0 && !n.requestNextPart(p, out) {
-			out.Send(id, Prepare{Ballot: proposer.Ballot, From: n.Chosen + 1})
-		}
-	}
-}
-
 // handle is the acceptor's part of Paxos phase 1. If the node may promise the ballot in m, it does
 // so. Once the promise is on disk, it replies with the values that it has accepted.
 func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
@@ -69,7 +57,7 @@ func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 		return
 	}
 	n.sendPromise(now, from, m, out)
-	if n.Options.AllPropose && len(n.Writes) > 0 {
+	if n.Options.AllPropose && n.Writes.Len() > 0 {
 		n.retryElection(now, out)
 	}
 }
@@ -98,6 +86,91 @@ func (n *Node) newPromise(m Prepare) Promise {
 	p := Promise{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes()}
 	p.Accepted, _ = n.votesFrom(m.From, math.MaxInt, 0)
 	return p
+}
+
+// handle processes an acceptor's promise at the candidate n. It keeps the highest-ballot vote
+// reported for each slot, and counts the promise toward a quorum. The sender is n.Nodes[from].
+func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	n.Grace.Observe(sizeOfVotes(m.Accepted))
+	proposer := &n.Proposer
+	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.stepDownIfBehind(m.Chosen, out) {
+		return
+	}
+	n.mergeVotes(from, m.Chosen, m.Accepted, out)
+	proposer.recordPromiser(from, m.Disk, m.LostVotes)
+	n.continueAttempt(now, out)
+}
+
+// mergeVotes processes the accepted values (votes) that the acceptor n.Nodes[from] has reported in
+// its phase 1 promise. For each slot, this node keeps the vote with the highest ballot, because it
+// must propose that value again. The acceptor knows all slots up to lastChosen to be chosen, and
+// this node requests any of those that it lacks.
+func (n *Node) mergeVotes(from int, lastChosen uint64, votes []Vote, out *protocols.Effects) {
+	proposer := &n.Proposer
+	proposer.MaxPromiseChosen = max(proposer.MaxPromiseChosen, lastChosen)
+	proposer.recordChosenPrefix(votes)
+	for _, vote := range votes {
+		if vote.Slot > n.Chosen && (proposer.Stage == Preparing || vote.Slot >= proposer.Next) {
+			n.inheritVote(vote)
+		}
+	}
+	if lastChosen > n.Chosen {
+		n.requestChosen(from, out)
+	}
+}
+
+// inheritVote records a vote that a promise reported, unless the candidate already knows one for
+// the same slot in a ballot at least as high. The candidate will propose the recorded values again.
+func (n *Node) inheritVote(vote Vote) {
+	proposer := &n.Proposer
+	at, found := slices.BinarySearchFunc(proposer.Inherited, vote.Slot, func(v Vote, slot uint64) int {
+		return int(int64(v.Slot - slot))
+	})
+	switch {
+	case !found:
+		proposer.Inherited = slices.Insert(proposer.Inherited, at, vote)
+	case proposer.Inherited[at].Ballot < vote.Ballot:
+		proposer.Inherited[at] = vote
+	}
+}
+
+// continueAttempt advances a candidate's attempt to lead, after the candidate has received a
+// promise or some chosen values that it lacked. Once a phase 1 quorum has promised, the candidate
+// starts to propose again the values that the promises reported.
+func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if proposer.Stage < Preparing || n.Chosen < proposer.MaxPromiseChosen {
+		return
+	}
+	if proposer.Stage == Preparing {
+		n.dismissLostVotes()
+		if !n.hasPhase1Quorum(n.configurationAt(n.Chosen + 1)) {
+			return
+		}
+		proposer.Stage = Recovering
+		proposer.Age = 0
+		proposer.Next = n.Chosen + 1
+		proposer.Progress = grayfailure.Watchdog{}
+		proposer.Inherited = slices.DeleteFunc(proposer.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
+		proposer.Peers = slices.Repeat([]Peer{{Next: proposer.Next}}, len(n.Nodes))
+		n.Leader = n.Self
+		out.Note(protocols.Note{Kind: protocols.Role, Term: uint64(proposer.Ballot), Text: "leading"})
+		n.sendHeartbeats(now, allNodes, nil, out)
+	}
+	n.propose(now, out)
+	n.establish(now, out)
+}
+
+// requestPromises sends Prepare to the acceptors of undecided slots that have not yet promised the
+// ballot.
+func (n *Node) requestPromises(out *protocols.Effects) {
+	proposer := &n.Proposer
+	missing := n.openSlotVoters() &^ proposer.Responders
+	for p, id := range n.Nodes {
+		if p != n.Position && missing&bit(p) != 0 && !n.requestNextPart(p, out) {
+			out.Send(id, Prepare{Ballot: proposer.Ballot, From: n.Chosen + 1})
+		}
+	}
 }
 
 // rejectIfStale reports whether the given ballot is lower than the one that this node has promised.
@@ -146,62 +219,6 @@ func (n *Node) votesFrom(firstSlot uint64, maxBytes int, skipBallot Ballot) (vot
 	return votes, 0
 }
 
-// handle processes an acceptor's promise at the candidate n. It keeps the highest-ballot vote
-// reported for each slot, and counts the promise toward a quorum. The sender is n.Nodes[from].
-func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	n.Grace.Observe(sizeOfVotes(m.Accepted))
-	proposer := &n.Proposer
-	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {
-		return
-	}
-	n.mergeVotes(from, m.Chosen, m.Accepted, out)
-	proposer.recordPromiser(from, m.Disk, m.LostVotes)
-	n.countPromise(now, from, out)
-}
-
-// countPromise counts the promise of n.Nodes[from] toward the phase 1 quorum, and continues the
-// attempt to lead.
-func (n *Node) countPromise(now time.Duration, from int, out *protocols.Effects) {
-	n.Proposer.Responders |= bit(from)
-	n.continueAttempt(now, out)
-}
-
-// mergeVotes processes the accepted values (votes) that the acceptor n.Nodes[from] has reported in
-// its phase 1 promise. For each slot, this node keeps the vote with the highest ballot, because it
-// must propose that value again. The acceptor knows all slots up to lastChosen to be chosen, and
-// this node requests any of those that it lacks.
-func (n *Node) mergeVotes(from int, lastChosen uint64, votes []Vote, out *protocols.Effects) {
-	proposer := &n.Proposer
-	if lastChosen > max(proposer.MaxPromiseChosen, n.Chosen) {
-		proposer.Ahead = bit(from)
-	}
-	proposer.MaxPromiseChosen = max(proposer.MaxPromiseChosen, lastChosen)
-	proposer.recordChosenPrefix(votes)
-	for _, vote := range votes {
-		if vote.Slot > n.Chosen && (proposer.Stage == Preparing || vote.Slot >= proposer.Next) {
-			n.inheritVote(vote)
-		}
-	}
-	if lastChosen > n.Chosen {
-		n.requestChosen(from, out)
-	}
-}
-
-// inheritVote records a vote that a promise reported, unless the candidate already knows one for
-// the same slot in a ballot at least as high. The candidate will propose the recorded values again.
-func (n *Node) inheritVote(vote Vote) {
-	proposer := &n.Proposer
-	at, found := slices.BinarySearchFunc(proposer.Inherited, vote.Slot, func(v Vote, slot uint64) int {
-		return int(int64(v.Slot - slot))
-	})
-	switch {
-	case !found:
-		proposer.Inherited = slices.Insert(proposer.Inherited, at, vote)
-	case proposer.Inherited[at].Ballot < vote.Ballot:
-		proposer.Inherited[at] = vote
-	}
-}
-
 // hasPhase1Quorum reports whether a phase 1 quorum of configuration c has promised this node's
 // ballot or, during a pre-vote, has granted the pre-vote.
 func (n *Node) hasPhase1Quorum(c *Configuration) bool {
@@ -221,35 +238,6 @@ func (n *Node) responderPosition(member Member) (position int, responded bool) {
 	return position, known && n.Proposer.Responders&bit(position) != 0
 }
 
-// continueAttempt advances a candidate's attempt to lead, after the candidate has received a
-// promise or some chosen values that it lacked. Once a phase 1 quorum has promised, the candidate
-// starts to propose again the values that the promises reported.
-func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
-	proposer := &n.Proposer
-	if proposer.Stage < Preparing || n.Chosen < proposer.MaxPromiseChosen {
-		return
-	}
-	if proposer.Stage == Preparing {
-		n.dismissLostVotes()
-		if !n.hasPhase1Quorum(n.configurationAt(n.Chosen + 1)) {
-			return
-		}
-		proposer.Stage = Recovering
-		proposer.Age = 0
-		proposer.OpenBytes = 0
-		proposer.Next = n.Chosen + 1
-		proposer.Progress = grayfailure.Watchdog{}
-		proposer.Inherited = slices.DeleteFunc(proposer.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
-		proposer.Peers = slices.Repeat([]Peer{{Next: proposer.Next}}, len(n.Nodes))
-		n.Leader = n.Self
-		n.dropChangesOfEarlierBallots()
-		out.Note(protocols.Note{Kind: protocols.Role, Term: uint64(proposer.Ballot), Text: "leading"})
-		n.sendHeartbeats(now, allNodes, out)
-	}
-	n.propose(now, out)
-	n.establish(now, out)
-}
-
 // establish lets a new leader start to serve clients, if it is ready. It must have applied all
 // values that earlier leaders left undecided. It must also have a quorum of promises from each set
 // of members that it knows of, including those of a pending membership change.
@@ -267,7 +255,7 @@ func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 	proposer.Stage = Established
 	n.FailedAttempts = 0
 	n.QuorumLossReported = false
-	n.IgnoredPromisers = 0
 	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(proposer.Ballot)})
-	n.serveWaitingClients(now, out)
+	n.resubmit()
+	n.propose(now, out)
 }

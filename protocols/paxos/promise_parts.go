@@ -27,9 +27,6 @@ type PartialPromise struct {
 	Disk uint64
 	// Next is the first slot whose votes have not arrived, or 0 if no part has arrived.
 	Next uint64
-	// Age counts the half ticks (heartbeat intervals) since the candidate requested the next part
-	// of the promise.
-	Age uint64
 }
 
 // voteBytes is the approximate size of a vote without its value.
@@ -93,7 +90,7 @@ func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols
 	n.Grace.Observe(sizeOfVotes(m.Accepted))
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || proposer.Responders&bit(from) != 0 && proposer.Disks[from] == m.Disk ||
-		n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {
+		n.stepDownIfBehind(m.Chosen, out) {
 		return
 	}
 	if proposer.PartialPromises == nil {
@@ -111,11 +108,10 @@ func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols
 	case m.Next == 0:
 		*partial = PartialPromise{}
 		proposer.recordPromiser(from, m.Disk, m.LostVotes)
-		n.countPromise(now, from, out)
+		n.continueAttempt(now, out)
 	case m.Next > partial.Next:
 		// The attempt does not time out as long as parts keep arriving.
 		partial.Next = m.Next
-		partial.Age = 0
 		proposer.Age = 0
 		out.Send(n.Nodes[from], ContinuePrepare{Ballot: proposer.Ballot, From: m.Next})
 	}
@@ -123,17 +119,12 @@ func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols
 
 // requestNextPart retries the transfer of a promise that is too large for one message. It reports
 // whether the acceptor n.Nodes[position] has sent only some parts of its promise. If so, it asks
-// again for the next part, but only on every second call, because parts are large.
+// again for the next part.
 func (n *Node) requestNextPart(position int, out *protocols.Effects) bool {
 	proposer := &n.Proposer
 	if proposer.PartialPromises == nil || proposer.PartialPromises[position].Next == 0 {
 		return false
 	}
-	partial := &proposer.PartialPromises[position]
-	partial.Age++
-	if partial.Age > 1 {
-		partial.Age = 0
-		out.Send(n.Nodes[position], ContinuePrepare{Ballot: proposer.Ballot, From: max(partial.Next, n.Chosen+1)})
-	}
+	out.Send(n.Nodes[position], ContinuePrepare{Ballot: proposer.Ballot, From: max(proposer.PartialPromises[position].Next, n.Chosen+1)})
 	return true
 }

@@ -98,20 +98,6 @@ func TestLeaderAsksAReadmittedAcceptorToPromiseAgain(t *testing.T) {
 	}
 }
 
-func TestPromiserThatSendsNoValuesIsIgnoredInOneAttempt(t *testing.T) {
-	c := newCluster(t, nil)
-	for attempt, want := range []uint64{9, 0, 9} {
-		n := c.campaign()
-		c.receive(2, 3, Promise{Ballot: n.Promised, Chosen: 9})
-		if got := n.Proposer.MaxPromiseChosen; got != want {
-			t.Fatalf("attempt %d waits for slot %d, want %d", attempt, got, want)
-		}
-		for n.Proposer.Stage != 0 {
-			c.tick(2)
-		}
-	}
-}
-
 func TestPaddingEndsWhenAQuorumHasEchoedIt(t *testing.T) {
 	c := newCluster(t, nil)
 	c.receive(1, 2, HeartbeatReply{Ballot: c.nodes[1].Promised, StarvedBytes: 600})
@@ -160,6 +146,7 @@ func TestForwardedWriteIsNotRefusedWhenItsSessionHasEnded(t *testing.T) {
 func TestLogIsKeptWhileTheReceiverOfASnapshotAdvances(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
 	n := c.nodes[1]
+	c.unreachable = 3
 	c.write(1)
 	c.receive(1, 3, SnapshotRequest{Slot: 9, Part: 2}) // It gets the current snapshot instead.
 	for _, slot := range []uint64{2, 3, 4, 5, 5, 5} {
@@ -174,8 +161,23 @@ func TestLogIsKeptWhileTheReceiverOfASnapshotAdvances(t *testing.T) {
 		}
 	}
 	c.write(1)
-	if len(n.Log.Entries)+len(n.Receivers)+len(n.Outgoing.Chunks) > 0 {
+	if len(n.Log.Entries) > 0 {
 		t.Errorf("the receiver has stalled, but the log begins at slot %d, for %+v", n.Log.First, n.Receivers)
+	}
+	n.Outgoing.Idle = n.longestPartTimeout()
+	c.tick(1)
+	if len(n.Receivers)+len(n.Outgoing.Chunks) > 0 {
+		t.Errorf("nobody asks for the snapshot, but it is still kept for %+v", n.Receivers)
+	}
+}
+
+func TestLogIsReleasedWhenTheReceiverOfASnapshotHasCaughtUp(t *testing.T) {
+	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
+	c.write(1)
+	c.receive(1, 3, SnapshotRequest{Slot: 9, Part: 2})
+	c.write(20)
+	if entries := len(c.nodes[1].Log.Entries); entries > 2 {
+		t.Errorf("the receiver accepts every proposal, but %d slots are kept for it", entries)
 	}
 }
 

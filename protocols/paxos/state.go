@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/flow"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/support/grayfailure"
@@ -105,29 +106,13 @@ type Node struct {
 	// Candidacy records this node's failures as a leader, which make it wait longer before it tries
 	// to lead again.
 	Candidacy grayfailure.Candidacy
-	// Starvation detects forwarded writes that never reach the leader.
-	Starvation grayfailure.Starvation
-	// IgnoredPromisers is the set of nodes that reported chosen slots in a promise and then failed
-	// to deliver the values. The next attempt to lead ignores their promises. Bit i stands for
-	// Nodes[i].
-	IgnoredPromisers uint64
 
-	// Writes are the clients' commands that wait at this node to be applied, oldest first.
-	Writes []PendingWrite
-	// WriteWindow holds the writes that were submitted to WriteLeader, and are not applied yet.
-	WriteWindow flow.Window
-	// Overload says how long a write may wait for room in WriteWindow.
-	Overload flow.Overload
-	// WriteLeader is the leader to which a write was last submitted.
-	WriteLeader protocols.NodeID
-	// Reads are the clients' reads that wait at this node for a read index, oldest first.
-	Reads []PendingRead
-	// LastRead is the sequence number of the latest read that the node has received since it
-	// started.
-	LastRead uint64
-	// RequestedRead is the sequence number of the last read covered by the unanswered request for a
-	// read index, or 0 if there is no such request.
-	RequestedRead uint64
+	// Writes holds the clients' commands that wait at this node to be applied.
+	Writes pending.Writes
+	// AppliedChanges lists the changes of members whose clients wait at this node until they take effect.
+	AppliedChanges []AppliedChange
+	// Reads holds the clients' reads that wait at this node.
+	Reads pending.Reads
 
 	// Grace lengthens the timeouts while ballots fail over large values.
 	Grace flow.Grace
@@ -286,10 +271,6 @@ type Proposer struct {
 	// MaxPromiseChosen is the highest slot up to which any promise says that the log is chosen. The
 	// candidate must learn the slots up to it before it proposes.
 	MaxPromiseChosen uint64
-	// Ahead identifies the node from which this candidate fetches the chosen slots that it lacks:
-	// the node whose promise reported the most chosen slots. It is a bit set in which bit i stands
-	// for Node.Nodes[i], and is 0 if the candidate lacks nothing.
-	Ahead uint64
 	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
 	Progress grayfailure.Watchdog
 	// Padding is filler that makes heartbeats large, to test whether large messages get through. It
@@ -305,10 +286,9 @@ type Proposer struct {
 	// Open tracks the votes for each slot that is proposed but not yet applied, from Node.Chosen+1
 	// to Next-1.
 	Open []OpenSlot
-	// OpenBytes is the total size of the values that are proposed but not yet applied. Until phase
-	// 1 is complete it counts this node's own unapplied votes instead.
+	// OpenBytes is the total size of the values that are proposed but not yet applied.
 	OpenBytes int
-	// Batches holds the last slot of each Accept message whose slots are not all chosen yet.
+	// Batches holds the last slot of each Accept message that has not reached a quorum yet.
 	Batches []uint64
 	// Peers holds what has been sent to each node. It is nil until phase 1 is complete.
 	Peers []Peer
@@ -340,7 +320,9 @@ type Proposer struct {
 	// trace, or 0 if it has had none.
 	LeaseExpiry time.Duration
 	// Reads are the ReadIndex requests that wait for a round of heartbeats, oldest first.
-	Reads []UnconfirmedRead
+	Reads pending.IndexRequests
+	// LastReceipted is the last slot that a heartbeat has had a receipt for.
+	LastReceipted uint64
 }
 
 // newProposer returns the state of a candidate that starts phase 1 of ballot.
@@ -349,7 +331,7 @@ func (n *Node) newProposer(now time.Duration, ballot Ballot) Proposer {
 		Stage: Preparing, Ballot: ballot, Nonce: protocols.Nonce(now), Disks: make([]uint64, len(n.Nodes)), LostVotes: make([]VoteBound, len(n.Nodes)),
 		FillUpTo:   n.openLostVotes().Slot,
 		AckedRound: make([]uint64, len(n.Nodes)), AckedDisk: make([]uint64, len(n.Nodes)), Silence: make([]uint64, len(n.Nodes)),
-		Pending: map[protocols.ClientID]uint64{}, OpenBytes: n.openBytes(), Timeout: n.attemptTimeout(),
+		Pending: map[protocols.ClientID]uint64{}, Timeout: n.attemptTimeout(),
 	}
 }
 

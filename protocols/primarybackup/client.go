@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/internal/pending"
 )
 
 // Each request must be executed at most once. Clients must get its result from whichever
@@ -17,7 +18,7 @@ import (
 // primary is.
 const earlierReadsMax = 8
 
-// serviceWritesMax limits the length of Node.ServiceWrites. The oldest then get no answer.
+// serviceWritesMax limits the unanswered writes of client 0. The oldest then get no answer.
 const serviceWritesMax = 32
 
 // onRequested handles a client's request r. A retry of an executed write is answered at once. So is
@@ -32,7 +33,7 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 		out.Refuse(r.Client, r.Request, protocols.SessionExpired)
 	}
 	result, query := n.Sessions.Query(r.Command)
-	isOvertaken := (query || r.Client != 0) && r.Request < max(n.Writes[r.Client].Request, n.Reads[r.Client].Request)
+	isOvertaken := (query || r.Client != 0) && r.Request < n.Reads[r.Client].Request
 	if answered || obsolete || isOvertaken {
 		return
 	}
@@ -46,23 +47,36 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 		if open && r.Client == 0 && earlier.Request < r.Request && n.Following && len(n.EarlierReads) < earlierReadsMax {
 			n.EarlierReads = append(n.EarlierReads, earlier)
 		}
-		delete(n.Writes, r.Client)
+		n.Writes.DeleteFunc(func(w pending.Write) bool { return w.Client == r.Client && w.Client != 0 && w.Request < r.Request })
 		n.Reads[r.Client] = PendingRead{Request: r.Request, Command: r.Command}
-		n.submit(r.Client, out)
+		n.submitRead(r.Client, out)
 	case n.Settings.Replication == replicationNone && n.Role == RoleBackup:
 		// Without replication a backup never applies the write, so it could never reply.
 		out.Refuse(r.Client, r.Request, protocols.NotLeader)
-	case r.Client == 0: // The service limits its own writes.
-		write := PendingWrite{Request: r.Request, Command: r.Command}
-		if len(n.ServiceWrites) == serviceWritesMax {
-			n.ServiceWrites = slices.Delete(n.ServiceWrites, 0, 1)
-		}
-		n.ServiceWrites = append(n.ServiceWrites, write)
-		n.submitWrite(0, write, out)
-	case n.admit(now, r, out):
+	case r.Client == 0 && n.CurrentLeader() == 0: // Without a session, the write could not be repeated.
+		out.Refuse(r.Client, r.Request, protocols.NoQuorum)
+	case r.Client == 0:
+		n.makeRoomForServiceWrite()
+		n.Writes.Add(r, &n.Sessions, out)
+	default:
 		delete(n.Reads, r.Client)
-		n.Writes[r.Client] = PendingWrite{Request: r.Request, Command: r.Command}
-		n.submit(r.Client, out)
+		if n.Writes.Add(r, &n.Sessions, out) != nil {
+			n.submitWrite(r, out)
+		}
+	}
+}
+
+// makeRoomForServiceWrite forgets all but the latest writes of client 0. Its later writes do not replace the earlier ones.
+func (n *Node) makeRoomForServiceWrite() {
+	room := serviceWritesMax - 1
+	for i, w := range slices.Backward(n.Writes.Sent) {
+		if w.Client != 0 {
+			continue
+		}
+		if room--; room < 0 {
+			n.Writes.Sent = slices.Delete(n.Writes.Sent, i, i+1)
+			return
+		}
 	}
 }
 
@@ -70,27 +84,17 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 // when the node has a new connection to the primary, or has itself become the primary.
 func (n *Node) submitAll(out *protocols.Effects) {
 	n.EarlierReads = nil
-	n.Window.Clear()
-	for _, write := range slices.Clone(n.ServiceWrites) {
-		n.submitWrite(0, write, out)
-	}
-	for _, client := range ordered.Keys(n.Writes) {
-		n.submit(client, out)
-	}
+	n.Writes.Restart()
+	n.Writes.DeleteFunc(func(w pending.Write) bool { return w.AnswerFromSession(&n.Sessions, out) }) // A snapshot may include it.
 	for _, client := range ordered.Keys(n.Reads) {
-		n.submit(client, out)
+		n.submitRead(client, out)
 	}
 	n.serveReads(out)
 }
 
-// submit passes a client's pending request to the primary, which may be this node. If no primary is
-// reachable, the request stays pending and is passed on later.
-func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
-	primary := n.Settings.primaryOf(n.Term)
-	if write, open := n.Writes[client]; open {
-		n.submitWrite(client, write, out)
-		return
-	}
+// submitRead gets a read index for a client's pending read from the primary, which may be this node. If no primary is
+// reachable, the read stays pending.
+func (n *Node) submitRead(client protocols.ClientID, out *protocols.Effects) {
 	read := n.Reads[client]
 	switch {
 	case read.HasIndex:
@@ -100,21 +104,18 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 		n.Reads[client] = read
 		n.serveReads(out)
 	case n.Following:
-		out.Send(primary, ReadIndexRequest{Term: n.Term, Client: client, Request: read.Request})
+		out.Send(n.CurrentLeader(), ReadIndexRequest{Term: n.Term, Client: client, Request: read.Request})
 	}
 }
 
-func (n *Node) submitWrite(client protocols.ClientID, write PendingWrite, out *protocols.Effects) {
-	result, answered, _ := n.Sessions.CachedResult(client, write.Request)
-	switch {
-	case answered: // The write has arrived in a snapshot, so no entry will answer it.
-		out.Reply(client, write.Request, result)
-		delete(n.Writes, client)
-	case n.Role == RolePrimary:
-		n.propose(client, write.Request, write.Command, out)
-	case n.Following:
-		out.Send(n.Settings.primaryOf(n.Term), Forward{Term: n.Term, Client: client, Request: write.Request, Command: write.Command})
+// submitWrite passes a write to the primary, if there is one. That may be this node.
+func (n *Node) submitWrite(w protocols.Requested, out *protocols.Effects) pending.Outcome {
+	if n.Role == RolePrimary {
+		n.propose(w.Client, w.Request, w.Command, out)
+	} else if n.Following {
+		out.Send(n.CurrentLeader(), Forward{Term: n.Term, Client: w.Client, Request: w.Request, Command: w.Command})
 	}
+	return pending.Sent
 }
 
 // serveOrDefer reports whether this node can serve m now. m is a client's write or read that a
@@ -206,20 +207,9 @@ func (n *Node) propose(client protocols.ClientID, request uint64, command protoc
 // that client is waiting at this node. fresh is false if the entry repeats a request that was
 // executed before. Such a duplicate is answered only if its original result is still cached.
 func (n *Node) replyToWrite(entry Entry, result protocols.Result, fresh bool, out *protocols.Effects) {
-	isInEntry := func(w PendingWrite) bool { return entry.Client == 0 && w.Request == entry.Request }
-	if slices.ContainsFunc(n.ServiceWrites, isInEntry) {
-		n.ServiceWrites = slices.DeleteFunc(n.ServiceWrites, isInEntry)
-		out.Reply(0, entry.Request, result)
+	if w, hasWaited := n.Writes.Take(entry.Client, entry.Request); hasWaited {
+		w.Answer(result, fresh, &n.Sessions, out)
 	}
-	write, open := n.Writes[entry.Client]
-	if !open || write.Request > entry.Request {
-		return
-	}
-	_, answered, _ := n.Sessions.CachedResult(entry.Client, entry.Request)
-	if write.Request == entry.Request && (fresh || answered) {
-		out.Reply(entry.Client, entry.Request, result)
-	}
-	delete(n.Writes, entry.Client)
 }
 
 // handle stores m.Index as the log index that this backup must apply before it answers a client's

@@ -34,7 +34,7 @@ func neverGenerated() map[string]string {
 // gives the reasons.
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config, "Node.Log")
-	g.Capacities = map[string]int{"Node.ServiceWrites": serviceWritesMax}
+	g.Capacities = map[string]int{"Writes.Sent": serviceWritesMax}
 	g.ToleratesOverload = true
 	value := config.Parameters
 	g.ForwardsRequests = value["replication"] != replicationNone

@@ -144,20 +144,22 @@ func (n *Node) installSnapshot(snapshot Snapshot, out *protocols.Effects) {
 	n.Commit = snapshot.Last.Index
 	n.Applied = snapshot.Last.Index
 	n.Sessions.Restore(snapshot.Machine)
+	n.Compaction.Reset(snapshot.Machine)
 	n.noteRestored("snapshot received", out)
 }
 
-// compact replaces the applied entries with a snapshot once there are SnapshotEvery of them. It
+// compact replaces the applied entries with a snapshot when one is due. It
 // runs at the end of each event, after the entries that backups need have been sent to them.
 func (n *Node) compact(out *protocols.Effects) {
 	every := n.Settings.SnapshotEvery
-	if every == 0 || n.Applied-n.Snapshot.Last.Index < every {
+	if every == 0 || !n.Compaction.Due(n.Applied-n.Snapshot.Last.Index >= every) {
 		return
 	}
 	snapshot := Snapshot{Last: n.entryIDAt(n.Applied), Machine: n.Sessions.Snapshot()}
 	before := n.recordIndexOf(n.Applied + 1)
 	n.Log = slices.Clone(n.Log[n.offsetOf(n.Applied+1):])
 	n.Snapshot = snapshot
+	n.Compaction.Reset(snapshot.Machine)
 	n.persist(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: before, Redundant: true})
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 )
 
@@ -41,8 +42,9 @@ func TestCopyAfterItsSessionIsGone(t *testing.T) {
 	c.drain()
 	n := c.nodes[1]
 	n.Sessions.Forgotten = 5
-	n.Writes[5] = PendingWrite{Request: 1}
-	n.Writes[6] = PendingWrite{Request: 1}
+	for _, client := range []protocols.ClientID{5, 6} {
+		n.Writes.Sent = append(n.Writes.Sent, pending.Write{Requested: protocols.Requested{Client: client, Request: 1}, IsSent: true})
+	}
 	var out protocols.Effects
 	for _, client := range []protocols.ClientID{5, 6} {
 		result, fresh := n.Sessions.Apply(client, 1, put("v"))
@@ -51,7 +53,7 @@ func TestCopyAfterItsSessionIsGone(t *testing.T) {
 	if want := (protocols.Reply{Client: 6, Request: 1, Result: kv.Result{}}); len(out) != 1 || out[0] != want {
 		t.Fatalf("%+v, want only %+v", out, want)
 	}
-	if len(n.Writes) != 0 {
+	if n.Writes.Len() != 0 {
 		t.Fatalf("still waiting: %v", n.Writes)
 	}
 }

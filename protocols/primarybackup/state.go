@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/flow"
+	"quorumlab/protocols/internal/compaction"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 )
 
@@ -40,6 +41,8 @@ type Node struct {
 	Applied uint64
 	// Sessions is the state machine with its client sessions.
 	kv.Sessions
+	// Compaction decides when the log has grown enough for a snapshot.
+	Compaction compaction.Trigger
 
 	// DiskNext is the record number that the next log entry will have on disk. Record numbers
 	// differ from log indexes once the node has installed a snapshot.
@@ -76,22 +79,14 @@ type Node struct {
 	// wait until the primary has applied the entries of earlier terms.
 	Deferred []protocols.Received
 
-	// Writes holds the unanswered write of each client of this node.
-	Writes map[protocols.ClientID]PendingWrite
+	// Writes holds the unanswered writes of this node's clients. Its window holds them until they are applied.
+	Writes pending.Writes
 	// Reads holds the unanswered read of each client of this node.
 	Reads map[protocols.ClientID]PendingRead
-	// ServiceWrites holds the unanswered writes of client 0, oldest first. They are not in Writes.
-	ServiceWrites []PendingWrite
 	// EarlierReads holds the unanswered reads of client 0 before the one in Reads, oldest first.
 	// That client has no session, and does not wait for one answer before it reads again. These
 	// reads are not sent again on a new connection to the primary.
 	EarlierReads []PendingRead
-	// Window holds the writes that this node has admitted, and has not applied yet.
-	Window flow.Window
-	// Backlog holds the writes for which Window has no room, oldest first.
-	Backlog []QueuedWrite
-	// Overload says how long a write may wait in Backlog.
-	Overload flow.Overload
 }
 
 // Settings holds a node's configuration, which does not change while the node runs.
@@ -226,14 +221,6 @@ type Backup struct {
 	Silent bool
 }
 
-// PendingWrite is a client's command that waits to be applied.
-type PendingWrite struct {
-	// Request is the sequence number that the client gave to its request.
-	Request uint64
-	// Command is the command for the state machine.
-	Command protocols.Command
-}
-
 // PendingRead is a client's read that waits for its read index to be known and applied.
 type PendingRead struct {
 	// Request is the sequence number that the client gave to its request.
@@ -279,7 +266,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		n.onDisconnected(event.Peer, out)
 	}
 	n.releaseApplied(now, applied)
-	n.serveBacklog(now, out)
+	n.submitWrites(now, out)
 	n.compact(out)
 }
 

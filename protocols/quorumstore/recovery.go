@@ -58,6 +58,7 @@ func (n *Node) recoverSnapshot(disk protocols.Disk) {
 	}
 	n.DroppedTime = max(n.DroppedTime, snapshot.DroppedTime)
 	n.Hints = slices.Clone(snapshot.Hints)
+	n.Compaction.Reset(snapshot)
 	for _, key := range ordered.Keys(snapshot.Cells) {
 		n.Cells[key] = Cell{Versions: snapshot.Cells[key]}
 	}
@@ -69,6 +70,7 @@ func (n *Node) recoverSnapshot(disk protocols.Disk) {
 func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 	switch r := record.(type) {
 	case KeyRecord:
+		n.Compaction.Add(r)
 		held, _ := n.storedVersions(r.HintFor, r.Key)
 		versions := mergeVersions(held, r.Versions)
 		if r.HintFor == 0 {

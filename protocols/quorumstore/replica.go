@@ -135,6 +135,7 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 // applyWrite is called when w, a disk write of new versions of a key, has completed. It makes those
 // versions visible to reads, and acknowledges them to the node that asked to store them.
 func (n *Node) applyWrite(w DiskWrite, out *protocols.Effects) {
+	n.Compaction.Add(KeyRecord{Key: w.Key, Versions: w.Versions})
 	if w.HintFor == 0 {
 		n.Cells[w.Key] = Cell{Versions: w.Versions, RecordIndex: w.RecordIndex}
 	} else {
@@ -162,10 +163,10 @@ func (m StoreReply) handle(n *Node, _ time.Duration, from protocols.NodeID, out 
 	n.onStoreReply(from, m.Number, m.HintFor, out)
 }
 
-// compact replaces the log records that are already reflected in memory with a snapshot, once there
-// are SnapshotEvery of them. The snapshot omits expired tombstones.
+// compact replaces the log records that are already reflected in memory with a snapshot, when
+// one is due. The snapshot omits expired tombstones.
 func (n *Node) compact(now time.Duration, out *protocols.Effects) {
-	if every := n.Settings.SnapshotEvery; every == 0 || n.DiskApplied-n.DiskFirst < every {
+	if every := n.Settings.SnapshotEvery; every == 0 || !n.Compaction.Due(n.DiskApplied-n.DiskFirst >= every) {
 		return
 	}
 	for _, key := range ordered.Keys(n.Cells) {
@@ -197,6 +198,7 @@ func (n *Node) saveSnapshot(out *protocols.Effects, precedingWrites []protocols.
 		snapshot.Cells[key] = n.Cells[key].Versions
 	}
 	n.DiskFirst = n.DiskApplied
+	n.Compaction.Reset(snapshot)
 	n.persist(DiskWrite{}, out, append(precedingWrites,
 		protocols.SaveSnapshot{Snapshot: snapshot, Before: n.DiskApplied, Redundant: precedingWrites == nil})...)
 }

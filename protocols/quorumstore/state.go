@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/kv"
@@ -33,6 +34,8 @@ type Node struct {
 	// DiskApplied is the index of the first log record that the keys and hints in memory do not
 	// reflect yet.
 	DiskApplied uint64
+	// Compaction decides when the log has grown enough for a snapshot.
+	Compaction compaction.Trigger
 	// Mark is the sequence number of the latest disk write.
 	Mark uint64
 	// DiskWrites are the disk writes in flight, oldest first.
@@ -221,6 +224,17 @@ type Snapshot struct {
 	// DroppedTime is Node.DroppedTime.
 	DroppedTime int64
 }
+
+// Size returns the approximate size in bytes of the keys and their values.
+func (s Snapshot) Size() (bytes int) {
+	for _, key := range ordered.Keys(s.Cells) {
+		bytes += len(key) + valueBytes(s.Cells[key])
+	}
+	return bytes
+}
+
+// Size returns the approximate size in bytes of the key and its values.
+func (r KeyRecord) Size() int { return len(r.Key) + valueBytes(r.Versions) }
 
 // These are the names of the timers. There is one timerResend for each operation, keyed by the
 // operation's number.

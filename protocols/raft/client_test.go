@@ -15,7 +15,7 @@ func TestWriteWaitsWhileTooManyEntriesAreUncommitted(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := node.(*Node)
-	n.Clients.Window.Limit = 1 << 30
+	n.Writes.Window.Limit = 1 << 30
 	step := func(event protocols.Event) { n.Step(0, event, new(protocols.Effects)) }
 	step(protocols.Recovered{})
 	step(protocols.TimerFired{Timer: electionTimer})

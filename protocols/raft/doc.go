@@ -11,9 +11,24 @@
 // committed, and so is everything before it. Only a server that has all committed entries
 // can be elected. Every server applies the committed entries, in order, to its state machine.
 //
+// These functions follow the rules of figure 3.1:
+//
+//	rule                                              function
+//	adopt a later term, and reject an earlier one     checkTerm
+//	on an election timeout, start an election         onElectionTimeout, campaign
+//	vote once, and only for a log that is up to date  onRequestVote, isUpToDate
+//	with a majority of votes, become the leader       tallyVote, becomeLeader
+//	append a client's command, and send it            propose, replicate
+//	append entries only after a matching one          onAppendEntries, appendEntries
+//	after a rejection, try an earlier index           onAppendReply
+//	commit what a majority has from this term         advanceCommit
+//	apply the committed entries in order              commitTo
+//
+// The files follow the thesis too:
+//
 //   - election.go: terms, votes, pre-vote and check-quorum (sections 3.4, 3.6.1, 6.2, 9.6).
-//   - replication.go, log.go: AppendEntries with batching, pipelining and flow control, and the
-//     commit rule (sections 3.5, 3.6.2, 10.2).
+//   - replication.go, log.go: AppendEntries and the commit rule (sections 3.5, 3.6.2).
+//   - flow_control.go: batching and pipelining, as fast as each link allows (section 10.2).
 //   - storage.go: what must be on disk before which message (section 3.8).
 //   - transfer.go: leadership transfer (section 3.10).
 //   - membership.go: learners, single-server changes and joint consensus (chapter 4).

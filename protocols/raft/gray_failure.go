@@ -18,12 +18,6 @@ import (
 //   - If a follower reports lost writes, the fault may be the follower's or the leader's. The
 //     leader pads its heartbeats, and backs off if no quorum answers them.
 
-// commitTimeout returns how long a leader waits for any progress of replication before it steps
-// down. It allows for an entry to wait for an earlier fsync, and for a retransmission.
-func (o *Options) commitTimeout() time.Duration {
-	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
-}
-
 // initialBackoff returns the extra election delay for a node that has just failed as a leader for
 // the first time, for example by being unable to commit. It is long enough for the other nodes'
 // election timers to fire first.
@@ -38,7 +32,7 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 		}
 		n.becomeRole(Follower, out)
 	}
-	if n.Role == Leader && n.Leadership.CommitWatchdog.Check(now, n.CommitIndex < n.Log.last().Index, n.Options.commitTimeout()+n.gracePeriod()) {
+	if n.Role == Leader && n.Leadership.CommitWatchdog.Check(now, n.CommitIndex < n.Log.last().Index, grayfailure.CommitTimeout(n.Options.electionTimeout())+n.gracePeriod()) {
 		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: grayfailure.CannotCommit})
 		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.initialBackoff(), out)
 		n.becomeRole(Follower, out)
@@ -54,32 +48,11 @@ func (n *Node) resetCommitWatchdog(p *Progress) {
 	}
 }
 
-// ForwardedWrites returns this node's detector of lost writes. It notices when client writes that
-// the node forwards to the leader keep going unanswered.
-func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
-
-// watchForwardedWrites helps this follower notice that writes it forwards to the leader are getting
-// lost. At every tick while clients wait, it records the size of the largest forwarded write that
-// is still unanswered.
-func (n *Node) watchForwardedWrites() {
-	if n.Role != Follower || n.Leader == 0 {
-		return
-	}
-	largest := 0
-	for i := range n.Clients.Writes {
-		if w := &n.Clients.Writes[i]; w.Sent {
-			largest = max(largest, w.Command.Size())
-		}
-	}
-	n.Starvation.OnTick(n.Leader, largest)
-}
-
 // starvedBytes detects that large writes which this follower forwards are not reaching the leader.
 // It returns the size in bytes of a write that seems to get lost, or 0 if there is no such
 // suspicion.
 func (n *Node) starvedBytes() int {
-	usualTicks := uint64(n.Clients.Window.RoundTrip / n.Options.Tick)
-	return n.Starvation.Report(n.Leader, n.Options.ElectionTicks+min(usualTicks, 2*n.Options.ElectionTicks))
+	return n.Writes.Starvation.Report(n.Leader, n.Options.ElectionTicks)
 }
 
 // probeLargeMessages lets the leader test whether large messages get through. If m, a reply from

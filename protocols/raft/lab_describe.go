@@ -128,7 +128,10 @@ func (n *Node) ReportStatus() display.Status {
 	s.AddWait(receivers != nil, display.AwaitsSnapshot, receivers...)
 	s.AddWait(n.IncomingSnapshot.Next() > 1, display.AwaitsSnapshot, n.Leader)
 	s.AddWait(n.Leadership.Transferee != 0, display.AwaitsSuccessor, n.Leadership.Transferee)
-	s.AddWait(len(n.Clients.Reads) > 0, display.AwaitsReadIndex, n.Leader)
-	s.AddWait(len(n.Clients.Writes) > 0, display.AwaitsCommit)
+	s.AddWait(len(n.Reads.List) > 0, display.AwaitsReadIndex, n.Leader)
+	s.AddWait(n.Writes.Len() > 0, display.AwaitsCommit)
 	return s
 }
+
+// IsRoutine makes diagrams hide the message, which only concerns flow control.
+func (Arrival) IsRoutine() bool { return true }

@@ -51,6 +51,7 @@ func messages() []protocols.Message {
 		TimeoutNow{},
 		AppendEntries{},
 		AppendReply{},
+		Arrival{},
 		InstallSnapshot{},
 		SnapshotReply{},
 		StaleTerm{},

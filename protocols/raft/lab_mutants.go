@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/support/grayfailure"
 )
@@ -139,7 +140,7 @@ var mutants = []protocols.Mutant{
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
 			n.Candidacy = grayfailure.Candidacy{}
-			n.Starvation = grayfailure.Starvation{}
+			n.Writes.Starvation = grayfailure.Starvation{}
 			n.Leadership.CommitWatchdog = grayfailure.Watchdog{}
 		}),
 	},
@@ -151,7 +152,9 @@ var mutants = []protocols.Mutant{
 		Check: protocols.MutantCheck{SkipReason: "a leak shows only in runs that are much longer than a model's"},
 		Rule: mutant.AlterState(func(n *Node) {
 			for i := range n.Peers {
-				n.Peers[i].LagMax = math.MaxUint64
+				if p := &n.Peers[i]; p.Server != n.Self {
+					p.CatchUp = catchup.Begin(p.Match, false)
+				}
 			}
 		}),
 	},
@@ -165,9 +168,7 @@ func changeMembersEarly(n *Node, _ protocols.Event, out *protocols.Effects) {
 		return
 	}
 	n.Leadership.NoopIndex = 0
-	for i := range n.Clients.Writes {
-		n.submit(0, &n.Clients.Writes[i], out)
-	}
+	n.submitWrites(0, out)
 	n.Leadership.NoopIndex = first
 	n.replicate(0, out)
 }

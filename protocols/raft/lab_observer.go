@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/support/steprule"
 )
 
@@ -96,7 +97,7 @@ func (o *observer) Observe(s *steprule.Step) {
 	o.timers.Track(s)
 	o.timers.Require(s, electionTimer, n.Role != Leader)
 	o.timers.Require(s, heartbeatTimer, n.Role == Leader)
-	o.timers.Require(s, retryTimer, len(n.Clients.Writes)+len(n.Clients.Reads) > 0)
+	o.timers.Require(s, retryTimer, n.Writes.Len()+len(n.Reads.List) > 0)
 	b := &o.before // Assigning a whole observedState would copy everything twice.
 	b.meta = n.Meta
 	b.log = n.Log
@@ -252,9 +253,9 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Options",
 	// These are volatile.
-	"Role", "Leader", "LeaderLeaseEnd", "BlocksCandidate", "Peers", "Leadership", "Clients", "Storage", "Compaction", "IncomingSnapshot",
+	"Role", "Leader", "LeaderLeaseEnd", "BlocksCandidate", "Peers", "Leadership", "Writes", "Reads", "RetryTimerSet", "Storage", "Compaction", "IncomingSnapshot",
 	// These describe the health of one process.
-	"QuorumLossReported", "DiskHealth", "Candidacy", "Starvation", "Grace",
+	"QuorumLossReported", "DiskHealth", "Candidacy", "Grace",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
 	"Meta.Term", "Meta.VotedFor", "Meta.Incarnation", "Meta.LogTerm", "Meta.LastSnapshot", "Log", "CommitIndex", "Sessions", "Configurations",
 }
@@ -666,7 +667,7 @@ func (o *observer) trackReads(from protocols.NodeID, message protocols.Message, 
 }
 
 // peerRead identifies the request for a read index that the given node has sent with the given ID.
-func peerRead(from protocols.NodeID, id ReadID) steprule.PeerRead {
+func peerRead(from protocols.NodeID, id pending.ReadID) steprule.PeerRead {
 	return steprule.PeerRead{From: from, Disk: id.Disk, Incarnation: id.Incarnation, Number: id.Number}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/kv"
 )
 
@@ -24,25 +25,12 @@ func TestOwnLargeEntryDelaysOnlyACandidate(t *testing.T) {
 
 // The link to this follower carries heartbeats, but not the next entry.
 func TestLogIsNotKeptForAStalledFollower(t *testing.T) {
-	n := &Node{Options: Options{ElectionTicks: 5, Tick: 50 * time.Millisecond}}
+	n := &Node{Options: Options{ElectionTicks: 5, Tick: 50 * time.Millisecond}, CommitIndex: 1}
 	n.Log.Entries = []Entry{{At: Position{1, 1}}}
-	p := &Progress{LagMax: 1000}
+	p := &Progress{CatchUp: catchup.Begin(0, false)}
 	for tick := range 40 {
-		if n.releaseLogIfStalled(p); tick < 10 && p.LagMax == 0 || tick > 30 && p.LagMax > 0 {
-			t.Fatalf("after %d ticks, the leader keeps %d entries", tick, p.LagMax)
+		if n.trackCatchUp(p); tick < 10 && !p.CatchUp.IsHeld || tick > 30 && p.CatchUp.IsHeld {
+			t.Fatalf("after %d ticks, the leader has %+v", tick, p.CatchUp)
 		}
-	}
-}
-
-func TestIdleLeaderReleasesTheLogThatAFollowerHasFetched(t *testing.T) {
-	n := &Node{Options: Options{ElectionTicks: 5, Tick: 50 * time.Millisecond, RetainEntries: 2}, CommitIndex: 9}
-	n.Peers = []Progress{{Match: 9, Next: 10, LagMax: 20}}
-	n.Meta.LastSnapshot = Position{1, 8}
-	for index := range uint64(9) {
-		n.Log.Entries = append(n.Log.Entries, Entry{At: Position{1, index + 1}})
-	}
-	n.releaseFetchedLog()
-	if n.Log.Base.Index != 6 {
-		t.Errorf("the log begins after %d, and not two entries before the snapshot", n.Log.Base.Index)
 	}
 }

@@ -2,12 +2,12 @@ package raft
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"sort"
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -116,6 +116,17 @@ func (l *Log) matches(p Position) bool { return p.Index < l.Base.Index || l.posi
 // entriesAfter returns the entries after index, which must be at least Base.Index.
 func (l *Log) entriesAfter(index uint64) []Entry { return l.Entries[index-l.Base.Index:] }
 
+// valuesBetween yields the values of the entries in memory with after < index <= last.
+func (l *Log) valuesBetween(after, last uint64) iter.Seq[protocols.Record] {
+	return func(yield func(protocols.Record) bool) {
+		for index := max(after, l.Base.Index); index < last; index++ {
+			if !yield(l.entriesAfter(index)[0].Value) {
+				return
+			}
+		}
+	}
+}
+
 // findConflictByTerm helps a leader and a follower to find where their logs agree after a rejected
 // AppendEntries, skipping whole terms at a time. p is the index and term of an entry in the other
 // node's log. The result is the last entry of this log whose index and term are both at most those
@@ -175,10 +186,9 @@ func (n *Node) commitTo(now time.Duration, index uint64, out *protocols.Effects)
 		out.Note(protocols.Note{Kind: protocols.Delivered, Term: e.At.Term, Slot: e.At.Index, Value: e.Value})
 		switch value := e.Value.(type) {
 		case Command:
-			n.Clients.Window.Ack(now, flow.WriteID(value.Origin()), n.Options.electionTimeout())
-			n.applyCommand(value, out)
+			n.applyCommand(now, value, out)
 		case Configuration:
-			n.applyConfiguration(e.At, value, out)
+			n.applyConfiguration(now, e.At, value, out)
 		}
 	}
 	n.compactLog(out)

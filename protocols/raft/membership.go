@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 )
 
 // A change of members (chapter 4) must never allow two quorums that do not overlap. Any
@@ -123,17 +125,20 @@ func (n *Node) onDisconnected(peer protocols.NodeID) {
 	}
 }
 
-// isConnected reports whether a change of members may rely on the server p. A new leader counts
-// every server as responsive at first, so p must also have acknowledged an entry.
-func (n *Node) isConnected(p *Progress) bool {
-	return p == n.progressOf(n.Self.Node) || p.Match > 0 && n.isResponsive(p) && !p.Disconnected
+// isCaughtUp reports whether the server p could vote or lead without delaying commits (Raft thesis, section 4.2.1). A new
+// leader counts every server as responsive at first, so p must also have acknowledged an entry.
+func (n *Node) isCaughtUp(p *Progress) bool {
+	if p.Server == n.Self {
+		return true
+	}
+	isConnected := p.Match > 0 && n.isResponsive(p) && !p.Disconnected
+	last := max(p.Match, p.Received)
+	return isConnected && last >= n.Log.Base.Index && catchup.IsCaughtUp(n.Log.valuesBetween(last, n.CommitIndex), &p.Window)
 }
 
-// isCaughtUp reports whether the server p is close enough to the leader's log to vote without
-// delaying commits (Raft thesis, section 4.2.1).
-func (n *Node) isCaughtUp(p *Progress) bool {
-	window := uint64(n.Options.MaxBatchEntries * n.Options.MaxInFlight)
-	return n.isConnected(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.CommitIndex
+// isReady reports whether the server p has caught up, and knows the current members.
+func (n *Node) isReady(p *Progress) bool {
+	return p.Match > 0 && p.Match >= n.configuration().Index && n.isCaughtUp(p)
 }
 
 // reconfigure starts to change the cluster's members to ids, on behalf of a client's request. It
@@ -147,7 +152,7 @@ func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protoco
 	var voters []Server
 	for _, id := range ids {
 		s := current.serverOf(id)
-		if p := n.progressOf(id); n.isCaughtUp(p) {
+		if p := n.progressOf(id); n.isReady(p) {
 			s = p.Server
 		} else if !current.hasVoter(s) {
 			return false
@@ -158,11 +163,11 @@ func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protoco
 }
 
 // proposeConfiguration makes the leader propose next.Voters as the new voters, by way of joint
-// consensus if necessary. It returns false if too few of next.Voters respond to form a quorum.
+// consensus if necessary. It returns false if too few of next.Voters have caught up to form a quorum.
 func (n *Node) proposeConfiguration(next Configuration, out *protocols.Effects) bool {
 	protocols.Assert(n.canChangeMembers(), "a change of members follows a committed configuration and an entry of the leader's term")
 	current := n.configuration()
-	if !n.hasQuorum(&next, n.isConnected) {
+	if !n.hasQuorum(&next, n.isCaughtUp) {
 		return false
 	}
 	differences := len(current.Voters) + len(next.Voters)
@@ -202,13 +207,13 @@ func (n *Node) advanceMembership(out *protocols.Effects) {
 // Once it has caught up, the leader swaps it for voter by an ordinary membership change.
 func (n *Node) hasReplacement(voter Server) bool {
 	p := n.progressOf(voter.Node)
-	return p != nil && p.Server != voter && n.isCaughtUp(p)
+	return p != nil && p.Server != voter && n.isReady(p)
 }
 
-// applyConfiguration applies the committed membership configuration c. The first argument holds the
+// applyConfiguration applies the committed membership configuration c. position holds the
 // term and index of its log entry. Unless c is the intermediate configuration of joint consensus,
 // this completes the client's request to change the members.
-func (n *Node) applyConfiguration(position Position, c Configuration, out *protocols.Effects) {
+func (n *Node) applyConfiguration(now time.Duration, position Position, c Configuration, out *protocols.Effects) {
 	protocols.Assert(n.Configurations[1].Index == position.Index, "configurations are committed in the order of the log")
 	n.Configurations = slices.Delete(n.Configurations, 0, 1)
 	if c.isJoint() {
@@ -220,7 +225,7 @@ func (n *Node) applyConfiguration(position Position, c Configuration, out *proto
 	}
 	n.noteMembers(c.Index, c.Voters, out)
 	if c.Request.Command != nil {
-		n.applyCommand(c.Request, out)
+		n.applyCommand(now, c.Request, out)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/grayfailure"
 )
@@ -91,6 +92,10 @@ type AppendEntries struct {
 	// Padding is filler that makes the message large, so that the leader can test whether large
 	// messages get through (gray_failure.go). It is usually empty.
 	Padding grayfailure.Padding
+	// WantsArrival asks for an Arrival if the reply has to wait for the disk.
+	WantsArrival bool
+	// Receipt names the uncommitted writes that have reached a quorum since the last heartbeat.
+	Receipt pending.Receipt
 }
 
 // AppendReply answers AppendEntries, and the last chunk of a snapshot.
@@ -118,6 +123,15 @@ type AppendReply struct {
 	// Padding echoes the filler in the request, with which the leader tests whether large messages
 	// get through. It is usually empty.
 	Padding grayfailure.Padding
+}
+
+// Arrival tells the leader which entries have left the link, although they are not on the sender's disk yet. It serves
+// flow control, and commits nothing.
+type Arrival struct {
+	// Term is the sender's current term.
+	Term uint64
+	// Last is the end of the sender's log.
+	Last Position
 }
 
 // InstallSnapshot carries one chunk of a snapshot from the leader to a follower (Raft thesis,
@@ -163,14 +177,14 @@ type Forward struct {
 type ReadIndex struct {
 	// ID identifies the latest of the sender's waiting reads. The request covers the earlier ones
 	// too.
-	ID ReadID
+	ID pending.ReadID
 }
 
 // ReadIndexReply answers a ReadIndex. It tells a node how far to apply the log before it answers
 // its waiting reads.
 type ReadIndexReply struct {
 	// ID is copied from the request. It identifies the latest read that the reply covers.
-	ID ReadID
+	ID pending.ReadID
 	// Index is the read index: the reads may be answered once this entry is applied.
 	Index uint64
 }
@@ -190,6 +204,8 @@ type RepairReply struct {
 // termMessage is a message that is valid only in its sender's term. The method term returns that
 // term.
 type termMessage interface{ term() uint64 }
+
+func (m Arrival) term() uint64 { return m.Term }
 
 // term returns the Raft term that the message carries, which the receiver compares with its own.
 func (m PreVote) term() uint64 { return m.Term }

@@ -29,7 +29,6 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 	term := n.Meta.Term
 	commitIndex := n.CommitIndex
-	wasFull := n.Clients.Window.IsFull()
 	switch e := event.(type) {
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)
@@ -40,7 +39,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Persisted:
 		n.onPersisted(now, e.Mark, out)
 	case protocols.Requested:
-		n.onRequested(now, e, out)
+		n.onRequested(e, out)
 	case protocols.TimerFired:
 		switch e.Timer {
 		case electionTimer:
@@ -58,9 +57,8 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	if n.Role == Leader {
 		n.advanceCommit(now, out)
 	}
-	if wasFull {
-		n.submitWaiting(now, out)
-	}
+	n.submitWrites(now, out)
+	n.requestReadIndex(now, out)
 	if n.Role == Leader {
 		n.advanceMembership(out)
 		n.confirmReads(out)
@@ -106,6 +104,8 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 		n.onAppendEntries(now, m, out)
 	case AppendReply:
 		n.onAppendReply(now, from, m, out)
+	case Arrival:
+		n.onArrival(now, from, m)
 	case InstallSnapshot:
 		n.followLeader(now, from, out)
 		n.onInstallSnapshot(m, out)
@@ -117,7 +117,6 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 		n.onReadIndex(now, from, m.ID, out)
 	case ReadIndexReply:
 		n.onReadIndexReply(m)
-		n.requestForDeferredReads(now, m.ID, out)
 	case RepairRequest:
 		n.onRepairRequest(now, from, m.At, out)
 	case RepairReply:

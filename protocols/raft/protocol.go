@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/support/grayfailure"
@@ -39,6 +40,7 @@ func Protocol() protocols.Protocol {
 			"raft.StaleTerm":       StaleTerm{},
 			"raft.AppendEntries":   AppendEntries{},
 			"raft.AppendReply":     AppendReply{},
+			"raft.Arrival":         Arrival{},
 			"raft.InstallSnapshot": InstallSnapshot{},
 			"raft.SnapshotReply":   SnapshotReply{},
 			"raft.Forward":         Forward{},
@@ -208,6 +210,8 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 		Self: Server{Node: r.Self}, Nodes: slices.Clone(r.Nodes), Options: parseOptions(r),
 		Sessions: kv.SessionsFromConfig(r), Configurations: make([]Configuration, 1),
 	}
+	timeout := n.Options.electionTimeout()
+	n.Writes = pending.Writes{Timeout: timeout, Patience: 2 * timeout, Nodes: len(n.Nodes)}
 	for _, id := range r.Voters() {
 		n.Configurations[0].Voters = append(n.Configurations[0].Voters, Server{Node: id})
 	}

@@ -4,8 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/flow"
-	"quorumlab/protocols/kv"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/support/grayfailure"
 )
 
@@ -15,19 +14,6 @@ import (
 // The leader sends batches without waiting for replies (section 10.2.2), and writes to its
 // own disk in parallel (section 10.2.1). After a rejection it probes, with heartbeats, for
 // the point up to which the logs match.
-
-// maxProbes is the number of fruitless probes after which the leader waits for its next heartbeat.
-// If a link keeps losing one batch, rejection, probe and retransmission would otherwise repeat at the
-// speed of the network.
-const maxProbes = 8
-
-// maxResends is the lower limit for probes at an index that is known to match. They can only lead to the
-// retransmission of a whole window, which the link has just failed to deliver. Once they are used up, only
-// heartbeats probe there, until an entry gets through.
-const maxResends = 2
-
-// reasonContradiction is why a follower halts if its leader lacks an entry that the follower has applied.
-const reasonContradiction = "the leader's log contradicts a committed entry: a disk was rolled back unnoticed"
 
 // propose appends an entry to the leader's log. The leader acknowledges it to itself, like
 // a follower, once it is on disk.
@@ -52,45 +38,26 @@ func (n *Node) replicate(now time.Duration, out *protocols.Effects) {
 	last := n.Log.last().Index
 	for id := range n.otherNodes {
 		p := n.progressOf(id)
-		for !p.Probing && p.Next <= last && len(p.Window.InFlight) < n.Options.MaxInFlight && !p.Window.IsFull() {
+		for !p.Probing && p.Next <= last && n.hasRoom(p) {
 			entries, bytes := n.nextBatch(p)
 			n.sendAppend(p, p.Next-1, entries, out)
 			p.Next += uint64(len(entries))
 			p.Window.Add(now, p.Next-1, bytes)
 		}
-		if p.SentCommit < min(n.CommitIndex, p.Match, p.AwaitedIndex) {
-			n.sendAppend(p, p.Match, nil, out)
+		known := p.Match
+		if !p.Probing {
+			known = max(known, min(n.CommitIndex, p.Next-1)) // A distant follower need not acknowledge the entries first.
+		}
+		if p.SentCommit < min(n.CommitIndex, known, p.AwaitedIndex) {
+			n.sendAppend(p, known, nil, out)
 		}
 	}
-}
-
-// nextBatch returns the entries for the next AppendEntries to the follower p, at least one, and their size.
-func (n *Node) nextBatch(p *Progress) (batch []Entry, bytes int) {
-	entries := n.Log.entriesAfter(p.Next - 1)
-	count := 0
-	for ; count < min(len(entries), n.Options.MaxBatchEntries) && bytes < p.Window.BatchBytes(); count++ {
-		bytes += flow.EntryOverhead + kv.SizeOf(entries[count].Value)
-	}
-	return entries[:count:count], bytes
-}
-
-// sendAppend sends entries to the server p in an AppendEntries message. prevIndex is the log index
-// just before entries. Without entries the message is a heartbeat.
-func (n *Node) sendAppend(p *Progress, prevIndex uint64, entries []Entry, out *protocols.Effects) {
-	protocols.Assert(prevIndex <= n.Log.last().Index, "a follower's next index is within the leader's log")
-	own := n.progressOf(n.Self.Node)
-	p.SentCommit = max(p.SentCommit, min(n.CommitIndex, p.Match))
-	out.Send(p.Server.Node, AppendEntries{
-		Term: n.Meta.Term, Prev: n.Log.positionAt(prevIndex), Entries: entries, Commit: n.CommitIndex, Round: own.Round, Lease: own.Lease,
-		Padding: n.Leadership.Padding,
-	})
 }
 
 // onAppendEntries appends the leader's entries if the log matches at m.Prev, and advances the
 // commit index. The reply is sent once the entries are on disk.
 func (n *Node) onAppendEntries(now time.Duration, m AppendEntries, out *protocols.Effects) {
-	n.Starvation.OnHeartbeat(m.Padding)
-	n.shortenGrace()
+	n.observeLink(now, &m, out)
 	reply := AppendReply{Term: m.Term, Disk: n.Self.Disk, Match: m.Prev, Round: m.Round, Lease: m.Lease, StarvedBytes: n.starvedBytes(), Padding: m.Padding}
 	// Entries that the log has are skipped: a late message must not cut off later ones.
 	entries := m.Entries
@@ -142,49 +109,27 @@ func (n *Node) onAppendReply(now time.Duration, from protocols.NodeID, m AppendR
 		if m.Match.Index > p.Match {
 			p.Match = m.Match.Index
 			p.Probes = 0
-			p.StalledTicks = 0
+			p.CatchUp.OnIndex(p.Match)
 		}
 		p.Window.AckThrough(now, p.Match, n.Options.electionTimeout())
 		if p.Match >= p.Next-1 || len(p.PendingSnapshot.Chunks) > 0 && p.Match >= p.PendingSnapshot.Last.Index {
 			p.Next = p.Match + 1
 			p.Probing = false
-			n.endSnapshotTransfer(p)
+			p.PendingSnapshot = SnapshotTransfer{}
 			n.skipCompacted(p)
 		}
 	case len(p.PendingSnapshot.Chunks) > 0, p.Probing && m.Rejected != p.Next-1: // A snapshot or another probe is already in flight.
 	default:
 		// Match goes down as well if the follower's disk has lost what it acknowledged.
 		guess, inLog := n.Log.findConflictByTerm(m.Match)
-		limit := uint64(maxProbes)
-		if guess.Index == p.Match {
-			limit = maxResends
-		}
 		p.Match = min(p.Match, m.Match.Index)
 		p.probeAt(guess.Index)
 		if !inLog {
 			n.sendSnapshot(p, out)
-		} else if p.Probes < limit { // Otherwise the next heartbeat is the probe.
+		} else if p.Probes < maxProbes { // Otherwise the next heartbeat is the probe.
 			p.Probes++
 			n.sendAppend(p, guess.Index, nil, out)
 		}
-	}
-}
-
-// probeAt stops sending entries to the follower until it confirms that its log matches at index.
-func (p *Progress) probeAt(index uint64) {
-	p.Next = index + 1
-	p.Probing = true
-	p.Window.Clear()
-}
-
-// sendHeartbeat sends the follower p a heartbeat, which it rejects if a batch was lost. It would also
-// reject one that overtakes a batch, and get the whole window again. So batches that are on time are
-// not tested.
-func (n *Node) sendHeartbeat(now time.Duration, p *Progress, out *protocols.Effects) {
-	if p.Window.IsOnTime(now) {
-		n.sendAppend(p, p.Match, nil, out)
-	} else {
-		n.sendAppend(p, p.Next-1, nil, out)
 	}
 }
 
@@ -195,6 +140,51 @@ func (n *Node) advanceCommit(now time.Duration, out *protocols.Effects) {
 	if index := n.quorumMatchIndex(); index > n.CommitIndex && n.Log.positionAt(index).Term == n.Meta.Term {
 		n.commitAsLeader(now, index, out)
 	}
+}
+
+// maxProbes is the number of fruitless probes after which the leader waits for its next heartbeat.
+// If a link keeps losing one batch, rejection, probe and retransmission would otherwise repeat at the
+// speed of the network.
+const maxProbes = 8
+
+// reasonContradiction is why a follower halts if its leader lacks an entry that the follower has applied.
+const reasonContradiction = "the leader's log contradicts a committed entry: a disk was rolled back unnoticed"
+
+// nextBatch returns the entries for the next AppendEntries to the follower p, at least one, and their size.
+func (n *Node) nextBatch(p *Progress) (batch []Entry, bytes int) {
+	entries := n.Log.entriesAfter(p.Next - 1)
+	count := 0
+	for ; count < min(len(entries), n.Options.MaxBatchEntries) && bytes < p.Window.BatchBytes(); count++ {
+		bytes += catchup.SizeOf(entries[count].Value)
+	}
+	return entries[:count:count], bytes
+}
+
+// sendAppend sends entries to the server p. prevIndex is the log index just before them.
+func (n *Node) sendAppend(p *Progress, prevIndex uint64, entries []Entry, out *protocols.Effects) {
+	out.Send(p.Server.Node, n.newAppend(p, prevIndex, entries))
+}
+
+// newAppend returns the message that sendAppend sends. Without entries it is a heartbeat.
+func (n *Node) newAppend(p *Progress, prevIndex uint64, entries []Entry) AppendEntries {
+	protocols.Assert(prevIndex <= n.Log.last().Index, "a follower's next index is within the leader's log")
+	own := n.progressOf(n.Self.Node)
+	if last := prevIndex + uint64(len(entries)); !p.Probing || last <= p.Match {
+		p.SentCommit = max(p.SentCommit, min(n.CommitIndex, last))
+	}
+	return AppendEntries{
+		Term: n.Meta.Term, Prev: n.Log.positionAt(prevIndex), Entries: entries, Commit: n.CommitIndex, Round: own.Round, Lease: own.Lease,
+		Padding: n.Leadership.Padding,
+	}
+}
+
+// probeAt stops sending entries to the follower until it confirms that its log matches at index.
+func (p *Progress) probeAt(index uint64) {
+	p.Next = index + 1
+	p.Probing = true
+	p.Received = 0
+	p.SentCommit = min(p.SentCommit, p.Match)
+	p.Window.Clear()
 }
 
 // nextCommitIndex returns the index up to which a quorum must have the leader's log before the

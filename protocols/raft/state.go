@@ -4,8 +4,10 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/internal/flow"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/support/grayfailure"
@@ -52,8 +54,12 @@ type Node struct {
 	// Configurations holds the configuration as of CommitIndex, followed by those later in the log.
 	Configurations []Configuration
 
-	// Clients holds the requests that wait for a reply from this node.
-	Clients Clients
+	// Writes holds the clients' writes that wait at this node.
+	Writes pending.Writes
+	// Reads holds their reads.
+	Reads pending.Reads
+	// RetryTimerSet is true while the timer runs that repeats or gives up those requests.
+	RetryTimerSet bool
 	// Storage tracks which writes have reached the disk.
 	Storage Storage
 	// Compaction measures the commands applied since the last snapshot, to decide when the next is
@@ -70,8 +76,6 @@ type Node struct {
 	DiskHealth grayfailure.DiskHealth
 	// Candidacy records this node's failures as a leader, which lengthen its election timeout.
 	Candidacy grayfailure.Candidacy
-	// Starvation detects forwarded writes that never reach the leader.
-	Starvation grayfailure.Starvation
 	// Grace lengthens the timeouts while terms fail over large entries.
 	Grace flow.Grace
 }
@@ -143,28 +147,26 @@ type Progress struct {
 
 	// Match is the last index at which the server's log is known to match, and to be on disk.
 	Match uint64
+	// Received is the last index that the server has reported to have in memory, while its disk was busy.
+	Received uint64
 	// Next is the index of the first entry that has not been sent to the server yet.
 	Next uint64
-	// Window holds the batches that are not acknowledged yet, each under its last index.
+	// Window holds the batches that may still be in the link, each under its last index.
 	Window flow.Window
 	// Probing is true while the leader is still searching for the point up to which the server's
 	// log matches its own. No entries are sent until the server confirms a match.
 	Probing bool
-	// Probes counts the probes since Match last rose. A heartbeat lowers it to maxResends. Probes <= maxProbes.
+	// Probes counts the probes since the last heartbeat, or since Match rose. Probes <= maxProbes.
 	Probes uint64
 	// PendingSnapshot is the snapshot that is being sent to the server. It has no chunks if
 	// there is none.
 	PendingSnapshot SnapshotTransfer
-	// LagMax is the number of entries that the leader keeps for a server that has installed a snapshot.
-	// It is 0 if the server has not, or has been silent or stalled since.
-	LagMax uint64
-	// StalledTicks counts, while LagMax is not 0, the ticks for which the server has lagged without advancing.
-	StalledTicks uint64
+	// CatchUp decides how long the leader keeps its log for a server that has been sent a snapshot.
+	CatchUp catchup.Progress
 	// AwaitedIndex is a log index that the server waits to see committed, usually on behalf of its
 	// clients. The leader reports that commit at once, instead of with the next heartbeat.
 	AwaitedIndex uint64
-	// SentCommit is the highest commit index that the leader has sent to the server, capped at the
-	// server's match index at that time.
+	// SentCommit is the highest commit index that the server can have learned from the leader's messages.
 	SentCommit uint64
 
 	// MissedHeartbeats counts the heartbeats since the server's last reply.
@@ -196,7 +198,9 @@ type Leadership struct {
 	// is sent until a quorum has echoed it, and is usually empty.
 	Padding grayfailure.Padding
 	// Reads lists the reads that wait for a round of heartbeats.
-	Reads []UnconfirmedRead
+	Reads pending.IndexRequests
+	// LastReceipted is the last index that a heartbeat has had a receipt for.
+	LastReceipted uint64
 	// Lease is the time, by the leader's clock, until which no other leader can be elected.
 	Lease time.Duration
 	// Transferee is the server to which leadership is being transferred, or 0.

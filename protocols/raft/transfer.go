@@ -27,7 +27,7 @@ func (n *Node) startTransfer(successor protocols.NodeID) bool {
 	var best *Progress
 	for id := range n.otherNodes {
 		p := n.progressOf(id)
-		if (successor == 0 || successor == id) && n.configuration().hasVoter(p.Server) && n.isCaughtUp(p) && (best == nil || p.Match > best.Match) {
+		if (successor == 0 || successor == id) && n.configuration().hasVoter(p.Server) && n.isReady(p) && (best == nil || p.Match > best.Match) {
 			best = p
 		}
 	}

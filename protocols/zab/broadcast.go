@@ -32,14 +32,10 @@ func (n *Node) broadcast(
 	out.Note(protocols.Note{
 		Kind: protocols.Broadcast, Term: uint64(leading.Epoch), Slot: uint64(zxid), Value: transaction,
 	})
-	n.sendToFollowers(Propose{Epoch: leading.Epoch, Transaction: transaction}, out)
-}
-
-// sendToFollowers sends a message to all voters that have been sent the leader's history and NEWLEADER.
-func (n *Node) sendToFollowers(message protocols.Message, out *protocols.Effects) {
-	for p := range n.Leading.Learners {
-		if n.Leading.Learners[p].Stage >= NewLeaderSent && n.isVoter(p) {
-			out.Send(n.Nodes[p], message)
+	var proposal protocols.Message = Propose{Epoch: leading.Epoch, Transaction: transaction}
+	for p := range leading.Learners {
+		if leading.Learners[p].Stage >= NewLeaderSent && n.isVoter(p) {
+			n.sendTransaction(p, Entry{Zxid: zxid, Transaction: transaction}, proposal, out)
 		}
 	}
 }
@@ -73,20 +69,6 @@ func (n *Node) followerOnDurable(out *protocols.Effects) {
 	n.advanceFollowerSync(out)
 }
 
-// leaderOnDurable continues a leader's work after a disk write has completed. It counts the
-// leader's own ACK, or takes the next step toward establishing the epoch.
-func (n *Node) leaderOnDurable(out *protocols.Effects) {
-	if n.Phase == Broadcast {
-		own := &n.Leading.Learners[n.Position]
-		own.Acked = max(own.Acked, n.lastDurableZxid())
-		n.commit(out)
-		return
-	}
-	n.chooseEpoch(out)
-	n.proposeEpoch(out)
-	n.advanceLeaderSync(out)
-}
-
 // handleAtLeader records the ACK of the follower n.Nodes[position], and commits the transactions
 // that now have a quorum.
 func (m Ack) handleAtLeader(n *Node, position int, out *protocols.Effects) {
@@ -97,6 +79,7 @@ func (m Ack) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	}
 	if m.Zxid > l.Acked {
 		l.Acked = m.Zxid
+		n.recordArrival(l, m.Zxid)
 		n.commit(out)
 	}
 }
@@ -123,6 +106,67 @@ func (n *Node) commit(out *protocols.Effects) {
 	}
 	n.compactLog()
 	n.handOverIfDue(out)
+}
+
+// handleAtLearner handles the leader's COMMIT at a follower or observer, which delivers (applies)
+// the transactions up to m.Zxid.
+func (m Commit) handleAtLearner(n *Node, out *protocols.Effects) {
+	f := &n.Following
+	if n.Phase != Broadcast {
+		return // UPTODATE will repeat the committed zxid.
+	}
+	f.Committed = m.Zxid
+	n.deliver(f.Committed, out)
+	n.compactLog()
+}
+
+// deliver applies all transactions up to zxid, which must be committed, and answers the clients
+// that wait for them at this node.
+func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
+	protocols.Assert(zxid <= n.History.Last(), "only transactions in the log are delivered")
+	h := &n.History
+	if n.IsSealed() {
+		zxid = min(zxid, n.Seal.Zxid)
+	}
+	for h.Applied+1 < h.nextIndex() {
+		entry := &h.Entries[h.Applied+1-h.First]
+		if entry.Zxid > zxid {
+			return
+		}
+		h.Applied++
+		out.Note(protocols.Note{
+			Kind: protocols.Delivered, Term: uint64(entry.Zxid.Epoch()), Slot: uint64(entry.Zxid),
+			Value: entry.Transaction,
+		})
+		transaction := entry.Transaction.(Transaction)
+		h.Compaction.Add(transaction.Command)
+		h.DeliveredBytes += kv.SizeOf(transaction.Command)
+		if command, ok := transaction.Command.(protocols.Reconfigure); ok {
+			n.activateConfiguration(configurationOf(entry.Zxid, command), out)
+			n.writeMeta() // After a restart, the configuration must not count as pending.
+			n.updateLearnerRole(out)
+		}
+		result, fresh := n.Sessions.Apply(transaction.Client, transaction.Request, transaction.Command)
+		entry.ExtraBytes = h.Compaction.AddWork(n.Sessions.Machine)
+		h.ExtraBytes += entry.ExtraBytes
+		if w, hasWaited := n.Writes.Remove(n.Now, transaction.Client, transaction.Request); hasWaited {
+			w.Answer(result, fresh, &n.Sessions, out)
+		}
+	}
+}
+
+// leaderOnDurable continues a leader's work after a disk write has completed. It counts the
+// leader's own ACK, or takes the next step toward establishing the epoch.
+func (n *Node) leaderOnDurable(out *protocols.Effects) {
+	if n.Phase == Broadcast {
+		own := &n.Leading.Learners[n.Position]
+		own.Acked = max(own.Acked, n.lastDurableZxid())
+		n.commit(out)
+		return
+	}
+	n.chooseEpoch(out)
+	n.proposeEpoch(out)
+	n.advanceLeaderSync(out)
 }
 
 // lastCommittable returns the highest zxid that the required quorums have acknowledged.
@@ -174,9 +218,9 @@ func (n *Node) announceCommit(changesMembers bool, out *protocols.Effects) {
 			for _, entry := range n.History.entriesBetween(l.LastSent, leading.Committed) {
 				inform := Inform{Epoch: leading.Epoch, Transaction: entry.Transaction}
 				if changesMembers && entry.Zxid == leading.Committed {
-					out.Send(n.Nodes[p], InformAndActivate(inform))
+					n.sendTransaction(p, entry, InformAndActivate(inform), out)
 				} else {
-					out.Send(n.Nodes[p], inform)
+					n.sendTransaction(p, entry, inform, out)
 				}
 			}
 			l.LastSent = leading.Committed
@@ -201,49 +245,4 @@ func (m InformAndActivate) handleAtLearner(n *Node, out *protocols.Effects) {
 // membership change, which thereby takes effect.
 func (m CommitAndActivate) handleAtLearner(n *Node, out *protocols.Effects) {
 	Commit(m).handleAtLearner(n, out)
-}
-
-// handleAtLearner handles the leader's COMMIT at a follower or observer, which delivers (applies)
-// the transactions up to m.Zxid.
-func (m Commit) handleAtLearner(n *Node, out *protocols.Effects) {
-	f := &n.Following
-	if n.Phase != Broadcast {
-		return // UPTODATE will repeat the committed zxid.
-	}
-	f.Committed = m.Zxid
-	n.deliver(f.Committed, out)
-	n.compactLog()
-}
-
-// deliver applies all transactions up to zxid, which must be committed, and answers the clients
-// that wait for them at this node.
-func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
-	protocols.Assert(zxid <= n.History.Last(), "only transactions in the log are delivered")
-	h := &n.History
-	if n.IsSealed() {
-		zxid = min(zxid, n.Seal.Zxid)
-	}
-	for h.Applied+1 < h.nextIndex() {
-		entry := &h.Entries[h.Applied+1-h.First]
-		if entry.Zxid > zxid {
-			return
-		}
-		h.Applied++
-		out.Note(protocols.Note{
-			Kind: protocols.Delivered, Term: uint64(entry.Zxid.Epoch()), Slot: uint64(entry.Zxid),
-			Value: entry.Transaction,
-		})
-		transaction := entry.Transaction.(Transaction)
-		h.Compaction.Add(transaction.Command)
-		h.DeliveredBytes += kv.SizeOf(transaction.Command)
-		if command, ok := transaction.Command.(protocols.Reconfigure); ok {
-			n.activateConfiguration(configurationOf(entry.Zxid, command), out)
-			n.writeMeta() // After a restart, the configuration must not count as pending.
-			n.updateLearnerRole(out)
-		}
-		result, fresh := n.Sessions.Apply(transaction.Client, transaction.Request, transaction.Command)
-		entry.ExtraBytes = h.Compaction.AddWork(n.Sessions.Machine)
-		h.ExtraBytes += entry.ExtraBytes
-		n.answerWrite(&transaction, result, fresh, out)
-	}
 }

@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
+	"quorumlab/protocols/internal/pending"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // Discovery must find an epoch higher than any that a quorum took part in, and bind a
@@ -35,26 +38,13 @@ func (n *Node) sendFollowerInfo(out *protocols.Effects) {
 	out.Send(f.Leader, info)
 }
 
-// handle processes an observer's request to join the leader (OBSERVERINFO) exactly like that of a
-// follower (FOLLOWERINFO).
-func (m ObserverInfo) handle(n *Node, position int, out *protocols.Effects) {
-	FollowerInfo(m).handle(n, position, out)
-}
-
 // handle processes the request of n.Nodes[position] to follow this node. A leader admits the
 // sender. A node that may still become the leader keeps the request for later, and any other node
 // rejects it.
 func (m FollowerInfo) handle(n *Node, position int, out *protocols.Effects) {
 	switch n.Role {
 	case Looking:
-		if n.BackingOff { // Otherwise the sender would wait until the election ends.
-			out.Send(n.Nodes[position], Close{Attempt: m.Attempt})
-			return
-		}
 		n.EarlyFollowers[position] = m // The sender may have finished the election earlier.
-		if leader := n.Election.Vote.Leader; leader != 0 && leader != n.Self {
-			n.sendVote(position, out) // The sender has missed or ignored that this node withdrew.
-		}
 	case FollowingLeader, ObservingLeader:
 		if m.HandoverEpoch != 0 && m.HandoverEpoch == n.Following.Epoch {
 			n.EarlyFollowers[position] = m // The sender received HandOver before this node.
@@ -75,32 +65,6 @@ func (m FollowerInfo) handle(n *Node, position int, out *protocols.Effects) {
 		case n.Leading.AcceptedEpochDurable:
 			n.sendLeaderInfo(position, out)
 		}
-	}
-}
-
-// admitLearner records, at the leader, that the follower or observer n.Nodes[position] has
-// connected. m is the first message of its handshake. The leader discards its state for any earlier
-// connection of that node, because the node has evidently abandoned that connection.
-func (n *Node) admitLearner(position int, m FollowerInfo) {
-	leading := &n.Leading
-	l := &leading.Learners[position]
-	if n.Disks[position] != m.Disk {
-		// Promises made with another disk no longer count.
-		n.Disks[position] = m.Disk
-		*l = Learner{}
-	}
-	tick := leading.HalfTicks / 2
-	*l = Learner{
-		Stage: FollowerInfoReceived, Attempt: m.Attempt, JoinTick: tick,
-		Deadline:      tick + n.Options.InitLimit + n.Options.SyncLimit,
-		ReportedEpoch: l.ReportedEpoch, AckedEpoch: l.AckedEpoch, AckedNewLeader: l.AckedNewLeader,
-	}
-	// The learner has abandoned its reads. If it has restarted, it will use their numbers again.
-	leading.Reads = slices.DeleteFunc(leading.Reads, func(r UnconfirmedRead) bool { return r.From == position })
-	n.startProbe(m.StarvedBytes)
-	if leading.Epoch == 0 {
-		leading.MaxAcceptedEpoch = max(leading.MaxAcceptedEpoch, m.AcceptedEpoch)
-		l.ReportedEpoch = true
 	}
 }
 
@@ -139,6 +103,7 @@ func (n *Node) proposeEpoch(out *protocols.Effects) {
 		return
 	}
 	leading.AcceptedEpochDurable = true
+	leading.PhaseStartTick = leading.HalfTicks / 2
 	leading.Learners[n.Position].AckedEpoch = n.LastZxidBeforeDamage == 0 // A damaged leader does not count, although it was elected.
 	for p := range leading.Learners {
 		if leading.Learners[p].Stage == FollowerInfoReceived {
@@ -241,6 +206,7 @@ func (n *Node) finishDiscoveryIfQuorum(out *protocols.Effects) {
 	}
 	protocols.Assert(leading.AcceptedEpochDurable, "a leader's epoch is on its disk before discovery ends")
 	n.Phase = Synchronization
+	leading.Progress = grayfailure.Watchdog{}
 	leading.PhaseStartTick = leading.HalfTicks / 2
 	leading.HistoryWrite = n.Storage.LogWrite
 	for p := range leading.Learners {
@@ -249,4 +215,36 @@ func (n *Node) finishDiscoveryIfQuorum(out *protocols.Effects) {
 		}
 	}
 	n.advanceLeaderSync(out)
+}
+
+// handle processes an observer's request to join the leader (OBSERVERINFO) exactly like that of a
+// follower (FOLLOWERINFO).
+func (m ObserverInfo) handle(n *Node, position int, out *protocols.Effects) {
+	FollowerInfo(m).handle(n, position, out)
+}
+
+// admitLearner records, at the leader, that the follower or observer n.Nodes[position] has
+// connected. m is the first message of its handshake. The leader discards its state for any earlier
+// connection of that node, because the node has evidently abandoned that connection.
+func (n *Node) admitLearner(position int, m FollowerInfo) {
+	leading := &n.Leading
+	l := &leading.Learners[position]
+	if n.Disks[position] != m.Disk {
+		// Promises made with another disk no longer count.
+		n.Disks[position] = m.Disk
+		*l = Learner{}
+	}
+	tick := leading.HalfTicks / 2
+	*l = Learner{
+		Stage: FollowerInfoReceived, Attempt: m.Attempt, CatchUp: catchup.Begin(0, false),
+		Deadline:      tick + n.Options.InitLimit + n.Options.SyncLimit,
+		ReportedEpoch: l.ReportedEpoch, AckedEpoch: l.AckedEpoch, AckedNewLeader: l.AckedNewLeader,
+	}
+	// The learner has abandoned its reads. If it has restarted, it will use their numbers again.
+	leading.Reads = slices.DeleteFunc(leading.Reads, func(r pending.IndexRequest) bool { return r.From == n.Nodes[position] })
+	n.startProbe(m.StarvedBytes)
+	if leading.Epoch == 0 {
+		leading.MaxAcceptedEpoch = max(leading.MaxAcceptedEpoch, m.AcceptedEpoch)
+		l.ReportedEpoch = true
+	}
 }

@@ -24,15 +24,31 @@
 //   - Broadcast (broadcast.go): PROPOSAL → ACK, after the write to disk →
 //     COMMIT, with a quorum of ACKs and in order.
 //
-//   - Flow control (flow_control.go): a node has only as many of its clients' writes in flight as
-//     links and disks carry promptly. Others wait, and are refused as busy within syncLimit. No
+// These functions take the steps of the paper (Junqueira et al., section IV). Its names of the messages are in brackets.
+//
+//	step   message                sent by                    handled by
+//	f.1.1  FOLLOWERINFO [CEPOCH]  sendFollowerInfo           FollowerInfo.handle
+//	l.1.1  LEADERINFO [NEWEPOCH]  chooseEpoch, proposeEpoch  LeaderInfo.handle
+//	f.1.2  ACKEPOCH [ACK-E]       sendAckEpoch               AckEpoch.handleAtLeader
+//	l.1.2  select the history     isAheadOfLeader (the election has picked the best one)
+//	l.2.1  NEWLEADER              synchronize                NewLeader.handleAtLearner
+//	f.2.1  ACK [ACK-LD]           advanceFollowerSync        AckNewLeader.handleAtLeader
+//	l.2.2  UPTODATE [COMMIT-LD]   establishEpochIfQuorum     UpToDate.handleAtLearner
+//	l.3.1  PROPOSAL               broadcast                  Propose.handleAtLearner
+//	f.3.2  ACK                    followerOnDurable          Ack.handleAtLeader
+//	l.3.2  COMMIT                 commit                     Commit.handleAtLearner, deliver
+//
+// # What production adds
+//
+//   - Flow control (flow_control.go): a node has only as many of its clients' writes in the links as
+//     those carry promptly. Others wait, and are refused as busy within syncLimit. No
 //     message is split, so a link must carry the largest write within half of syncLimit.
 //
 //   - Observers, the nodes that are not members, do everything that followers do but do
 //     not count: they are synchronized, receive what is committed (INFORM), answer reads
 //     and forward writes (membership.go).
 //
-//   - Handover (role.go): when the counter of an epoch is used up, or the leader is no
+//   - Handover (handover.go): when the counter of an epoch is used up, or the leader is no
 //     longer a member, it commits what it has proposed and names the next leader, itself
 //     if possible. That node begins with discovery at once.
 //
@@ -86,7 +102,8 @@
 //   - Elections end in partial partitions too: a candidate that hears no quorum stays out of later
 //     rounds, and a node may join a leader whose followers it cannot reach (election.go). As in
 //     ZooKeeper, a node that cannot reach a working leader serves nobody.
-//   - A follower that is late with its ACKs is dropped only if a quorum has committed without it.
+//   - A follower is dropped when it is silent, or makes no progress with committed transactions; not when its disk is slow.
+//   - A long initLimit applies to synchronization, but not to discovery (discoveryLimit).
 //   - ACK and COMMIT are cumulative: one stands for all before it.
 //   - A follower logs every proposal of a DIFF, committed or not, before it acks
 //     NEWLEADER. Its log is then ahead of its currentEpoch for a while, which
@@ -110,8 +127,8 @@
 //     was committed when the read arrived (read.go). ZooKeeper's sync asks no quorum, so a
 //     read after it may be stale while a deposed leader still answers (ZOOKEEPER-1675).
 //   - The ring of committed proposals and the log on disk are one: what the node keeps in
-//     memory is what is on its disk. SNAP sends the latest saved snapshot and then
-//     continues as DIFF does, so it needs no snapshot of its own.
+//     memory is what is on its disk. SNAP sends a snapshot and then
+//     continues as DIFF does.
 //   - TRUNC may cut across the start of an epoch, for the reason given in
 //     synchronization.go. A log never ends with the mere start of an epoch
 //     (counter 0): NEWLEADER leaves no trace in it.

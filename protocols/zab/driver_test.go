@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -139,7 +140,7 @@ func sent[M any](p *nodeDriver) []M {
 func (p *nodeDriver) expectSent(want protocols.Message) {
 	p.t.Helper()
 	for _, effect := range p.out {
-		if e, ok := effect.(protocols.Send); ok && e.Message == want {
+		if e, ok := effect.(protocols.Send); ok && reflect.DeepEqual(e.Message, want) {
 			return
 		}
 	}

@@ -21,6 +21,121 @@ import (
 // never learns of its victory, and in ZooKeeper it wins the next round too. Here a node brings its
 // candidacy into a later round only if it hears from a quorum itself.
 
+// startElectionRound begins a new round of election and sends this node's vote. A node whose disk
+// is stuck in an fsync stays silent instead.
+func (n *Node) startElectionRound(out *protocols.Effects) {
+	e := &n.Election
+	if n.DiskHealth.Stalled {
+		*e = Election{Round: e.Round}
+		out.CancelTimer(protocols.Timer{Name: timerNotification})
+		out.CancelTimer(protocols.Timer{Name: timerFinalize})
+		return
+	}
+	n.enterElectionRound(e.Round+1, n.initialVote(), out)
+	n.tallyVotes(out)
+	n.requestRepair(out)
+}
+
+// initialVote returns the vote with which this node begins an election. Normally the node votes for
+// itself. A node that may not lead, for example because its log is damaged, instead casts a vote
+// that names no leader. Such a vote carries the minimum epoch and zxid that a candidate must have
+// for this node to support it.
+func (n *Node) initialVote() Vote {
+	vote := Vote{Zxid: n.LastZxidBeforeDamage, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
+	switch {
+	case n.isCandidate():
+		vote.Leader, vote.Zxid = n.Self, n.History.Last()
+	case vote.Zxid == 0: // The log is not damaged, so the vote demands nothing.
+		vote.PeerEpoch = 0
+	default: // An unfinished synchronization may have taken the log beyond its former end. Discovery counts that too.
+		vote.Zxid = max(vote.Zxid, n.History.Last())
+	}
+	return vote
+}
+
+// isBetterThan reports whether vote v beats vote w. Votes are ordered by epoch, then by zxid, then
+// by node ID (ZooKeeper's totalOrderPredicate).
+func (v Vote) isBetterThan(w Vote) bool {
+	return cmp.Or(cmp.Compare(v.PeerEpoch, w.PeerEpoch), cmp.Compare(v.Zxid, w.Zxid), cmp.Compare(v.Leader, w.Leader)) > 0
+}
+
+// onLookingVote handles the vote m from the peer n.Nodes[position] while both nodes are in leader
+// election (LOOKING). This node adopts the peer's vote if that is better than its own.
+//
+// A node takes part even if it believes that it is not a voter, because other nodes' logs may list
+// it as one. Such a node replies only when it changes its vote, so that two of them do not answer
+// each other forever.
+func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
+	e := &n.Election
+	if m.Vote.Round > e.Round && n.isCandidate() && !m.Vote.isBetterThan(n.initialVote()) {
+		e.Votes[position] = m
+		if !n.hasQuorum(func(p int) bool { return e.Votes[p].State != 0 }) {
+			return // The others ignore this node's vote for as long as its round is behind theirs.
+		}
+	}
+	switch {
+	case m.Vote.Round > e.Round || e.Vote.Leader == 0: // A node that supports no candidate adopts the sender's round.
+		e.Round = m.Vote.Round
+		clear(e.Votes)
+		vote := n.initialVote()
+		if m.Vote.isBetterThan(vote) {
+			vote = m.Vote
+		}
+		n.updateVote(vote, out)
+		n.sendVoteToNonMember(position, out)
+	case m.Vote.Round < e.Round:
+		if n.isEligible() {
+			n.sendVote(position, out)
+		}
+		return
+	case m.Vote.isBetterThan(e.Vote):
+		n.updateVote(m.Vote, out)
+		n.sendVoteToNonMember(position, out)
+	case e.Vote.isBetterThan(m.Vote) && n.isEligible():
+		// The sender has not received this node's vote, or the two votes crossed. In ZooKeeper a
+		// new connection repeats the last message; here this answer replaces a vote that was lost
+		// while the sender was unreachable.
+		n.sendVote(position, out)
+	}
+	e.Votes[position] = m
+	n.tallyVotes(out)
+}
+
+// tallyVotes checks whether this node's vote has won the election. If all members support the vote
+// and none knows of a newer membership, the election ends at once. If only a quorum supports it,
+// the node sets a short timer, and ends the election when that fires unless a better vote has
+// arrived. A member whose disk was lost or damaged does not set the timer.
+func (n *Node) tallyVotes(out *protocols.Effects) {
+	e := &n.Election
+	if !n.isMember(n.Position) || e.Vote.Leader == 0 || !n.voteHasQuorum() {
+		return
+	}
+	all := true
+	for p := range e.Votes {
+		all = all && (!n.isMember(p) || e.Votes[p].agreesWith(e.Votes[n.Position])) && e.Votes[p].LastSeenVersion <= n.lastSeenVersion()
+	}
+	switch {
+	case all:
+		n.finishElection(e.Vote, out)
+	case n.isEligible() && !e.Finalizing:
+		e.Finalizing = true
+		wait := n.Options.FinalizeWait
+		out.SetTimer(protocols.Timer{Name: timerFinalize}, wait, wait)
+	}
+}
+
+// finishElection ends the leader election; the argument is the winning vote. This node starts to
+// lead if it is vote.Leader, and otherwise follows vote.Leader.
+func (n *Node) finishElection(vote Vote, out *protocols.Effects) {
+	e := &n.Election
+	vote.Round = e.Round
+	*e = Election{Round: e.Round, Vote: vote}
+	out.CancelTimer(protocols.Timer{Name: timerNotification})
+	out.CancelTimer(protocols.Timer{Name: timerFinalize})
+	out.Note(protocols.Note{Kind: Elected, Term: uint64(vote.PeerEpoch), Slot: uint64(vote.Leader)})
+	n.follow(vote.Leader, out)
+}
+
 // Election is the state of fast leader election.
 type Election struct {
 	// Round is the number of the election (ZooKeeper's logical clock). It is lost in a crash.
@@ -50,12 +165,6 @@ type Election struct {
 // cluster without a leader for that long after a partition heals.
 const maxNotificationTicks = 8
 
-// isBetterThan reports whether vote v beats vote w. Votes are ordered by epoch, then by zxid, then
-// by node ID (ZooKeeper's totalOrderPredicate).
-func (v Vote) isBetterThan(w Vote) bool {
-	return cmp.Or(cmp.Compare(v.PeerEpoch, w.PeerEpoch), cmp.Compare(v.Zxid, w.Zxid), cmp.Compare(v.Leader, w.Leader)) > 0
-}
-
 // agreesWith reports whether m and other support the same leader. The two votes must be identical,
 // unless both senders have finished the election; then only the leader and its epoch are compared.
 func (m Notification) agreesWith(other Notification) bool {
@@ -68,21 +177,6 @@ func (m Notification) agreesWith(other Notification) bool {
 	return m.Vote.Leader == other.Vote.Leader && m.Vote.PeerEpoch == other.Vote.PeerEpoch
 }
 
-// startElectionRound begins a new round of election and sends this node's vote. A node whose disk
-// is stuck in an fsync stays silent instead.
-func (n *Node) startElectionRound(out *protocols.Effects) {
-	e := &n.Election
-	if n.DiskHealth.Stalled {
-		*e = Election{Round: e.Round}
-		out.CancelTimer(protocols.Timer{Name: timerNotification})
-		out.CancelTimer(protocols.Timer{Name: timerFinalize})
-		return
-	}
-	n.enterElectionRound(e.Round+1, n.initialVote(), out)
-	n.tallyVotes(out)
-	n.requestRepair(out)
-}
-
 // enterElectionRound makes this node take part in the given round of election, and send vote.
 func (n *Node) enterElectionRound(round uint64, vote Vote, out *protocols.Effects) {
 	e := &n.Election
@@ -92,23 +186,6 @@ func (n *Node) enterElectionRound(round uint64, vote Vote, out *protocols.Effect
 	e.NotificationTimeout = n.Options.Tick
 	n.updateVote(vote, out)
 	n.setNotificationTimer(out)
-}
-
-// initialVote returns the vote with which this node begins an election. Normally the node votes for
-// itself. A node that may not lead, for example because its log is damaged, instead casts a vote
-// that names no leader. Such a vote carries the minimum epoch and zxid that a candidate must have
-// for this node to support it.
-func (n *Node) initialVote() Vote {
-	vote := Vote{Zxid: n.LastZxidBeforeDamage, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
-	switch {
-	case n.isCandidate():
-		vote.Leader, vote.Zxid = n.Self, n.History.Last()
-	case vote.Zxid == 0: // The log is not damaged, so the vote demands nothing.
-		vote.PeerEpoch = 0
-	default: // An unfinished synchronization may have taken the log beyond its former end. Discovery counts that too.
-		vote.Zxid = max(vote.Zxid, n.History.Last())
-	}
-	return vote
 }
 
 // canSupport reports whether this node may adopt the given vote in a leader election in which the
@@ -215,13 +292,12 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	// As far as this node knows, the leader may not be a voter: it may belong to a pending
 	// configuration that others have in their logs.
 	_, namesLeader := n.positionOf(m.Vote.Leader)
-	if n.isEligible() && !namesLeader {
-		if n.Election.Vote.Leader == n.Nodes[position] { // The sender could lead when it got this node's vote, but no longer can.
-			n.startElectionRound(out)
-			return
-		}
-		n.requestLogTail(position, m.Vote, out)
+	if n.isEligible() && !namesLeader && n.Election.Vote.Leader == n.Nodes[position] {
+		n.startElectionRound(out) // The sender could lead when it got this node's vote, but no longer can.
+		return
 	}
+	bothVote := n.isEligible() && n.isVoter(position)
+	mayAdoptVote := namesLeader && (!n.isEligible() || n.isMember(position))
 	switch {
 	case m.State != Looking:
 		if namesLeader {
@@ -229,7 +305,7 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 		}
 	case m.Configuration.Version < known || n.isEligible() && !namesLeader:
 		n.sendVote(position, out)
-	case n.isEligible() && n.isVoter(position) || namesLeader && (!n.isEligible() || n.isMember(position)):
+	case bothVote || mayAdoptVote:
 		n.onLookingVote(position, m, out)
 	case namesLeader && m.Vote == n.Election.Vote && m.LastSeenVersion > n.lastSeenVersion():
 		// The sender may vote in a pending configuration that this node lacks. It then needs this vote for its quorum.
@@ -260,77 +336,12 @@ func (n *Node) resumeElection(position int, m Notification, out *protocols.Effec
 	n.tallyVotes(out)
 }
 
-// onLookingVote handles the vote m from the peer n.Nodes[position] while both nodes are in leader
-// election (LOOKING). This node adopts the peer's vote if that is better than its own.
-//
-// A node takes part even if it believes that it is not a voter, because other nodes' logs may list
-// it as one. Such a node replies only when it changes its vote, so that two of them do not answer
-// each other forever.
-func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
-	e := &n.Election
-	if m.Vote.Round > e.Round && n.isCandidate() && !m.Vote.isBetterThan(n.initialVote()) {
-		e.Votes[position] = m
-		if !n.hasQuorum(func(p int) bool { return e.Votes[p].State != 0 }) {
-			return // The others ignore this node's vote for as long as its round is behind theirs.
-		}
-	}
-	switch {
-	case m.Vote.Round > e.Round || e.Vote.Leader == 0: // A node that supports no candidate adopts the sender's round.
-		e.Round = m.Vote.Round
-		clear(e.Votes)
-		vote := n.initialVote()
-		if m.Vote.isBetterThan(vote) {
-			vote = m.Vote
-		}
-		n.updateVote(vote, out)
-		n.sendVoteToNonMember(position, out)
-	case m.Vote.Round < e.Round:
-		if n.isEligible() {
-			n.sendVote(position, out)
-		}
-		return
-	case m.Vote.isBetterThan(e.Vote):
-		n.updateVote(m.Vote, out)
-		n.sendVoteToNonMember(position, out)
-	case e.Vote.isBetterThan(m.Vote) && n.isEligible():
-		// The sender has not received this node's vote, or the two votes crossed. In ZooKeeper a
-		// new connection repeats the last message; here this answer replaces a vote that was lost
-		// while the sender was unreachable.
-		n.sendVote(position, out)
-	}
-	e.Votes[position] = m
-	n.tallyVotes(out)
-}
-
 // sendVoteToNonMember answers an election message from n.Nodes[position] with this node's vote, but
 // only if the sender is not a voting member. Members and the candidate need no answer, because
 // they are sent every change of the vote.
 func (n *Node) sendVoteToNonMember(position int, out *protocols.Effects) {
 	if !n.isMember(position) && n.Nodes[position] != n.Election.Vote.Leader {
 		n.sendVote(position, out)
-	}
-}
-
-// tallyVotes checks whether this node's vote has won the election. If all members support the vote
-// and none knows of a newer membership, the election ends at once. If only a quorum supports it,
-// the node sets a short timer, and ends the election when that fires unless a better vote has
-// arrived. A member whose disk was lost or damaged does not set the timer.
-func (n *Node) tallyVotes(out *protocols.Effects) {
-	e := &n.Election
-	if !n.isMember(n.Position) || e.Vote.Leader == 0 || !n.voteHasQuorum() {
-		return
-	}
-	all := true
-	for p := range e.Votes {
-		all = all && (!n.isMember(p) || e.Votes[p].agreesWith(e.Votes[n.Position])) && e.Votes[p].LastSeenVersion <= n.lastSeenVersion()
-	}
-	switch {
-	case all:
-		n.finishElection(e.Vote, out)
-	case n.isEligible() && !e.Finalizing:
-		e.Finalizing = true
-		wait := n.Options.FinalizeWait
-		out.SetTimer(protocols.Timer{Name: timerFinalize}, wait, wait)
 	}
 }
 
@@ -386,16 +397,4 @@ func votesLike(votes []Notification, m Notification) func(position int) bool {
 // voteHasQuorum reports whether a quorum supports this node's vote.
 func (n *Node) voteHasQuorum() bool {
 	return n.hasQuorum(votesLike(n.Election.Votes, n.Election.Votes[n.Position]))
-}
-
-// finishElection ends the leader election; the argument is the winning vote. This node starts to
-// lead if it is vote.Leader, and otherwise follows vote.Leader.
-func (n *Node) finishElection(vote Vote, out *protocols.Effects) {
-	e := &n.Election
-	vote.Round = e.Round
-	*e = Election{Round: e.Round, Vote: vote}
-	out.CancelTimer(protocols.Timer{Name: timerNotification})
-	out.CancelTimer(protocols.Timer{Name: timerFinalize})
-	out.Note(protocols.Note{Kind: Elected, Term: uint64(vote.PeerEpoch), Slot: uint64(vote.Leader)})
-	n.follow(vote.Leader, out)
 }

@@ -1,69 +1,88 @@
 package zab
 
 import (
-	"time"
-
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/flow"
-	"quorumlab/protocols/internal/queue"
-	"quorumlab/protocols/kv"
+	"quorumlab/protocols/internal/catchup"
+	"quorumlab/protocols/internal/pending"
 )
 
-// Overload must lead to waiting or to a prompt refusal, and not to long queues in the links, in which
-// ACKs and pings would wait too. So each node limits the writes that it has proposed or forwarded, and
-// not yet delivered. That one window covers the whole path of a write: the link to the leader, the links
-// to a quorum, and the disks. Further writes wait in order at the node that has their client, which can
-// still refuse them. ZooKeeper has a fixed globalOutstandingLimit at each server for this purpose.
+// Overload must lead to waiting or to a prompt refusal, and not to long queues in the links, in which ACKs and pings
+// would wait too. The leader sends each proposal to all learners at once, so the only limit is on the writes that each
+// node submits (package pending). ZooKeeper has a fixed globalOutstandingLimit for this purpose.
+//
+// The queue therefore grows in the link to a learner that is slower than the quorum. The leader measures it, and drops
+// a learner that falls ever further behind (package catchup).
 
-// isThrottled reports whether w must wait for room in the window. An operator's change of members need
-// not. Nor need a write without a client: it comes from the program around the node, such as a ZooKeeper
-// server, which limits its own batches in flight.
-func (w Write) isThrottled() bool {
-	_, isChange := w.Command.(protocols.Reconfigure)
-	return w.Client != 0 && !isChange
+// sendTransaction sends a message that carries the transaction of e to the learner n.Nodes[position].
+func (n *Node) sendTransaction(position int, e Entry, message protocols.Message, out *protocols.Effects) {
+	n.Leading.Learners[position].Window.Add(n.Now, uint64(e.Zxid), catchup.SizeOf(e.Transaction))
+	out.Send(n.Nodes[position], message)
 }
 
-// canSubmit reports whether there is an epoch to which this node can send writes.
-func (n *Node) canSubmit() bool {
-	return n.isServing() && (n.isLearner() || !n.isHandingOver())
+// recordArrival records that the learner l has received the log up to zxid.
+func (n *Node) recordArrival(l *Learner, zxid Zxid) {
+	l.Window.AckThrough(n.Now, uint64(zxid), n.Options.syncTimeout())
+	l.CatchUp.OnIndex(uint64(zxid))
 }
 
-// submitBacklog runs after every event. It submits the waiting writes for which the window has room, and
-// refuses those that have waited too long.
-func (n *Node) submitBacklog(now time.Duration, out *protocols.Effects) {
-	// A write may wait for two fsyncs, and a smaller window would not shorten that.
-	roundTripMax := n.Options.syncTimeout() + 2*n.Storage.FsyncTime
-	for len(n.Window.InFlight) > len(n.Writes) { // Writes finish in order, so they need no IDs.
-		n.Window.Ack(now, 0, roundTripMax)
+// isCaughtUp reports whether n.Nodes[position] could vote or lead without delaying commits.
+func (n *Node) isCaughtUp(position int) bool {
+	l := &n.Leading.Learners[position]
+	return l.Stage == Serving && l.Window.BytesThrough(uint64(n.Leading.Committed)) <= catchup.Tolerance(&l.Window)
+}
+
+// minPartsPerTick is the lowest rate at which a learner is assumed to write a snapshot to its disk. With parts of
+// 64 KiB and ticks of 100 ms, that is 10 MB per second.
+const minPartsPerTick = 16
+
+// syncPatience returns the number of ticks for which the synchronization of l may make no progress.
+func (n *Node) syncPatience(l *Learner) uint64 {
+	return n.Options.InitLimit + n.Options.SyncLimit + uint64(l.CatchUp.Parts)/minPartsPerTick
+}
+
+// trackCatchUp runs at each tick, and reports whether the leader keeps the learner l. Uncommitted transactions do not
+// count, because under load all followers are late with those.
+func (n *Node) trackCatchUp(l *Learner) bool {
+	h := &n.History
+	lag := catchup.Lag{Bytes: l.Window.BytesThrough(uint64(n.Leading.Committed)), Tolerance: catchup.Tolerance(&l.Window), StateBytes: h.Compaction.SnapshotSize}
+	if l.Stage == Serving {
+		l.CatchUp.Tick(lag, catchup.PatienceTimeouts*n.Options.SyncLimit)
+		return l.CatchUp.IsHeld
 	}
-	for len(n.Backlog) > 0 && n.canSubmit() {
-		w := n.Backlog[0]
-		switch {
-		case !n.Window.IsFull() || !w.isThrottled():
-			n.admitWrite(now, w, out)
-		case n.Overload.MustRefuse(now, now-w.QueuedAt, n.Options.syncTimeout()):
-			out.Refuse(w.Client, w.Request, protocols.Busy)
-		default:
-			n.Overload.Update(now, true, n.Options.syncTimeout())
-			return
+	if l.Stage == SendingSnapshot {
+		lag.Bytes = h.DeliveredBytes + h.ExtraBytes + len(h.Entries)*entryOverheadBytes
+	}
+	lag.Bytes = max(lag.Bytes, 1) // It has not caught up before it has acknowledged NEWLEADER.
+	l.CatchUp.Tick(lag, n.syncPatience(l))
+	return l.CatchUp.IsHeld
+}
+
+// issueReceipt returns the receipt for the next pings, and handles it for the leader's own clients.
+func (n *Node) issueReceipt() pending.Receipt {
+	leading := &n.Leading
+	after := max(leading.LastReceipted, leading.Committed)
+	last := after
+	for i := range leading.Learners {
+		zxid := n.lastReceived(i)
+		if zxid > last && n.hasQuorum(func(p int) bool { return n.lastReceived(p) >= zxid }) {
+			last = zxid
 		}
-		n.Backlog = queue.DropFirst(n.Backlog)
 	}
-	if !n.Window.IsFull() {
-		n.Overload = flow.Overload{}
+	receipt := n.Writes.NewReceipt(n.History.transactionsBetween(after, last))
+	if receipt != nil {
+		leading.LastReceipted = last
+		n.Writes.OnReceipt(n.Now, receipt)
 	}
+	return receipt
 }
 
-// admitWrite submits w, and keeps it in the window until it is delivered.
-func (n *Node) admitWrite(now time.Duration, w Write, out *protocols.Effects) {
-	if refusal := n.submitWrite(w, out); refusal != "" {
-		n.refuseWrite(w, refusal, out)
-		return
+// lastReceived returns the zxid up to which n.Nodes[position] has the log of the established leader, on disk or not.
+func (n *Node) lastReceived(position int) Zxid {
+	if position == n.Position && n.Phase == Broadcast {
+		return n.History.Last()
 	}
-	bytes := 0
-	if w.isThrottled() {
-		bytes = flow.WriteCost(w.Client, flow.EntryOverhead+kv.SizeOf(w.Command), len(n.Nodes))
+	if l := &n.Leading.Learners[position]; l.Stage == Serving && n.Phase == Broadcast {
+		return Zxid(l.CatchUp.Index)
 	}
-	n.Writes = append(n.Writes, w)
-	n.Window.Add(now, 0, bytes)
+	return 0
 }

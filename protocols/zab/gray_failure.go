@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/grayfailure"
 )
 
@@ -19,26 +18,18 @@ import (
 //     others.
 //   - A leader also backs off if it commits nothing although it never lacks followers, because they
 //     disconnect and reconnect in turn.
-//   - If a learner reports lost writes or aborts a long synchronization, the fault may be the
-//     learner's or the leader's. The leader pads its pings, and backs off if no quorum answers.
+//   - If a learner reports lost writes, the fault may be the learner's or the leader's. The leader
+//     pads its pings, and backs off if no quorum answers.
 
 // syncTimeout returns how long a leader or follower waits without hearing from the other side
 // before it gives up. It is the option SyncLimit, converted from ticks to a duration.
 func (o *Options) syncTimeout() time.Duration { return time.Duration(o.SyncLimit) * o.Tick }
 
-// commitTimeout returns how long an established leader with uncommitted proposals may go without a
-// commit before it steps down. The timeout allows for a slow follower whose acknowledgement is
-// needed for a quorum: that follower may first have to synchronize with the leader, or finish an
-// earlier fsync.
-func (o *Options) commitTimeout() time.Duration {
-	return max(time.Duration(o.InitLimit)*o.Tick, grayfailure.StallTimeout(o.syncTimeout())+o.syncTimeout())
-}
-
 // awaitsSync reports whether this leader is waiting for a voting follower to finish installing
 // a snapshot or history: the follower has acknowledged some parts of it, but not yet NEWLEADER.
 func (n *Node) awaitsSync() bool {
 	for p, l := range n.Leading.Learners {
-		if l.SyncProgressed && n.isVoter(p) {
+		if l.IsSyncing && n.isVoter(p) {
 			return true
 		}
 	}
@@ -57,7 +48,7 @@ func (n *Node) stepDownAndBackOff(reason string, out *protocols.Effects) {
 func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	if leading := &n.Leading; n.Role == LeadingFollowers {
 		waiting := n.Phase != Broadcast || leading.Committed < n.History.Last()
-		if leading.Progress.Check(now, waiting, n.Options.commitTimeout()) && n.Phase == Broadcast && !n.awaitsSync() {
+		if leading.Progress.Check(now, waiting, grayfailure.CommitTimeout(n.Options.syncTimeout())) && n.Phase != Discovery && !n.awaitsSync() {
 			n.stepDownAndBackOff(grayfailure.CannotCommit, out)
 		}
 	}
@@ -69,19 +60,7 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 		n.DiskHealth.Fsync.Check(now, n.Storage.Writing, timeout)
 	} else if n.DiskHealth.Check(now, n.Storage.Writing, timeout, out) {
 		n.rejectEarlyFollowers(out)
-		n.startLooking("an fsync has not returned within syncLimit", out)
-	}
-}
-
-// receiveWhileStalled handles a message while an fsync on this node's disk hangs. A request to
-// follow this node is rejected, so that its sender need not wait for a timeout. All other messages
-// are ignored.
-func (n *Node) receiveWhileStalled(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
-	switch m := message.(type) {
-	case FollowerInfo:
-		out.Send(from, Close{Attempt: m.Attempt})
-	case ObserverInfo:
-		out.Send(from, Close{Attempt: m.Attempt})
+		n.startLooking("an fsync has not returned in time", out)
 	}
 }
 
@@ -135,25 +114,10 @@ func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 		return false
 	}
 	// A leader that cannot commit would have stepped down by now.
-	if tick > leading.PhaseStartTick+2*n.Options.InitLimit+2*n.Options.SyncLimit {
+	if tick > leading.PhaseStartTick+uint64(grayfailure.CommitTimeout(n.Options.syncTimeout())/n.Options.Tick) {
 		n.Candidacy.OnLeaderWorks()
 	}
 	return true
-}
-
-// ForwardedWrites returns this node's detector of lost writes. It notices when client writes that
-// the node forwards to the leader keep going unanswered.
-func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
-
-// watchForwardedWrites helps a follower or observer notice that writes it forwards to the leader
-// are getting lost. At every tick it records the size of the largest forwarded write that is still
-// unanswered.
-func (n *Node) watchForwardedWrites() {
-	largest := 0
-	for i := range n.Writes {
-		largest = max(largest, kv.SizeOf(n.Writes[i].Command))
-	}
-	n.Starvation.OnTick(n.Following.Leader, largest)
 }
 
 // starvedBytes detects a link to the leader that loses large messages. It returns the size from
@@ -161,7 +125,7 @@ func (n *Node) watchForwardedWrites() {
 // counts as lost after SyncLimit/2 ticks without an answer, so that the loss is noticed before the
 // connection itself times out.
 func (n *Node) starvedBytes() int {
-	return n.Starvation.Report(n.Following.Leader, n.Options.SyncLimit/2)
+	return n.Writes.Starvation.Report(n.Following.Leader, n.Options.SyncLimit/2)
 }
 
 // Probe is a leader's test of whether a quorum can exchange large messages with it.
@@ -184,15 +148,6 @@ func (n *Node) startProbe(bytes int) {
 	}
 }
 
-// probeIfSyncAborted is called when the leader's connection to the follower or observer l has
-// ended. If l had been synchronizing for more than SyncLimit/2 ticks, the network may be losing
-// large messages. The leader then starts to test for that with oversized pings.
-func (n *Node) probeIfSyncAborted(l *Learner) {
-	if (l.Stage == SendingSnapshot || l.Stage == NewLeaderSent) && n.Phase == Broadcast && n.Leading.HalfTicks/2 > l.JoinTick+n.Options.SyncLimit/2 {
-		n.startProbe(grayfailure.MaxPadding)
-	}
-}
-
 // pingPadding returns the filler bytes that the leader adds to its current round of pings, to test
 // whether large messages still reach its followers. The result is empty unless such a test is
 // running. The first padded round sets the deadline of that test.
@@ -203,7 +158,7 @@ func (n *Node) pingPadding() grayfailure.Padding {
 		return ""
 	case leading.Probe.Round == 0:
 		leading.Probe.Round = leading.Round
-		leading.Probe.Deadline = leading.HalfTicks/2 + n.Options.InitLimit + n.Options.SyncLimit // The ping may wait behind writes.
+		leading.Probe.Deadline = leading.HalfTicks/2 + 3*n.Options.SyncLimit // The ping may wait behind writes.
 	}
 	return leading.Probe.Padding
 }

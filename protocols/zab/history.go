@@ -1,8 +1,8 @@
 package zab
 
 import (
+	"iter"
 	"sort"
-	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/compaction"
@@ -111,8 +111,6 @@ type Storage struct {
 	DurableIndex uint64
 	// FirstIndex is the index at which the log on disk begins.
 	FirstIndex uint64
-	// FsyncTime is how long the latest batch of writes took, in whole ticks so that a fast disk leaves it 0.
-	FsyncTime time.Duration
 }
 
 // Last returns the zxid at the log's end.
@@ -163,6 +161,17 @@ func (h *History) countUpTo(z Zxid) int {
 // entriesBetween returns the entries with after < zxid <= to.
 func (h *History) entriesBetween(after, to Zxid) []Entry {
 	return h.Entries[h.countUpTo(after):h.countUpTo(to)]
+}
+
+// transactionsBetween yields the transactions of entriesBetween.
+func (h *History) transactionsBetween(after, to Zxid) iter.Seq[protocols.Record] {
+	return func(yield func(protocols.Record) bool) {
+		for _, e := range h.entriesBetween(after, to) {
+			if !yield(e.Transaction) {
+				return
+			}
+		}
+	}
 }
 
 // appendLog adds transaction to the log in memory and queues its write to disk. record must be the
@@ -219,7 +228,6 @@ func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 		return
 	}
 	n.Storage.DurableIndex = n.Storage.SubmittedIndex
-	n.Storage.FsyncTime = n.DiskHealth.Fsync.Waited.Round(n.Options.Tick)
 	if n.DiskHealth.OnPersisted(out) {
 		n.startElectionRound(out)
 	}
@@ -259,7 +267,7 @@ type Snapshot struct {
 
 // compactLog discards old transactions from memory, and saves a snapshot if enough transactions
 // were delivered since the previous snapshot. A leader that is sending a snapshot to a follower
-// keeps the transactions after that snapshot, though not indefinitely.
+// keeps the transactions after that snapshot.
 func (n *Node) compactLog() {
 	h := &n.History
 	every := n.Options.SnapCount
@@ -269,11 +277,7 @@ func (n *Node) compactLog() {
 	// Nodes snapshot at different times, so that not all disks are busy at once (ZooKeeper
 	// randomizes).
 	every -= every / 2 * uint64(n.Position) / uint64(len(n.Nodes))
-	lastUnneeded, isHeld := n.lastIndexBeforeTransfers(every)
-	n.trimHistory(lastUnneeded)
-	if isHeld && lastUnneeded < h.SnapshotIndex+every {
-		return
-	}
+	n.trimHistory(n.lastIndexBeforeTransfers())
 	if !h.Compaction.DueOnDisk(h.Applied-h.SnapshotIndex >= every) {
 		return
 	}
@@ -285,26 +289,16 @@ func (n *Node) compactLog() {
 	n.Storage.FirstIndex = h.First
 }
 
-// lastIndexBeforeTransfers returns the last index of the log that no receiver of a snapshot needs, and whether
-// a transfer holds the entries after it. every is the number of transactions between two saved snapshots.
-func (n *Node) lastIndexBeforeTransfers(every uint64) (index uint64, isHeld bool) {
+// lastIndexBeforeTransfers returns the last index of the log that no receiver of a snapshot needs.
+func (n *Node) lastIndexBeforeTransfers() uint64 {
 	h := &n.History
-	index = h.Applied
+	index := h.Applied
 	for i := range n.Leading.Learners {
-		l := &n.Leading.Learners[i]
-		if l.Stage != SendingSnapshot || l.SnapshotZxid < h.Base {
-			continue
-		}
-		sent := h.First + uint64(h.countUpTo(l.SnapshotZxid)) - 1
-		if h.Applied-sent < max(snapshotDelayFactor*every, minSnapshotDelay) {
-			index = min(index, sent)
-			isHeld = true
+		if l := &n.Leading.Learners[i]; l.Stage == SendingSnapshot {
+			index = min(index, h.First+uint64(h.countUpTo(Zxid(l.CatchUp.Index)))-1)
 		}
 	}
-	if isHeld && (h.Compaction.Full(snapshotDelayFactor) || h.DeliveredBytes >= max(transferLogBytes, h.Compaction.Limit)) {
-		return h.Applied, false
-	}
-	return index, isHeld
+	return index
 }
 
 // takeSnapshot returns a snapshot of the state after all delivered transactions.
@@ -346,20 +340,6 @@ func (n *Node) trimHistory(upTo uint64) {
 
 // entryOverheadBytes estimates the memory that a log entry takes in addition to its command.
 const entryOverheadBytes = 256
-
-// These constants make a leader keep more of its log while it sends a snapshot to a follower.
-const (
-	// snapshotDelayFactor multiplies the interval between log compactions while a leader is sending
-	// a snapshot to a follower. The follower will need all of the log after that snapshot.
-	snapshotDelayFactor = 8
-	// transferLogBytes is the most memory that the log takes for that purpose, unless the state takes more.
-	// A longer log would cost more to send than a new snapshot, and a small server has no room for it.
-	transferLogBytes = 64 << 20
-	// minSnapshotDelay is the minimum number of transactions that a leader keeps after a snapshot
-	// that it is sending to a follower. Otherwise a busy leader could discard the transactions
-	// that the follower needs next, and the follower would never catch up.
-	minSnapshotDelay = 1000
-)
 
 // installSnapshot replaces the node's state and entire log with a leader's snapshot. The snapshot
 // is written before the log is truncated, so a crash in between loses nothing.

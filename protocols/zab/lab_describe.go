@@ -174,8 +174,8 @@ func (n *Node) ReportStatus() display.Status {
 	s.AddWait(leads && n.isServing() && n.History.Committed() < n.History.Last(), display.AwaitsAcknowledgments,
 		learnersWith(func(_ int, l *Learner) bool { return l.Acked <= n.History.Committed() })...)
 	s.AddWait(n.Leading.Successor != 0, display.AwaitsSuccessor, n.Leading.Successor)
-	s.AddWait(len(n.Reads) > 0, display.AwaitsReadIndex, n.Following.Leader)
-	s.AddWait(len(n.Writes)+len(n.Backlog) > 0, display.AwaitsCommit)
+	s.AddWait(len(n.Reads.List) > 0, display.AwaitsReadIndex, n.Following.Leader)
+	s.AddWait(n.Writes.Len() > 0, display.AwaitsCommit)
 	return s
 }
 

@@ -284,6 +284,7 @@ func serveBeforeApplying(n *Node, s mutant.Step) {
 	if n.Phase == Broadcast && n.Following.Leader == received.From {
 		n.Following.Committed = max(n.Following.Committed, committed)
 	}
+	answerAsIfApplied(n, s.Out)
 }
 
 // skipEarlyCommits is a planted bug in a follower that is still synchronizing with its leader. If a
@@ -314,6 +315,14 @@ func skipEarlyCommits(n *Node, s mutant.Step) {
 	s.Run()
 	if counted != 0 && n.Phase == Broadcast && f.Attempt == *attempt {
 		f.Committed = counted
+	}
+	answerAsIfApplied(n, s.Out)
+}
+
+// answerAsIfApplied makes a follower answer its reads as if it had applied all that it knows to be committed.
+func answerAsIfApplied(n *Node, out *protocols.Effects) {
+	if n.Phase == Broadcast && !n.IsSealed() {
+		n.Reads.Answer(uint64(n.Following.Committed), &n.Sessions, out)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/support/steprule"
 )
 
@@ -178,7 +179,7 @@ func checkNewConnection(s *steprule.Step, n *Node) {
 	requireReset("Learner.Acked", l.Acked == 0)
 	requireReset("Learner.LastSent", l.LastSent == 0)
 	requireReset("Learner.Chunks", len(l.Chunks) == 0)
-	requireReset("Leading.Reads", !slices.ContainsFunc(n.Leading.Reads, func(r UnconfirmedRead) bool { return r.From == p }))
+	requireReset("Leading.Reads", !slices.ContainsFunc(n.Leading.Reads, func(r pending.IndexRequest) bool { return r.From == n.Nodes[p] }))
 }
 
 // VotingIdentity implements steprule.Voter.
@@ -189,9 +190,9 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Position", "Options",
 	// These are volatile.
-	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Window", "Backlog", "Overload", "Reads", "ReadCount", "TouchedClients",
+	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Reads", "TouchedClients",
 	// These describe the health of one process.
-	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff", "Starvation",
+	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
 	"AcceptedEpoch", "LastZxidBeforeDamage", "Seal", "Incarnation", "History", "SavedSnapshot", "Sessions", "ActiveConfig", "PendingConfig",
 }

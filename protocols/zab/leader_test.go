@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 )
 
 func TestLeaderWaitsForEachWrite(t *testing.T) {
@@ -139,7 +140,7 @@ func TestLateLearner(t *testing.T) {
 			p.receive(2, FollowerInfo{Attempt: 8})
 			answer(p)
 			for half := 0; p.node.Leading.Learners[1].Stage != 0; half++ {
-				if half > 40 || p.node.Role != LeadingFollowers {
+				if half > 2*(catchup.PatienceTimeouts*5+2) || p.node.Role != LeadingFollowers {
 					t.Fatalf("after %d half ticks the leader is %v and the learner still there", half, p.node.Role)
 				}
 				p.receive(1, Pong{Epoch: 1, Round: p.node.Leading.Round})
@@ -157,7 +158,7 @@ func TestGroupCommit(t *testing.T) {
 	p.lead(1)
 	persists := 0
 	for i := range 10 {
-		p.step(protocols.Requested{Client: 1, Request: uint64(i + 1), Command: increment{}})
+		p.step(protocols.Requested{Client: protocols.ClientID(i + 1), Request: 1, Command: increment{}})
 		for _, effect := range p.out {
 			if _, ok := effect.(protocols.Persist); ok {
 				persists++

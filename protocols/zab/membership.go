@@ -304,7 +304,7 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 
 // reconfigure makes the leader propose the membership change in command on behalf of the client
 // request w. It returns "" if the change is then pending, and otherwise the reason for refusal.
-func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
+func (n *Node) reconfigure(w protocols.Requested, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
 	leading := &n.Leading
 	switch {
 	case n.isPendingRequest(w):
@@ -327,7 +327,7 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 	next := n.newQuorumVerifier(configurationOf(0, command))
 	next.Quorum = len(command.Members)/2 + 1 // As in ZooKeeper, most of the new members must be present.
 	acknowledges := func(p int) bool {
-		return p == n.Position || leading.Learners[p].Stage == Serving && (next.isVoter(n.Disks, p) || n.isVoter(p))
+		return p == n.Position || n.isCaughtUp(p) && (next.isVoter(n.Disks, p) || n.isVoter(p))
 	}
 	if !next.containsQuorum(n.Disks, acknowledges) || !n.ActiveConfig.containsQuorum(n.Disks, acknowledges) {
 		return protocols.NoQuorum
@@ -382,7 +382,7 @@ func (n *Node) memberAddresses(command protocols.Reconfigure) []string {
 func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 	leading := &n.Leading
 	for _, entry := range n.History.entriesBetween(leading.Learners[position].LastSent, n.History.Last()) {
-		out.Send(n.Nodes[position], Propose{Epoch: leading.Epoch, Transaction: entry.Transaction})
+		n.sendTransaction(position, entry, Propose{Epoch: leading.Epoch, Transaction: entry.Transaction}, out)
 	}
 }
 
@@ -394,7 +394,7 @@ func (n *Node) votingDisks(command protocols.Reconfigure) []uint64 {
 	disks := make([]uint64, len(command.Members))
 	for i, id := range command.Members {
 		p := n.addNode(id)
-		isAway := p != n.Position && n.Leading.Learners[p].Stage != Serving
+		isAway := p != n.Position && !n.isCaughtUp(p)
 		switch {
 		case isAway && n.ActiveConfig.Voters[p] != noDisk:
 			disks[i] = uint64(n.ActiveConfig.Voters[p])
@@ -422,9 +422,10 @@ func (n *Node) readmitReplacedDisks(out *protocols.Effects) {
 	if n.Phase != Broadcast || n.isHandingOver() {
 		return
 	}
-	for p, l := range n.Leading.Learners {
-		if l.Stage == Serving && n.ActiveConfig.Voters[p] != noDisk && !n.ActiveConfig.isVoter(n.Disks, p) && n.Disks[p] != damagedDisk {
-			n.reconfigure(Write{}, protocols.Reconfigure{Members: n.ActiveConfig.Configuration.Members}, out)
+	for p := range n.Leading.Learners {
+		hasNewDisk := n.ActiveConfig.Voters[p] != noDisk && !n.ActiveConfig.isVoter(n.Disks, p) && n.Disks[p] != damagedDisk
+		if hasNewDisk && n.isCaughtUp(p) {
+			n.reconfigure(protocols.Requested{}, protocols.Reconfigure{Members: n.ActiveConfig.Configuration.Members}, out)
 			return
 		}
 	}
@@ -432,7 +433,7 @@ func (n *Node) readmitReplacedDisks(out *protocols.Effects) {
 
 // isPendingRequest reports whether the client request w is the membership change that has been
 // proposed but not yet committed.
-func (n *Node) isPendingRequest(w Write) bool {
+func (n *Node) isPendingRequest(w protocols.Requested) bool {
 	if n.PendingConfig.Quorum == 0 {
 		return false
 	}
@@ -446,7 +447,7 @@ func (n *Node) isPendingRequest(w Write) bool {
 
 // isOutdatedRequest reports whether the leader's history has the request w, or a later one of its client.
 // Other commands are checked when they are delivered, but a configuration counts as soon as it is logged.
-func (n *Node) isOutdatedRequest(w Write) bool {
+func (n *Node) isOutdatedRequest(w protocols.Requested) bool {
 	if w.Client == 0 {
 		return false
 	}
@@ -486,11 +487,7 @@ func (n *Node) updateLearnerRole(out *protocols.Effects) {
 // forwarded. The node drops the write, and passes any reason for refusal on to the client. If
 // another copy was executed, its COMMIT has come first, and the client gets that result.
 func (m RequestRefused) handleAtLearner(n *Node, out *protocols.Effects) {
-	w := Write{Client: m.Client, Request: m.Request}
-	at := slices.IndexFunc(n.Writes, w.isCopyOf)
-	if at < 0 {
-		return
+	if w, hasWaited := n.Writes.Remove(n.Now, m.Client, m.Request); hasWaited {
+		n.refuseWrite(w, m.Refusal, out)
 	}
-	n.Writes = slices.Delete(n.Writes, at, at+1)
-	n.refuseWrite(w, m.Refusal, out)
 }

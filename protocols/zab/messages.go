@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/grayfailure"
 )
@@ -168,6 +169,8 @@ type SnapNext struct {
 	Epoch Epoch
 	// Received is the number of snapshot parts that the sender has received so far.
 	Received uint32
+	// Zxid is the end of the sender's log, once it receives the leader's history, and otherwise 0.
+	Zxid Zxid
 }
 
 // NewLeader (NEWLEADER) marks the end of the history that a follower must adopt.
@@ -264,12 +267,22 @@ type Ping struct {
 	// Padding is filler that makes the ping large, so that the leader can test whether large
 	// messages get through (gray_failure.go). It is usually empty.
 	Padding grayfailure.Padding
+	// Receipt names the uncommitted writes that have reached a quorum since the last ping.
+	Receipt pending.Receipt
 }
 
-// Pong is a follower's answer to the leader's Ping, whose fields Epoch and Round it repeats. It
-// confirms that the sender was still following that epoch's leader when it received that round of
-// pings.
-type Pong Ping
+// Pong is a follower's answer to the leader's Ping. It confirms that the sender was still following that
+// epoch's leader when it received that round of pings.
+type Pong struct {
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Round is that of the ping.
+	Round uint64
+	// Padding is that of the ping.
+	Padding grayfailure.Padding
+	// Zxid is the end of the sender's log, which may not be on disk yet.
+	Zxid Zxid
+}
 
 // Touch tells the leader which clients have recently read at the sending follower or observer, so
 // that the leader does not expire their sessions. ZooKeeper sends this list in the answer to PING.

@@ -36,6 +36,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	if n.Halted {
 		return
 	}
+	n.Now = now
 	accepted := n.AcceptedEpoch
 	current := n.CurrentEpoch
 	switch e := event.(type) {
@@ -44,7 +45,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Persisted:
 		n.onPersisted(e.Mark, out)
 	case protocols.Requested:
-		n.onRequested(now, e, out)
+		n.onRequested(e, out)
 	case protocols.TimerFired:
 		n.onTimer(e.Timer, out)
 	case protocols.Disconnected:
@@ -56,13 +57,14 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		leading.Nonce = protocols.Nonce(now)
 	}
 	if !n.Halted {
-		n.submitBacklog(now, out)
+		n.serveClients(out)
 		n.flush(out)
 		n.checkHealth(now, out)
 		protocols.Assert(n.AcceptedEpoch >= accepted, "the accepted epoch never decreases")
 		protocols.Assert(n.CurrentEpoch >= current, "the current epoch never decreases")
 		n.assertState()
 	}
+	n.Now = 0
 }
 
 // assertState asserts what holds between any two steps.
@@ -111,7 +113,6 @@ func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *pr
 	}
 	position := n.addNode(from) // The program around the node decides who may connect.
 	if n.DiskHealth.Stalled {
-		n.receiveWhileStalled(from, message, out)
 		return
 	}
 	switch m := message.(type) {
@@ -180,11 +181,11 @@ func (n *Node) expectsFromLearner(l *Learner, message learnerMessage) bool {
 	case AckEpoch:
 		return l.Stage == LeaderInfoSent
 	case SnapNext:
-		return l.Stage == SendingSnapshot || l.Stage == NewLeaderSent
+		return (l.Stage == SendingSnapshot && m.Zxid == 0 || l.Stage == NewLeaderSent) && m.Zxid <= n.History.Last()
 	case AckNewLeader:
 		return l.Stage == NewLeaderSent && m.Zxid <= n.History.Last()
 	case Pong:
-		return l.Stage >= NewLeaderSent && l.AnsweredRound < m.Round && m.Round <= n.Leading.Round
+		return l.Stage >= NewLeaderSent && l.AnsweredRound < m.Round && m.Round <= n.Leading.Round && m.Zxid <= n.History.Last()
 	}
 	return true
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/support/grayfailure"
@@ -151,7 +152,7 @@ func milestones() []protocols.Milestone {
 		protocols.Milestones(Elected, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Halted, protocols.VotesLost),
 		protocols.Role.Milestones(Looking.String(), FollowingLeader.String(), LeadingFollowers.String()),
 		protocols.Synchronized.Milestones(syncDiff, syncTrunc, syncTruncDiff, syncSnap),
-		RoleAbandoned.Milestones("no quorum within initLimit", "no contact to a quorum within syncLimit", "the leader was not heard in time",
+		RoleAbandoned.Milestones("no quorum has joined in time", "no contact to a quorum within syncLimit", "the leader was not heard in time",
 			"the link to the leader broke", "the leader closed the connection", "too few followers are connected"),
 	)
 }
@@ -165,7 +166,7 @@ func parameters() []protocols.Parameter {
 			Help: "sync: linearizable, confirmed by a quorum; local: from the node's own state, may be stale",
 		},
 		{Name: "syncLimit", Default: "5", Help: "ticks without contact after which a leader or follower gives up"},
-		{Name: "initLimit", Default: "10", Help: "ticks that discovery and synchronization may take"},
+		{Name: "initLimit", Default: "10", Help: "ticks for which the synchronization of a follower may make no progress"},
 		{
 			Name: "finalizeWait", Default: "tick",
 			Help: "how long a node with a quorum of votes waits for a better one: \"tick\" or a duration such as 20ms",
@@ -201,6 +202,8 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: parseOptions(r), Sessions: kv.SessionsFromConfig(r),
 		Disks: slices.Repeat([]DiskID{unknownDisk}, len(r.Nodes)), EarlyFollowers: make([]FollowerInfo, len(r.Nodes)),
 	}
+	timeout := n.Options.syncTimeout()
+	n.Writes = pending.Writes{Timeout: timeout, Patience: 8 * timeout, Nodes: len(n.Nodes)} // A handover takes several fsyncs.
 	n.ActiveConfig = n.newQuorumVerifier(Configuration{Members: slices.Clone(r.Voters())})
 	return r.Result(n)
 }

@@ -350,7 +350,7 @@ func checkRecovered(t *testing.T, w *testCluster, seed uint64, writes int) {
 		if count := w.nodes[id].node.Sessions.Machine.(*counterMachine).Count; count > len(distinct) || count <= writes {
 			t.Fatalf("seed %d: node %d counts %d of %d requests, %d answered", seed, id, count, len(distinct), writes)
 		}
-		if n := w.nodes[id].node; len(n.Writes)+len(n.Backlog)+len(n.Reads)+len(n.Leading.Reads) != 0 {
+		if n := w.nodes[id].node; n.Writes.Len()+len(n.Reads.List)+len(n.Leading.Reads) != 0 {
 			t.Fatalf("seed %d: node %d still waits for %v %v", seed, id, n.Writes, n.Reads)
 		}
 	}
@@ -375,7 +375,7 @@ func TestRandomSchedules(t *testing.T) {
 		"handing-over the leader is no longer a member", "elected by handover",
 		"left no contact to a quorum within syncLimit", "left the leader was not heard in time",
 		"left the leader closed the connection", "left the link to the leader broke",
-		"left too few followers are connected", "left no quorum within initLimit",
+		"left too few followers are connected", "left no quorum has joined in time",
 		"left a follower accepted a higher epoch", "lost the disk is not the one that had a vote: no vote until the others accept it", "log-repaired ",
 	} {
 		if !testing.Short() && reached[note] == 0 {

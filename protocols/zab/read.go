@@ -5,46 +5,14 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/flow"
-	"quorumlab/protocols/internal/queue"
+	"quorumlab/protocols/internal/pending"
 )
 
-// A read must see every write that was acknowledged before the read began. The leader records its
-// last committed zxid when the read reaches it (the read index). It then makes sure that no other
+// The read index is the leader's last committed zxid when a request reaches it. It then makes sure that no other
 // leader was established by that time: a quorum must answer a round of pings that began after the
-// read arrived. A node that answers a ping still follows in this epoch and so has not accepted a
-// higher one, and a higher epoch needs a node of that quorum. The node that received the read
-// answers it after applying the log up to the read index. (This is Raft's method; ZooKeeper's own
-// sync leaves out the quorum.)
-//
-// One round serves all reads that arrived before it began. Reads that arrive while a round is in
-// flight wait for the next. Likewise, a learner with readWindow unanswered requests for a read index
-// waits for an answer, and then sends one request for all further reads.
-
-// Read is a client's read that waits for its read index: the zxid, confirmed by the leader, up to
-// which the node must apply transactions before it answers.
-type Read struct {
-	// Number is this node's sequence number for the read.
-	Number uint64
-	// Client is the client that sent the read.
-	Client protocols.ClientID
-	// Request is the client's sequence number for the read.
-	Request uint64
-	// Command is the query to run on the state machine.
-	Command protocols.Command
-}
-
-// UnconfirmedRead is a read for which the leader must still confirm, by a round of pings, that it
-// leads.
-type UnconfirmedRead struct {
-	// From is the index in Node.Nodes of the node that received the read from its client.
-	From int
-	// Number is the sequence number that the node which received the read gave to it.
-	Number uint64
-	// Zxid is the read index: the last committed zxid when the read reached the leader.
-	Zxid Zxid
-	// Round is the round of pings that a quorum must answer.
-	Round uint64
-}
+// request arrived. A node that answers a ping still follows in this epoch and so has not accepted a
+// higher one, and a higher epoch needs a node of that quorum. (This is Raft's method; ZooKeeper's own
+// sync leaves out the quorum.) Package pending keeps the reads meanwhile.
 
 // onRead handles a client's read e. localResult is the answer according to the node's current
 // state; it is sent at once if the node is configured for local (possibly stale) reads. Otherwise
@@ -55,54 +23,42 @@ func (n *Node) onRead(e protocols.Requested, localResult protocols.Result, out *
 		out.Reply(e.Client, e.Request, localResult)
 		return
 	}
-	n.ReadCount++
-	read := Read{Number: n.ReadCount, Client: e.Client, Request: e.Request, Command: e.Command}
-	n.Reads = append(n.Reads, read)
-	if n.isServing() {
-		n.requestReadIndex(read, out)
+	n.Reads.Add(e)
+	if n.Reads.Unanswered >= n.Options.ReadWindow {
+		n.touchSession(e.Client) // The shared request will name only one client.
 	}
 }
 
-// requestReadIndex asks the leader, which may be this node, for a read index. That is the zxid up
-// to which this node must apply transactions before it may answer the given read, and all earlier
-// reads.
-func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
+// requestReadIndex asks the leader, which may be this node, for one read index for all reads that lack one.
+func (n *Node) requestReadIndex(out *protocols.Effects) {
 	if n.Role == LeadingFollowers {
-		n.touchSession(read.Client)
-		n.queueRead(n.Position, read.Number, out)
-		return
+		if read, ok := n.Reads.NextRequest(math.MaxInt); ok {
+			n.queueRead(n.Self, read.Client, read.Number, out)
+		}
+	} else if read, ok := n.Reads.NextRequest(n.Options.ReadWindow); ok {
+		out.Send(n.Following.Leader, ReadIndex{Epoch: n.Following.Epoch, Number: read.Number, Client: read.Client})
 	}
-	f := &n.Following
-	f.HasUnsentRead = f.ReadsInFlight >= n.Options.ReadWindow
-	if f.HasUnsentRead {
-		n.touchSession(read.Client) // The shared request will name only one client.
-		return
-	}
-	f.ReadsInFlight++
-	out.Send(f.Leader, ReadIndex{Epoch: f.Epoch, Number: read.Number, Client: read.Client})
 }
 
 // handleAtLeader holds the read of the follower or observer n.Nodes[position] until the next round
 // of pings has confirmed that this node still leads.
 func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	if n.Phase == Broadcast && n.Leading.Learners[position].Stage == Serving {
-		n.touchSession(m.Client)
-		n.queueRead(position, m.Number, out)
+		n.queueRead(n.Nodes[position], m.Client, m.Number, out)
 	}
 }
 
-// queueRead makes the leader hold a client's read until a quorum has answered the next round of
-// pings, which confirms that it still leads. It starts that round unless one is in flight.
-// n.Nodes[position] is the node that the client contacted, and readNumber is that node's sequence
-// number for the read.
-func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects) {
+// queueRead makes the leader hold a node's request for a read index until a quorum has answered the next round of
+// pings. It starts that round unless one is in flight.
+func (n *Node) queueRead(from protocols.NodeID, client protocols.ClientID, readNumber uint64, out *protocols.Effects) {
 	protocols.Assert(n.Phase == Broadcast, "only an established leader confirms reads")
+	n.touchSession(client)
 	leading := &n.Leading
-	leading.Reads = append(leading.Reads, UnconfirmedRead{
-		From: position, Number: readNumber, Zxid: leading.Committed, Round: leading.Round + 1,
+	leading.Reads = append(leading.Reads, pending.IndexRequest{
+		From: from, ID: pending.ReadID{Number: readNumber}, Index: uint64(leading.Committed), Round: leading.Round + 1,
 	})
 	if leading.ConfirmedRound == leading.Round {
-		n.ping(flow.MaxRoundsBehind, out)
+		n.ping(flow.MaxRoundsBehind, nil, out)
 	}
 }
 
@@ -111,19 +67,19 @@ const anyRoundsBehind = math.MaxUint64
 
 // ping makes the leader send a new round of pings to the learners that lag by at most roundsBehind. The
 // leader counts itself toward the quorum that must answer the round.
-func (n *Node) ping(roundsBehind uint64, out *protocols.Effects) {
+func (n *Node) ping(roundsBehind uint64, receipt pending.Receipt, out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Round++
 	leading.Learners[n.Position].AnsweredRound = leading.Round
 	padding := n.pingPadding()
-	var plain protocols.Message = Ping{Epoch: leading.Epoch, Round: leading.Round}
+	var plain protocols.Message = Ping{Epoch: leading.Epoch, Round: leading.Round, Receipt: receipt}
 	for p := range leading.Learners {
 		l := &leading.Learners[p]
 		switch {
 		case l.Stage < NewLeaderSent:
 		case l.PaddedRound < leading.Probe.Round:
 			l.PaddedRound = leading.Round
-			out.Send(n.Nodes[p], Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: padding})
+			out.Send(n.Nodes[p], Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: padding, Receipt: receipt})
 		case leading.Round-l.AnsweredRound <= roundsBehind:
 			out.Send(n.Nodes[p], plain)
 		}
@@ -133,14 +89,19 @@ func (n *Node) ping(roundsBehind uint64, out *protocols.Effects) {
 
 // handleAtLearner answers the leader's ping.
 func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
-	n.Starvation.OnHeartbeat(m.Padding)
-	out.Send(n.Following.Leader, Pong(m))
+	n.Writes.Starvation.OnHeartbeat(m.Padding)
+	n.Writes.OnReceipt(n.Now, m.Receipt)
+	out.Send(n.Following.Leader, Pong{Epoch: m.Epoch, Round: m.Round, Padding: m.Padding, Zxid: n.History.Last()})
 }
 
 // handleAtLeader records, at the leader, that the follower or observer n.Nodes[position] has
 // answered the round of pings numbered m.Round.
 func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
-	n.Leading.Learners[position].AnsweredRound = m.Round
+	l := &n.Leading.Learners[position]
+	l.AnsweredRound = m.Round
+	if l.Stage == Serving { // Until then it must make progress on its disk.
+		n.recordArrival(l, m.Zxid)
+	}
 	n.confirmRound(out)
 }
 
@@ -158,55 +119,24 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 	if leading.Probe.Round != 0 && leading.ConfirmedRound >= leading.Probe.Round {
 		leading.Probe = Probe{}
 	}
-	for len(leading.Reads) > 0 && leading.Reads[0].Round <= leading.ConfirmedRound {
-		read := leading.Reads[0]
-		leading.Reads = queue.DropFirst(leading.Reads)
-		n.releaseRead(read, out)
+	for read := range leading.Reads.Confirmed(func(r *pending.IndexRequest) bool { return r.Round <= leading.ConfirmedRound }) {
+		n.sendReadIndex(read, out)
 	}
 	if len(leading.Reads) > 0 && leading.ConfirmedRound == leading.Round {
-		n.ping(flow.MaxRoundsBehind, out)
+		n.ping(flow.MaxRoundsBehind, nil, out)
 	}
 }
 
-// releaseRead completes a read for which the leader has confirmed that it still leads. It answers
-// the read if it came from one of the leader's own clients. Otherwise it sends the read index to
-// the follower or observer that received the read.
-func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
-	if read.From == n.Position {
-		n.answerReads(read.Number, out)
-		return
-	}
-	if n.Leading.Learners[read.From].Stage == Serving {
-		out.Send(n.Nodes[read.From], ReadIndexReply{
-			Epoch: n.Leading.Epoch, Number: read.Number, Zxid: read.Zxid,
-		})
+// sendReadIndex gives a confirmed read index to the node that has asked for it, which may be this node.
+func (n *Node) sendReadIndex(read pending.IndexRequest, out *protocols.Effects) {
+	if position, _ := n.positionOf(read.From); position == n.Position {
+		n.Reads.OnIndex(read.ID.Number, read.Index)
+	} else if n.Leading.Learners[position].Stage == Serving {
+		out.Send(read.From, ReadIndexReply{Epoch: n.Leading.Epoch, Number: read.ID.Number, Zxid: Zxid(read.Index)})
 	}
 }
 
-// handleAtLearner handles, at a follower or observer, the leader's permission to answer reads. It
-// answers the waiting reads whose sequence number is at most m.Number. The node's state is recent
-// enough, because the leader sent all commits up to m.Zxid ahead of m on the same connection.
-func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
-	f := &n.Following
-	f.ReadsInFlight--
-	if f.HasUnsentRead && len(n.Reads) > 0 {
-		n.requestReadIndex(n.Reads[len(n.Reads)-1], out)
-	}
-	if n.IsSealed() && n.History.Committed() < m.Zxid {
-		f.ConfirmedRead = m.Number
-		return
-	}
-	n.answerReads(m.Number, out)
-}
-
-// answerReads answers, from the node's current state, all waiting reads whose sequence number is at
-// most upTo.
-func (n *Node) answerReads(upTo uint64, out *protocols.Effects) {
-	for len(n.Reads) > 0 && n.Reads[0].Number <= upTo {
-		read := n.Reads[0]
-		n.Reads = queue.DropFirst(n.Reads)
-		if result, ok := n.Sessions.Query(read.Command); ok {
-			out.Reply(read.Client, read.Request, result)
-		}
-	}
+// handleAtLearner gives the waiting reads up to m.Number their read index.
+func (m ReadIndexReply) handleAtLearner(n *Node, _ *protocols.Effects) {
+	n.Reads.OnIndex(m.Number, uint64(m.Zxid))
 }

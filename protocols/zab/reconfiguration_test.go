@@ -125,7 +125,7 @@ func TestReconfigurationIsRefused(t *testing.T) {
 			p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: c.refusal})
 			p.receive(1, Request{Epoch: 1, Client: 2, Request: 1, Command: c.command})
 			p.expectSent(RequestRefused{Epoch: 1, Client: 2, Request: 1, Refusal: c.refusal})
-			if len(p.node.History.Entries)+len(p.node.Writes) != 0 {
+			if len(p.node.History.Entries)+p.node.Writes.Len() != 0 {
 				t.Fatal("it is proposed, too")
 			}
 		})

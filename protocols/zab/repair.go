@@ -143,52 +143,9 @@ func zxidOfRecord(record protocols.Record) Zxid {
 	return transaction.Zxid
 }
 
-// requestLogTail asks n.Nodes[position], a peer with a damaged log, for the transactions beyond the
-// end of this node's log. It does so only if the peer's vote shows a longer log in the same epoch.
-// The peer cannot lead, but this node can once it has those transactions.
-func (n *Node) requestLogTail(position int, vote Vote, out *protocols.Effects) {
-	last := n.History.Last()
-	if vote.PeerEpoch != n.CurrentEpoch || vote.Zxid.Epoch() != n.CurrentEpoch || vote.Zxid <= last {
-		return
-	}
-	count := vote.Zxid.Counter()
-	if last.Epoch() == n.CurrentEpoch {
-		count -= last.Counter()
-	}
-	out.Send(n.Nodes[position], RepairRequest{Before: vote.Zxid + 1, Count: int(count)})
-}
-
-// appendLogTail extends this node's log with records from a peer whose log is longer but damaged,
-// and then starts a new round of election. The records are appended as if the leader of the current
-// epoch had sent them. Appending stops at the first record that is not the next transaction of that
-// epoch.
-func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects) {
-	taken := false
-	for _, record := range records {
-		transaction, _ := record.(Transaction)
-		last := n.History.Last()
-		nonce, _ := n.History.findNonce(last)
-		another := last.Epoch() == n.CurrentEpoch && transaction.Nonce != nonce
-		if transaction.Zxid.Epoch() != n.CurrentEpoch || !canFollow(record, last, n.AcceptedEpoch) || another {
-			break
-		}
-		n.appendLog(&transaction, record, out)
-		taken = true
-	}
-	if taken {
-		n.startElectionRound(out)
-	}
-}
-
-// handle repairs the node's log with the transactions that a peer has sent in m. If the log has
-// damaged records, the transactions replace the first consecutive range of them. Otherwise they are
-// appended to the log.
+// handle replaces the first consecutive range of damaged records by the transactions that a peer has sent.
 func (m RepairReply) handle(n *Node, position int, out *protocols.Effects) {
 	n.allowRepairRequest(position)
-	if n.isEligible() && n.Role == Looking && len(m.Transactions) > 0 {
-		n.appendLogTail(m.Transactions, out)
-		return
-	}
 	from, to, before := n.firstGap()
 	if from == to || before == 0 || m.Before != before || len(m.Transactions) != to-from || n.Role != Looking {
 		return

@@ -2,7 +2,6 @@ package zab
 
 import (
 	"cmp"
-	"slices"
 
 	"quorumlab/protocols"
 )
@@ -145,7 +144,6 @@ func (n *Node) rejectLearner(position int, out *protocols.Effects) {
 // down if no quorum is left.
 func (n *Node) dropLearner(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	n.probeIfSyncAborted(l)
 	*l = Learner{ReportedEpoch: l.ReportedEpoch, AckedEpoch: l.AckedEpoch, AckedNewLeader: l.AckedNewLeader}
 	n.stepDownUnlessQuorum(out)
 }
@@ -170,6 +168,17 @@ func (n *Node) stepDownUnlessQuorum(out *protocols.Effects) {
 // another, and a follower must not wait for a dead leader. Both count ticks of their own
 // clock, which matters only for liveness.
 
+// discoveryLimit returns the number of ticks that a step of discovery may take. ZooKeeper allows initLimit, which operators
+// raise to minutes for the sake of large snapshots. Two healthy nodes may then wait that long for each other.
+// Once both know the epoch, they wait for disks, which get as long as in broadcast.
+func (o *Options) discoveryLimit(epoch Epoch) uint64 {
+	const electionTicks = 2 // The nodes of a quorum do not end their election at the same time.
+	if epoch == 0 {
+		return min(o.InitLimit, o.SyncLimit+electionTicks)
+	}
+	return min(o.InitLimit, 2*o.SyncLimit+electionTicks)
+}
+
 // leaderOnTick runs twice per tick (ZooKeeper's tickTime), and pings the followers and observers.
 // On every second call it also checks whether the quorum, any connected node or any client session
 // has timed out.
@@ -179,12 +188,17 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, half, half)
 	leading.HalfTicks++
 	if leading.HalfTicks%2 == 1 {
-		n.ping(anyRoundsBehind, out)
+		n.ping(anyRoundsBehind, n.issueReceipt(), out)
 		return
 	}
 	tick := leading.HalfTicks / 2
-	if n.Phase != Broadcast && tick >= leading.PhaseStartTick+n.Options.InitLimit {
-		n.stepDownWithoutQuorum("no quorum within initLimit", out)
+	n.Writes.Tick(n.Now, n.Options.Tick, out)
+	limit := n.Options.InitLimit
+	if n.Phase == Discovery {
+		limit = n.Options.discoveryLimit(leading.Epoch)
+	}
+	if n.Phase != Broadcast && tick >= leading.PhaseStartTick+limit {
+		n.stepDownWithoutQuorum("no quorum has joined in time", out)
 		return
 	}
 	inContact := func(p int) bool {
@@ -205,7 +219,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 			}
 		}
 	}
-	n.ping(anyRoundsBehind, out)
+	n.ping(anyRoundsBehind, n.issueReceipt(), out)
 	n.expireSessions(out)
 	n.readmitReplacedDisks(out)
 }
@@ -219,29 +233,11 @@ func (n *Node) isSilent(l *Learner, tick uint64) bool {
 	return tick > l.Deadline
 }
 
-// learnerTimedOut reports whether the leader should drop the follower or observer
-// n.Nodes[position], because that node has been silent, has taken too long to join, or lags far behind
-// the quorum. tick is the current time, in ticks since the leader was elected. As a side effect, a
-// follower that has sent the ACK that was due gets a deadline for acknowledging the latest committed
-// transaction. Uncommitted ones are never due, because under load all followers are late with those.
+// learnerTimedOut runs at each tick, and reports whether the leader should drop the follower or observer
+// n.Nodes[position], because that node has been silent or does not catch up.
 func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	l := &n.Leading.Learners[position]
-	switch {
-	case l.Stage == 0:
-		return false
-	case n.Phase == Broadcast && n.isSilent(l, tick):
-		return true
-	case l.Stage == SendingSnapshot && l.SnapshotZxid < n.History.Base:
-		return true // The log no longer reaches back to the snapshot that is being sent.
-	case l.Stage < Serving:
-		return tick > max(l.JoinTick, n.Leading.PhaseStartTick)+n.Options.InitLimit+n.Options.SyncLimit
-	case n.isVoter(position) && l.Acked >= l.DueZxid, !n.isVoter(position) && l.AnsweredRound >= l.DueRound:
-		l.DueZxid = n.Leading.Committed
-		l.DueRound = n.Leading.ConfirmedRound
-		l.DueTick = tick + n.Options.InitLimit + n.Options.SyncLimit
-		return false
-	}
-	return tick > l.DueTick
+	return l.Stage != 0 && (n.Phase == Broadcast && n.isSilent(l, tick) || !n.trackCatchUp(l))
 }
 
 // followerOnTick runs at every tick of a follower or observer, and starts an election if the leader
@@ -249,10 +245,14 @@ func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 func (n *Node) followerOnTick(out *protocols.Effects) {
 	f := &n.Following
 	limit := n.Options.SyncLimit
-	if n.Phase != Broadcast {
+	switch {
+	case f.Failure != "", f.Stage == ReceivingSnapshot, f.Stage == ReceivingHistory: // No pings arrive.
 		limit = n.Options.InitLimit
+	case n.Phase != Broadcast:
+		limit = n.Options.discoveryLimit(f.Epoch)
 	}
-	n.watchForwardedWrites()
+	n.Writes.Tick(n.Now, n.Options.Tick, out)
+	n.Writes.WatchLargeWrites(f.Leader)
 	n.reportSyncProgress(out)
 	n.reportTouchedClients(out)
 	f.SilentTicks++
@@ -261,150 +261,4 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 		return
 	}
 	out.SetTimer(protocols.Timer{Name: timerTick}, n.Options.Tick, n.Options.Tick)
-}
-
-// Hand-over must change the epoch, or the leader, without an election and without waiting
-// for a timeout: when an epoch's zxids are used up, when the leader is no longer a member,
-// and when an operator wants another leader. The leader stops proposing, commits its
-// proposals, and names its successor: itself, if possible. All notified nodes begin
-// discovery with the successor as if they had elected it; any failure on the way ends in an
-// election as usual. Clients notice only a pause: requests made meanwhile, and those on
-// their way to the old epoch, go to the new one. (ZooKeeper names a successor when members
-// change, and relies on timeouts when the zxids run out, ZOOKEEPER-1277.)
-
-// isHandingOver reports whether the leader has stopped proposing, because its zxids are used up, an
-// operator has named a successor, or the leader is being removed from the configuration.
-func (n *Node) isHandingOver() bool {
-	return n.Leading.Counter >= n.Options.CounterMax || n.Leading.Successor != 0 ||
-		n.PendingConfig.Quorum > 0 && !n.PendingConfig.isVoter(n.Disks, n.Position) || !n.ActiveConfig.isVoter(n.Disks, n.Position)
-}
-
-// handOverIfDue completes a leadership transfer. Once the leader has stopped proposing for the
-// transfer and all its proposals are committed, it announces its successor and ends its epoch.
-func (n *Node) handOverIfDue(out *protocols.Effects) {
-	leading := &n.Leading
-	if n.Role != LeadingFollowers || n.Phase != Broadcast || !n.isHandingOver() || leading.Committed != n.History.Last() {
-		return
-	}
-	why := "the epoch's zxids are used up"
-	successor := n.Self
-	switch {
-	case !n.ActiveConfig.isVoter(n.Disks, n.Position):
-		why = "the leader is no longer a member"
-		successor = n.bestSuccessor()
-	case leading.Successor != 0:
-		why = "an operator requested it"
-		if position, _ := n.positionOf(leading.Successor); n.canTakeOver(position) { // It may have failed or been removed since.
-			successor = leading.Successor
-		}
-	case leading.Probe.Round != 0: // A new epoch discards the test of this node's links, which may be about to fail.
-		successor = cmp.Or(n.bestSuccessor(), n.Self)
-	}
-	if successor == 0 {
-		n.startLooking("the leader is no longer a member", out)
-		return
-	}
-	epoch := leading.Epoch
-	out.Note(protocols.Note{Kind: protocols.TransferringLeadership, Term: uint64(epoch), Slot: uint64(successor), Text: why})
-	for p := range leading.Learners {
-		l := &leading.Learners[p]
-		switch l.Stage {
-		case Serving:
-			out.Send(n.Nodes[p], HandOver{Epoch: epoch, Leader: successor})
-		case 0:
-		default:
-			out.Send(n.Nodes[p], Close{Attempt: l.Attempt})
-		}
-	}
-	n.joinSuccessor(epoch, successor, out)
-}
-
-// onTransferRequested handles and answers an operator's request e to transfer leadership to
-// successor. If successor is 0, the most up-to-date follower is chosen.
-func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.NodeID, out *protocols.Effects) {
-	if successor == 0 {
-		successor = cmp.Or(n.Leading.Successor, n.bestSuccessor())
-	}
-	position, known := n.positionOf(successor)
-	switch {
-	case n.Role != LeadingFollowers || n.Phase != Broadcast:
-		out.Refuse(e.Client, e.Request, protocols.NotLeader)
-	case successor == n.Self && n.Leading.Successor == 0:
-		out.Reply(e.Client, e.Request, nil)
-	case successor != n.Self && (!known || !n.canTakeOver(position)):
-		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
-	case n.isHandingOver() && successor != n.Leading.Successor:
-		out.Refuse(e.Client, e.Request, protocols.Conflict)
-	default:
-		out.Reply(e.Client, e.Request, nil)
-		n.Leading.Successor = successor
-		n.handOverIfDue(out)
-	}
-}
-
-// canTakeOver reports whether n.Nodes[position] is a synchronized voter, and so can become the next
-// leader.
-func (n *Node) canTakeOver(position int) bool {
-	return n.Leading.Learners[position].Stage == Serving && n.ActiveConfig.isVoter(n.Disks, position)
-}
-
-// bestSuccessor returns the follower to which this leader should hand over: the synchronized voter
-// that has acknowledged the highest zxid. It returns 0 if there is none.
-func (n *Node) bestSuccessor() protocols.NodeID {
-	best := -1
-	for p := range n.Leading.Learners {
-		if n.canTakeOver(p) && (best < 0 || n.Leading.Learners[p].Acked >= n.Leading.Learners[best].Acked) {
-			best = p
-		}
-	}
-	if best < 0 {
-		return 0
-	}
-	return n.Nodes[best]
-}
-
-// handleAtLearner leaves the current epoch and joins the designated next leader, m.Leader, without
-// an election.
-func (m HandOver) handleAtLearner(n *Node, out *protocols.Effects) {
-	n.joinSuccessor(m.Epoch, m.Leader, out)
-}
-
-// joinSuccessor handles a leadership transfer: the leader of the given epoch has handed over to the
-// node successor, which may be this node. This node leaves that epoch and, without an election,
-// begins Zab's discovery phase with the successor as its leader. Waiting writes and reads are kept
-// for the next epoch.
-func (n *Node) joinSuccessor(epoch Epoch, successor protocols.NodeID, out *protocols.Effects) {
-	n.HandoverEpoch = epoch
-	n.TouchedClients = nil
-	n.Following = FollowerState{}
-	n.Leading = LeaderState{}
-	n.Election.Vote = Vote{
-		Leader: successor, Zxid: n.History.Last(), Round: n.Election.Round, PeerEpoch: epoch,
-	}
-	out.Note(protocols.Note{Kind: Elected, Term: uint64(epoch), Slot: uint64(successor), Text: "by handover"})
-	n.follow(successor, out)
-}
-
-// resubmitRequests submits the waiting client requests again after a planned change of leader, once
-// the new epoch is established. If a write was proposed in the old epoch, then by now it has either
-// been delivered or been discarded for good. Writes that belong to no client session are not
-// repeated, because their duplicates could not be detected.
-func (n *Node) resubmitRequests(out *protocols.Effects) {
-	if n.HandoverEpoch == 0 {
-		return
-	}
-	n.HandoverEpoch = 0
-	repeatable := slices.DeleteFunc(n.Writes, func(w Write) bool { return w.Client == 0 })
-	writes := slices.Concat(repeatable, n.Backlog)
-	n.Writes = nil
-	n.Backlog = nil
-	n.Window.Clear()
-	for _, w := range writes {
-		if !n.answerFromSession(w, out) {
-			n.Backlog = append(n.Backlog, w)
-		}
-	}
-	if len(n.Reads) > 0 {
-		n.requestReadIndex(n.Reads[len(n.Reads)-1], out)
-	}
 }

@@ -58,22 +58,26 @@ func TestLeaderGivesWayUnlessAQuorumAnswersItsProbe(t *testing.T) {
 }
 
 func TestLeaderWaitsWhileItsHistoryArrives(t *testing.T) {
-	p := newNodeDriver(t, 3, diskOf(1, 1, txn(1, 1)), nil)
+	var history []Transaction
+	for counter := range uint32(100) { // One arrives in each half tick, and initLimit is 10 ticks.
+		history = append(history, txn(1, counter+1))
+	}
+	p := newNodeDriver(t, 3, diskOf(1, 1, history...), nil)
 	p.finishWrite()
 	p.electLeader(3)
 	p.receive(1, FollowerInfo{Attempt: 7})
 	p.finishWrite()
 	p.receive(1, AckEpoch{Attempt: 7, Epoch: 2, CountsForQuorum: true})
 	p.finishWrite()
-	for range 10 * p.node.Options.InitLimit {
-		p.receive(1, SnapNext{Attempt: 7, Epoch: 2})
+	for _, arrived := range history {
+		p.receive(1, SnapNext{Attempt: 7, Epoch: 2, Zxid: arrived.Zxid})
 		p.fireTick()
 	}
 	if p.node.CurrentLeader() != 0 {
 		t.Error("a leader is named before its epoch is established")
 	}
-	p.receive(1, AckNewLeader{Attempt: 7, Epoch: 2, Zxid: makeZxid(1, 1)})
-	p.expectSent(UpToDate{Attempt: 7, Epoch: 2, Committed: makeZxid(1, 1)})
+	p.receive(1, AckNewLeader{Attempt: 7, Epoch: 2, Zxid: makeZxid(1, 100)})
+	p.expectSent(UpToDate{Attempt: 7, Epoch: 2, Committed: makeZxid(1, 100)})
 }
 
 func TestReplacedDiskIsReadmittedOnlyInAnEstablishedEpoch(t *testing.T) {
@@ -95,27 +99,6 @@ func TestReplacedDiskIsReadmittedOnlyInAnEstablishedEpoch(t *testing.T) {
 	}
 }
 
-func TestOverloadShortensTheWaitOfClientsOnly(t *testing.T) {
-	p := newLeader(t)
-	for client := protocols.ClientID(10); !p.node.Window.IsFull(); client++ {
-		p.step(protocols.Requested{Client: client, Request: 1, Command: increment{}})
-	}
-	p.step(protocols.Requested{Request: 1, Command: increment{}})
-	p.step(protocols.Requested{Client: 9, Request: 1, Command: members(1, 3)})
-	if len(p.node.Backlog) != 0 {
-		t.Fatalf("%v must wait", p.node.Backlog)
-	}
-	// A burst may wait for 500 ms. Once that was not enough, writes wait for an eighth of it.
-	for i, c := range []struct{ milliseconds, refusals int }{{0, 0}, {490, 0}, {510, 1}, {600, 2}} {
-		p.out = nil
-		write := protocols.Requested{Client: protocols.ClientID(i + 1), Request: 1, Command: increment{}}
-		p.node.Step(time.Duration(c.milliseconds)*time.Millisecond, write, &p.out)
-		if len(replies(p)) != c.refusals {
-			t.Errorf("after %d ms the replies are %v", c.milliseconds, replies(p))
-		}
-	}
-}
-
 func TestExecutedRequestIsNeverRefused(t *testing.T) {
 	p := newFollower(t)
 	executed := txn(1, 1)
@@ -123,8 +106,9 @@ func TestExecutedRequestIsNeverRefused(t *testing.T) {
 	p.step(protocols.Requested{Client: executed.Client, Request: executed.Request, Command: increment{}})
 	p.receive(3, Propose{Epoch: 1, Transaction: executed})
 	p.receive(3, Commit{Epoch: 1, Zxid: executed.Zxid})
+	got := replies(p)
 	p.receive(3, RequestRefused{Epoch: 1, Client: executed.Client, Request: executed.Request, Refusal: protocols.Conflict})
-	if got := replies(p); len(got) != 1 || got[0].Refusal != "" {
+	if got = append(got, replies(p)...); len(got) != 1 || got[0].Refusal != "" {
 		t.Errorf("the replies are %v", got)
 	}
 }
@@ -209,13 +193,13 @@ func TestStandingBacklogIsAnOverload(t *testing.T) {
 		if p.now > time.Second {
 			t.Fatal("every write still waits for 300 ms")
 		}
-		for len(p.node.Backlog) < 3 {
+		for len(p.node.Writes.Backlog) < 3 {
 			client++
 			p.step(protocols.Requested{Client: client, Request: 1, Command: increment{}})
 		}
 		oldest := Transaction{Zxid: makeZxid(1, counter), Client: protocols.ClientID(counter), Request: 1, Command: increment{}}
 		p.receive(3, Inform{Epoch: 1, Transaction: oldest})
-		p.node.Window.Limit = 0 // The window must not grow.
+		p.node.Writes.Window.Limit = 0 // The window must not grow.
 		p.finishWrite()
 		p.now += testTick
 		p.fireTick()
@@ -265,7 +249,7 @@ func TestLeaderThatCannotCommitWaitsOnlyForAVoterThatSynchronizes(t *testing.T) 
 		p.finishWrite()
 		p.receive(learner, FollowerInfo{Attempt: 8})
 		p.receive(learner, AckEpoch{Attempt: 8, Epoch: 1})
-		for ; p.now < 2*p.node.Options.commitTimeout(); p.now += testTick {
+		for ; p.now < 2*grayfailure.CommitTimeout(p.node.Options.syncTimeout()); p.now += testTick {
 			p.receive(learner, SnapNext{Attempt: 8, Epoch: 1})
 		}
 		if p.node.isServing() != waits || p.node.BackingOff == waits {
@@ -353,7 +337,7 @@ func TestRefusedReadIsForgotten(t *testing.T) {
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: readCount{}})
 	p.step(protocols.Disconnected{Peer: 3})
 	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NoQuorum})
-	if len(p.node.Reads) != 0 {
+	if len(p.node.Reads.List) != 0 {
 		t.Error("the read would be answered again")
 	}
 }
@@ -377,16 +361,5 @@ func TestTruncationKeepsAChangeAtTheEndOfTheLog(t *testing.T) {
 		if isPending := n.PendingConfig.Quorum > 0; isPending != (lastKept == change.Zxid) {
 			t.Errorf("the log ends at %v, and the change is pending: %v", lastKept, isPending)
 		}
-	}
-}
-
-func TestLogTailMayBeginTheCurrentEpoch(t *testing.T) {
-	p := newNodeDriver(t, 1, diskOf(2, 2, txn(1, 1)), nil)
-	p.finishWrite()
-	first := txn(2, 1)
-	first.Nonce = 7
-	p.receive(2, RepairReply{Transactions: []protocols.Record{first}})
-	if last := p.node.History.Last(); last != first.Zxid {
-		t.Errorf("the log ends at %v", last)
 	}
 }

@@ -43,15 +43,9 @@ func (n *Node) recoverSeal(seal Seal) {
 	}
 }
 
-// resumeAfterSeal makes a follower or observer deliver the transactions, and answer the reads, that have
-// waited for the write that breaks the seal.
+// resumeAfterSeal makes a follower or observer deliver the transactions that have waited for the write that breaks the seal.
 func (n *Node) resumeAfterSeal(out *protocols.Effects) {
-	if n.Seal.Zxid == 0 || n.Phase != Broadcast {
-		return
-	}
-	f := &n.Following
-	n.deliver(f.Committed, out)
-	if n.History.Committed() >= f.Committed {
-		n.answerReads(f.ConfirmedRead, out)
+	if n.Seal.Zxid != 0 && n.Phase == Broadcast {
+		n.deliver(n.Following.Committed, out)
 	}
 }

@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -9,8 +10,8 @@ import (
 )
 
 // TestRetryAfterSessionExpiry checks that a second copy of a request is not executed if the session
-// has expired in between. A new retry is refused. A copy that was already proposed gets no reply,
-// since the first copy was executed.
+// has expired in between. A new retry is refused. A copy that was already proposed gets the
+// result of the first.
 func TestRetryAfterSessionExpiry(t *testing.T) {
 	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
 	p.finishWrite()
@@ -21,14 +22,12 @@ func TestRetryAfterSessionExpiry(t *testing.T) {
 	p.finishWrite()
 	p.finishWrite()
 	p.receive(1, Ack{Epoch: 1, Zxid: makeZxid(1, 3)})
-	for _, reply := range replies(p) {
-		if reply.Client == 5 {
-			t.Fatalf("the second copy is answered: %+v", reply)
-		}
+	if got := slices.DeleteFunc(replies(p), func(r protocols.Reply) bool { return r.Client != 5 }); len(got) != 1 || got[0].Result != 1 {
+		t.Fatalf("the replies are %+v", got)
 	}
 	p.step(protocols.Requested{Client: 5, Request: 1, Command: increment{}})
 	p.expectReply(protocols.Reply{Client: 5, Request: 1, Refusal: protocols.SessionExpired})
-	if p.node.Sessions.Machine.(*counterMachine).Count != 1 || len(p.node.Writes) != 0 {
+	if p.node.Sessions.Machine.(*counterMachine).Count != 1 || p.node.Writes.Len() != 0 {
 		t.Fatalf("executed %d times, waiting %v", p.node.Sessions.Machine.(*counterMachine).Count, p.node.Writes)
 	}
 	p.step(protocols.Requested{Client: 5, Request: 2, Command: increment{}})

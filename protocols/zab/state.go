@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/internal/flow"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/support/grayfailure"
@@ -93,19 +95,10 @@ type Node struct {
 
 	// Sessions is the replicated state: the state machine and the clients' sessions.
 	kv.Sessions
-	// Writes lists, in order of arrival, the unanswered writes of this node's clients that it has
-	// proposed or forwarded to the leader.
-	Writes []Write
-	// Window limits the size of Writes, and has one message for each of them (flow_control.go).
-	Window flow.Window
-	// Backlog lists the later writes, which wait for room in Window or for the end of a handover.
-	Backlog []Write
-	// Overload says how long a write may wait in Backlog.
-	Overload flow.Overload
-	// Reads lists, in order of arrival, the reads that wait for their read index.
-	Reads []Read
-	// ReadCount counts the reads since the node started, and so numbers them.
-	ReadCount uint64
+	// Writes holds the clients' writes that wait at this node.
+	Writes pending.Writes
+	// Reads holds their reads.
+	Reads pending.Reads
 	// TouchedClients lists the clients that have read at this node, unknown to the leader, since
 	// its last Touch. Without the next one, the leader would expire their sessions.
 	TouchedClients []protocols.ClientID
@@ -117,10 +110,10 @@ type Node struct {
 	// BackingOff is true while the node votes only for other nodes, because it has failed as a
 	// leader.
 	BackingOff bool
-	// Starvation detects forwarded writes that never reach the leader.
-	Starvation grayfailure.Starvation
 	// Seal is the latest seal of the log (seal.go). It may not be on disk yet.
 	Seal Seal
+	// Now is the clock reading during a step, for flow control. It is 0 between steps.
+	Now time.Duration
 }
 
 // UncommittedEntries returns the logged transactions that the node has not yet applied, and its
@@ -166,7 +159,7 @@ type Options struct {
 	// SyncLimit is the number of ticks without contact after which a leader, follower or observer
 	// gives up.
 	SyncLimit uint64
-	// InitLimit is the number of ticks that discovery and synchronization may each take.
+	// InitLimit is the number of ticks for which synchronization may make no progress.
 	InitLimit uint64
 	// FinalizeWait is how long a node with a quorum of votes waits for a better vote.
 	FinalizeWait time.Duration
@@ -271,12 +264,6 @@ type FollowerState struct {
 	Failure string
 	// TouchTicks counts the ticks for which Node.TouchedClients has waited to be sent.
 	TouchTicks uint64
-	// ReadsInFlight counts the unanswered requests for a read index.
-	ReadsInFlight int
-	// HasUnsentRead is true if the latest read came after the latest of those requests.
-	HasUnsentRead bool
-	// ConfirmedRead is the number of the last read whose read index was beyond a seal (seal.go).
-	ConfirmedRead uint64
 }
 
 // FollowerStage is a step in the attempt of a follower or observer to join a leader. Later steps
@@ -347,16 +334,16 @@ type LeaderState struct {
 	Successor protocols.NodeID
 	// HalfTicks counts the ping intervals, of half a tick each, since the node began to lead.
 	HalfTicks uint64
-	// PhaseStartTick is the tick from which the time limit for discovery or synchronization
-	// (initLimit) is counted. It is reset when a phase begins, and when a follower makes progress
-	// on a snapshot.
+	// PhaseStartTick is the tick of the last progress toward establishing the epoch.
 	PhaseStartTick uint64
 	// Round is the number of the latest round of pings.
 	Round uint64
 	// ConfirmedRound is the latest round of pings that a quorum has answered.
 	ConfirmedRound uint64
 	// Reads lists, in order of arrival, the reads that wait for a round of pings.
-	Reads []UnconfirmedRead
+	Reads pending.IndexRequests
+	// LastReceipted is the last zxid that a ping has had a receipt for.
+	LastReceipted Zxid
 	// Activity records when each client was last heard from, so that idle sessions can expire. It
 	// is reset in each epoch, so that a new leader gives every session its full timeout.
 	Activity kv.IdleTracker
@@ -375,14 +362,15 @@ type Learner struct {
 	// Diverged is true if the follower or observer has asked for a snapshot because its log
 	// conflicts with the leader's.
 	Diverged bool
-	// SnapshotZxid is the last zxid in the snapshot that is being sent to the follower or observer.
-	SnapshotZxid Zxid
 	// Chunks holds the unsent parts of the snapshot that is being sent to this follower or
 	// observer.
 	Chunks []kv.Chunk `cost:"data"`
-	// SyncProgressed is true once this follower or observer has acknowledged parts of the
-	// snapshot or history that is being sent to it.
-	SyncProgressed bool
+	// CatchUp says up to which zxid the learner has received the log, and whether it keeps up.
+	CatchUp catchup.Progress
+	// IsSyncing is true from the learner's first report of progress until it acknowledges NEWLEADER.
+	IsSyncing bool
+	// Window holds the transactions that may still be in the link. It only measures, and holds none back.
+	Window flow.Window
 	// Acked is the last zxid that the follower or observer is known to have on disk.
 	Acked Zxid
 	// LastSent is the last zxid that the leader has sent to this node. It is kept up to date only
@@ -393,21 +381,8 @@ type Learner struct {
 	// PaddedRound is the round of the last padded ping on this connection. A probe needs only one, because
 	// later pings cannot overtake it, and more would fill a thin link.
 	PaddedRound uint64
-	// JoinTick is the time, in the leader's timer ticks, from which the time limit for joining is
-	// counted. It is set when the follower or observer connects, and moved forward as that node
-	// receives a snapshot or the history.
-	JoinTick uint64
 	// Deadline is the tick by which the next message from the follower or observer must arrive.
 	Deadline uint64
-	// DueZxid is a committed transaction that the follower must acknowledge by the time DueTick. That
-	// bounds what waits in the link to a follower that is slower than the quorum.
-	DueZxid Zxid
-	// DueRound takes the place of DueZxid for an observer, which sends no ACKs. It is a round of pings
-	// that a quorum has answered.
-	DueRound uint64
-	// DueTick is the tick after which the follower or observer is dropped unless it has
-	// acknowledged DueZxid or DueRound.
-	DueTick uint64
 	// ReportedEpoch is true if this follower reported its accepted epoch (FOLLOWERINFO) before the
 	// leader chose the new one. It stays true after a disconnection, because the report counts for
 	// the whole epoch.

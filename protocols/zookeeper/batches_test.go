@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper/tree"
@@ -121,32 +120,34 @@ func TestOldestBatchTimesOut(t *testing.T) {
 	}
 }
 
-// A batch must cross a thin link well within the failure timeout. A fast link gets large batches, however
-// long it is.
-func TestBatchSizeFollowsTheBandwidth(t *testing.T) {
-	for name, c := range map[string]struct {
-		latency, perWrite time.Duration
-		atLeast, atMost   int
-	}{
-		"thin":    {perWrite: 50 * time.Millisecond, atLeast: 3, atMost: 7},
-		"fast":    {latency: time.Millisecond, atLeast: 100, atMost: 105},
-		"distant": {latency: 600 * time.Millisecond, atLeast: 50, atMost: 105},
-	} {
+// A batch must cross a thin link well within the failure timeout.
+func TestBatchTakesHalfOfTheWindow(t *testing.T) {
+	for limit, want := range map[int]int{0: 1, 100_000: 5, 1 << 30: 102, 2 * maxBatchBytes: 102} {
 		b := newFixture(t)
 		b.connect(5, "a")
-		write := setRoot(10_000)
+		b.log.Writes.Window.Limit = limit
 		for range 400 {
-			b.call(5, write, false)
+			b.call(5, setRoot(10_000), false)
 		}
-		longest := 0
-		for len(b.log.Held) > 0 {
-			length := b.proposedLengths()[0]
-			longest = max(longest, length)
-			b.now += c.latency + time.Duration(length)*c.perWrite
-			b.commitOnly(0)
+		b.commitOnly(0)
+		if got := b.proposedLengths(); !slices.Equal(got, []int{want}) {
+			t.Errorf("with a window of %d bytes the batches in flight have the lengths %v, want %d", limit, got, want)
 		}
-		if longest < c.atLeast || longest > c.atMost {
-			t.Errorf("%s link: the longest batch has %d writes, want %d to %d", name, longest, c.atLeast, c.atMost)
+	}
+}
+
+// With slow disks, writes must not wait for the commit of earlier ones before they wait for their own.
+func TestWritesFollowASlowCommitAtTheNextTick(t *testing.T) {
+	for bytesInLinks, want := range map[int][]int{0: {1, 99}, 1 << 30: {1}} {
+		b := newFixture(t)
+		b.connect(5, "a")
+		for range 100 {
+			b.call(5, setRoot(0), false)
+		}
+		b.log.Writes.Window.Add(b.now, 1, bytesInLinks)
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		if got := b.proposedLengths(); !slices.Equal(got, want) {
+			t.Errorf("with %d bytes in the links the batches in flight have the lengths %v, want %v", bytesInLinks, got, want)
 		}
 	}
 }

@@ -13,7 +13,6 @@
 //   - watches.go sends watch events, before any response that shows the change;
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
 //   - unauthenticated.go replicates nothing for a client that has yet to log in;
-//   - budget.go puts the budget of requests in force;
 //   - queue.go lets cheap requests pass expensive ones, and bounds the requests that wait;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
 //   - resize.go changes the voters when the servers' configuration files agree on others;

@@ -1,9 +1,6 @@
 package zookeeper
 
-import (
-	"quorumlab/protocols/support/grayfailure"
-	"quorumlab/protocols/zookeeper/tree"
-)
+import "quorumlab/protocols/zookeeper/tree"
 
 // A follower forwards its batches to the leader without going through the replicator, so the
 // replicator cannot notice that large batches never arrive. The server reports this gray failure to
@@ -13,16 +10,8 @@ import (
 // forwarded to the leader and that is still uncommitted. A follower calls it at every tick. The consensus
 // node can then detect that large writes get lost although the leader's heartbeats arrive.
 func (s *Server) watchSubmittedBatch() {
-	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok && len(s.InFlight) > 0 {
-		reporter.ForwardedWrites().OnTick(s.Leader, sizeOfEntries(s.Queue[:s.InFlight[0]]))
-	}
-}
-
-// recordApplied tells the consensus node that writes of the given size, submitted by this server, have been applied.
-// Otherwise the node would suspect that the writes it forwards to the leader are getting lost.
-func (s *Server) recordApplied(bytes int) {
-	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok {
-		reporter.ForwardedWrites().OnApplied(bytes)
+	if len(s.InFlight) > 0 {
+		s.writes().Starvation.OnTick(s.Leader, sizeOfEntries(s.Queue[:s.InFlight[0]]))
 	}
 }
 

@@ -110,7 +110,7 @@ func (s *Server) updateQueue(now time.Duration, outcomes tree.Outcomes) {
 		isExpensive = isExpensive || o.Work > s.Options.Budget.BaseAllowance()
 	}
 	if isUnfinished { // The leader has received more than has been applied.
-		s.recordApplied(sizeOfEntries(s.Queue[:s.submittedCount()]))
+		s.writes().Starvation.OnApplied(sizeOfEntries(s.Queue[:s.submittedCount()]))
 	}
 	if len(applied) > 0 {
 		s.dequeue(now, applied)
@@ -145,9 +145,6 @@ func (s *Server) dequeue(now time.Duration, positions []int) {
 		start += length
 	}
 	isOldestApplied := len(s.InFlight) > 0 && s.InFlight[0] == 0
-	if isOldestApplied {
-		s.BatchLimit.onApplied(now, s.Options.Tick)
-	}
 	s.InFlight = slices.DeleteFunc(s.InFlight, func(length int) bool { return length == 0 })
 	if isOldestApplied && len(s.InFlight) > 0 && now < s.ResubmitAt {
 		s.ResubmitAt = s.NextResubmitAt
@@ -157,7 +154,7 @@ func (s *Server) dequeue(now time.Duration, positions []int) {
 	for _, at := range positions {
 		bytes += s.Queue[at].Operation.Size()
 	}
-	s.recordApplied(bytes)
+	s.writes().Starvation.OnApplied(bytes)
 	kept := s.Queue[:positions[0]]
 	for i, at := range positions {
 		end := len(s.Queue)
@@ -252,7 +249,6 @@ func (s *Server) limitRequests(out *protocols.Effects) {
 // presumeBatchesLost has the operations in flight submitted again, which is safe even if they arrive twice. It leaves
 // out the abandoned ones: while nothing is committed, clients give up and connect again, each time with a new request.
 func (s *Server) presumeBatchesLost() {
-	s.BatchLimit = BatchLimit{} // The path is new, or slower than it was.
 	s.InFlight = nil
 	s.dropAbandoned()
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
+	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -16,7 +18,10 @@ type fakeLog struct {
 	Led     protocols.NodeID // who leads
 	// Refuses is why it does not change the members.
 	Refuses string
+	Writes  pending.Writes
 }
+
+func (l *fakeLog) PendingWrites() *pending.Writes { return &l.Writes }
 
 func (l *fakeLog) StateMachine() protocols.StateMachine { return l.Replica }
 func (l *fakeLog) CurrentLeader() protocols.NodeID      { return l.Led }
@@ -51,7 +56,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) *fixture {
-	l := &fakeLog{Led: 1, Replica: &Replica{Tree: *tree.New()}}
+	l := &fakeLog{Writes: pending.Writes{Window: flow.Window{Limit: 1 << 30}}, Led: 1, Replica: &Replica{Tree: *tree.New()}}
 	b := &fixture{T: t, log: l, got: map[protocols.NodeID][]protocols.Message{}}
 	b.server = &Server{
 		Self: 1, Servers: []protocols.NodeID{1}, Replicator: l,

@@ -138,7 +138,7 @@ func TestManyExpiredNodesGoTogether(t *testing.T) {
 // batch again at once if the connection to the leader breaks.
 func TestSlowBatchIsSubmittedOnce(t *testing.T) {
 	b := newFixture(t)
-	b.server.Self, b.server.Servers, b.server.Options.MinSessionTimeout = 2, []protocols.NodeID{1, 2}, 6000
+	b.server.Self, b.server.Servers, b.log.Writes.Timeout = 2, []protocols.NodeID{1, 2}, 2*time.Second
 	b.step(protocols.Received{From: 7, Message: ConnectRequest{Timeout: 6000, Secret: "s"}})
 	for b.now < 2500*time.Millisecond {
 		b.tickOnly()

@@ -134,8 +134,6 @@ type Server struct {
 	ExpiriesProposedAt time.Duration
 	// ProposedDeletions are the paths in the latest batch of deletions.
 	ProposedDeletions []string
-	// BatchLimit limits the size of the batches that are taken from Queue.
-	BatchLimit BatchLimit
 }
 
 // Options holds the parameters of a Server.

@@ -66,15 +66,17 @@ protocols/internal/ordered pure ranges:
 protocols/internal/queue pure:
 protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
+protocols/internal/catchup pure: protocols/kv
+protocols/internal/pending pure: protocols/kv protocols/support/grayfailure
 protocols/kv pure: protocols/codec protocols/support/pages
 protocols/support/statemachine pure: protocols/codec protocols/kv
 
 # The protocols. None imports another; only the catalog knows them all.
-protocols/primarybackup pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction
+protocols/primarybackup pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction protocols/internal/pending
 protocols/quorumstore pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction
-protocols/paxos pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/compaction
-protocols/raft pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/compaction
-protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/compaction
+protocols/paxos pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/...
+protocols/raft pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/...
+protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/...
 protocols/internal/simulation tests:
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
 	protocols/internal/compaction
@@ -90,7 +92,7 @@ protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi
 protocols/external/... pure: protocols/codec protocols/external/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip crypto/sha256 hash/adler32 hash/crc32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/support/grayfailure protocols/support/pages
-	protocols/zookeeper/... net/netip
+	protocols/internal/pending protocols/zookeeper/... net/netip
 protocols/recipes pure: protocols/commit protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
 	protocols/zookeeper/fuzzer
 protocols/catalog pure: protocols/...

@@ -2,8 +2,9 @@
 // Inflights of etcd's Raft library. Without a limit, heartbeats wait behind data in a full link.
 //
 // No fixed limit suits both a thin and a fast link. The limit therefore follows the measured round
-// trips, as in TCP Vegas: it is what the path delivers in a fraction of the failure timeout. Safety
-// never depends on it. Light traffic is not measured, so that it adds few states to a model.
+// trips, as in TCP Vegas: it is what the path delivers in a fraction of the failure timeout. A message should be
+// acknowledged when it has arrived, not only when it is on disk, or a slow disk is taken for a full link. Safety
+// never depends on the limit. Light traffic is not measured, so that it adds few states to a model.
 package flow
 
 import (
@@ -20,9 +21,11 @@ const (
 	// minLimit is the limit, in bytes, for a path that is slow or not measured yet.
 	minLimit = 8 << 10
 	// maxGrowth is the factor by which the limit may exceed what the path has been seen to carry.
-	maxGrowth = 4
-	// lightLoad is the number of bytes in flight up to which a round trip cannot raise the limit.
-	lightLoad = minLimit / maxGrowth
+	maxGrowth = 8
+	// LightLoad is the number of bytes in flight up to which a round trip cannot raise the limit.
+	LightLoad = minLimit / 4
+	// maxQueueDelay is the longest time that a message should wait behind others, however long the timeout is.
+	maxQueueDelay = 500 * time.Millisecond
 	// maxBatchBytes keeps a message within a frame of the transport.
 	maxBatchBytes = 256 << 10
 )
@@ -38,7 +41,7 @@ type Window struct {
 	Limit int
 	// RoundTrip is the latest measured round trip, or 0.
 	RoundTrip time.Duration
-	// BaseRoundTrip is the round trip of a message that does not wait behind others.
+	// BaseRoundTrip is the shortest round trip since the window last had its smallest size.
 	BaseRoundTrip time.Duration
 }
 
@@ -54,18 +57,21 @@ type Message struct {
 	SentAt time.Duration
 }
 
+// Capacity returns the number of bytes at which the window is full.
+func (w *Window) Capacity() int { return max(w.Limit, minLimit) }
+
 // IsFull reports whether the sender must wait. A window that is not full takes a message of any size.
-func (w *Window) IsFull() bool { return w.Bytes >= max(w.Limit, minLimit) }
+func (w *Window) IsFull() bool { return w.Bytes >= w.Capacity() }
 
 // BatchBytes returns the size at which a message should take no more entries. The receiver hears
 // nothing while a message is being transmitted, so that must take much less than the timeout.
-func (w *Window) BatchBytes() int { return min(max(w.Limit, minLimit)/2, maxBatchBytes) }
+func (w *Window) BatchBytes() int { return min(w.Capacity()/2, maxBatchBytes) }
 
 // Add records that a message has been sent.
 func (w *Window) Add(now time.Duration, id uint64, bytes int) {
 	w.Bytes += bytes
 	m := Message{ID: id, Bytes: bytes}
-	if w.Bytes > lightLoad {
+	if w.Bytes > LightLoad {
 		m.Load = w.Bytes
 		m.SentAt = now
 	}
@@ -79,6 +85,15 @@ func (w *Window) AckThrough(now time.Duration, id uint64, timeout time.Duration)
 		count++
 	}
 	w.ackOldest(now, count, timeout)
+}
+
+// BytesThrough returns the size of the messages with IDs up to id. It is for IDs that never decrease.
+func (w *Window) BytesThrough(id uint64) int {
+	bytes := w.Bytes
+	for i := len(w.InFlight) - 1; i >= 0 && w.InFlight[i].ID > id; i-- {
+		bytes -= w.InFlight[i].Bytes
+	}
+	return bytes
 }
 
 // Ack removes the message with the given ID, if there is one. It also removes the older messages,
@@ -122,7 +137,7 @@ func (w *Window) ackOldest(now time.Duration, count int, timeout time.Duration) 
 // adaptLimit sets the limit, given that the path has delivered m.Load bytes within roundTrip.
 func (w *Window) adaptLimit(m Message, roundTrip, timeout time.Duration) {
 	w.RoundTrip = min(roundTrip, 2*timeout) // A longer one comes from an outage.
-	if m.Load-m.Bytes <= lightLoad || roundTrip < w.BaseRoundTrip {
+	if w.Limit <= minLimit || roundTrip < w.BaseRoundTrip {
 		w.BaseRoundTrip = roundTrip
 	}
 	target := w.targetRoundTrip(timeout)
@@ -133,9 +148,9 @@ func (w *Window) adaptLimit(m Message, roundTrip, timeout time.Duration) {
 }
 
 // targetRoundTrip returns the round trip that a full window should have. The base counts twice,
-// because a message may have to wait for an earlier fsync before its own.
+// so that a long path stays full although its round trips vary.
 func (w *Window) targetRoundTrip(timeout time.Duration) time.Duration {
-	return min(2*w.BaseRoundTrip+timeout/4, timeout)
+	return min(2*w.BaseRoundTrip+min(timeout/4, maxQueueDelay), timeout)
 }
 
 // Clear forgets the messages in flight, because they are known to have left the path.
@@ -161,7 +176,7 @@ func MaxTransmission(bytes int) time.Duration {
 }
 
 // IsBusy reports whether enough is in flight to hold up other messages on a thin link.
-func (w *Window) IsBusy() bool { return w.Bytes > lightLoad }
+func (w *Window) IsBusy() bool { return w.Bytes > LightLoad }
 
 // IsOnTime reports whether the path is busy, and its newest message is not late yet.
 func (w *Window) IsOnTime(now time.Duration) bool {

@@ -6,8 +6,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Every node, the leader too, keeps a Window of the writes that it has submitted for its clients and
-// has not applied yet. That bounds the leader's backlog, whichever link or disk is the slowest. Other
+// Every node, the leader too, keeps a Window of the writes that it has submitted for its clients, until
+// they have reached a quorum. That bounds the leader's backlog, whichever link is the slowest. Other
 // writes wait at their node, which can still refuse them. A window of writes needs these functions too.
 
 // WriteID returns the ID of a client's write in a Window. A collision only frees some room too early.

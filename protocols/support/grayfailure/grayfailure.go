@@ -36,9 +36,17 @@ const (
 // busy but healthy disk can take a second.
 const minStallTimeout = 2 * time.Second
 
-// StallTimeout returns how long an fsync may take before the disk counts as stalled. peerTimeout is
-// the time after which nodes suspect a silent peer.
-func StallTimeout(peerTimeout time.Duration) time.Duration { return max(peerTimeout, minStallTimeout) }
+// StallTimeout returns how long an fsync may take before the disk counts as stalled. peerTimeout is the time after which
+// nodes suspect a silent peer. A disk gets longer, because a quorum may need it, and an election would only wait for it again.
+func StallTimeout(peerTimeout time.Duration) time.Duration {
+	return max(2*peerTimeout, minStallTimeout)
+}
+
+// CommitTimeout returns how long a leader may make no progress toward a commit before it steps down. It leaves room for a
+// slow fsync, and for a retransmission or a follower that connects again.
+func CommitTimeout(peerTimeout time.Duration) time.Duration {
+	return StallTimeout(peerTimeout) + 2*peerTimeout
+}
 
 // Watchdog measures how long a node has waited for progress, such as the end of an fsync. The node
 // calls Check with its clock reading after each event, so no timer is needed. To record progress,
@@ -225,15 +233,6 @@ func (s *Starvation) OnHeartbeat(padding Padding) {
 	if padding != "" {
 		*s = Starvation{}
 	}
-}
-
-// StarvationReporter is a consensus node that can detect when the large writes that it forwards to
-// the leader get lost, as on a link with a small MTU. The method ForwardedWrites returns the node's
-// detector of such losses. A node that wraps the consensus node and forwards writes itself, such as
-// a ZooKeeper server, must tell the detector about those writes.
-type StarvationReporter interface {
-	protocols.Replicator
-	ForwardedWrites() *Starvation
 }
 
 // Padding is filler that makes a heartbeat and its reply large, to test whether large messages get

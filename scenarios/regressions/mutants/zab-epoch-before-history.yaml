@@ -1,7 +1,7 @@
 # failed: durability
 # mutant: zab-epoch-before-history
-# seed: 813
-# To repeat the failure, run this file with --seed 813 --mutant zab-epoch-before-history.
+# seed: 714
+# To repeat the failure, run this file with --seed 714 --mutant zab-epoch-before-history.
 name: zab-epoch-before-history
 about: "a follower writes the leader's epoch as its current one before the leader's history"
 source: "ZOOKEEPER-4643, ZOOKEEPER-4785"
@@ -34,22 +34,19 @@ runs:
     initial: {}
     workload:
       script:
-        - {at: 2.429191018s, client: c3, write: k1, value: 3.0.97}
-        - {at: 2.521823706s, client: c3, write: k1, value: 3.0.98}
+        - {at: 1.306208415s, client: c1, write: k1, value: 1.0.97}
+        - {at: 1.550113422s, client: c3, write: k2, value: 3.0.102}
+        - {at: 1.584648881s, client: c2, write: k1, value: 2.0.98}
       random: []
     timeline:
-      - {at: 961.508ms, pause: n3, for: 1.375303s}
-      - {at: 992.032ms, crash: n1, keep: all, torn: false, power: false, for: 862.593ms}
-      - {at: 1.296515s, partition: [[n2], [n1, n3]], for: 1.44234s}
-      - {at: 2.703301s, partition: [[n3], [n2, n1]], for: 1.353438s}
-      - {at: 3.103929s, partition: [[n1], [n2, n3]], for: 1.309943s}
-      - {at: 3.471711s, flap: [[n3], [n1, n2]], every: 664.789ms, for: 2.975557s}
-      - {at: 3.786887s, crash: n2, keep: all, torn: false, power: false, for: 1.207777s}
-      - {at: 5.375667s, crash: n2, keep: all, torn: false, power: true, on-fsync: 3, when: after, for: 4.629178s}
-      - {at: 5.749985s, pause: n3, for: 2.30444s}
-      - {at: 6.949156s, hold: {cut: ["n3 -> n1", "n2 -> n1"]}, for: 2.844881s}
-      - {at: 9.121185s, hold: {cut: ["n3 -> n2", "n3 -> n1"]}, for: 1.994757s}
-    until: 10.645s
+      - {at: 1.281301s, partition: [[n3], [n2, n1]], for: 1.353438s}
+      - {at: 2.049711s, flap: [[n3], [n1, n2]], every: 664.789ms, for: 2.975557s}
+      - {at: 2.364887s, crash: n2, keep: all, torn: false, power: false, for: 1.207777s}
+      - {at: 3.392952s, slow: n3, by: 34.515ms, for: 1.421902s}
+      - {at: 3.953667s, crash: n2, keep: all, torn: false, power: true, on-fsync: 3, when: after, for: 3.921178s}
+      - {at: 4.35814s, hold: {cut: ["n1 -> n2", "n3 -> n2"]}, for: 1.857537s}
+      - {at: 5.628108s, crash: n1, keep: all, torn: false, power: false, for: 1.688739s}
+    until: 8.114s
     deadline: 1s
     check: {}
 expect: {main: {durability: holds, availability: {}, waits: [], happens: []}}

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // Journal writes a node's log. A record that must be durable before a message is sent is forced,
@@ -24,6 +26,8 @@ type Journal struct {
 	Forcing []PendingForce
 	// FirstIndex is the index of the first record after the latest snapshot.
 	FirstIndex uint64
+	// Compaction decides when the log has grown enough for a snapshot.
+	Compaction compaction.Trigger
 	// IsGrouping is true during a call of Group.
 	IsGrouping bool
 }
@@ -44,6 +48,10 @@ type PendingForce struct {
 // Init resets the journal so that it continues the log on the given disk.
 func (j *Journal) Init(disk protocols.Disk) {
 	*j = Journal{Next: disk.NextIndex(), FirstIndex: max(disk.First, 1)}
+	j.Compaction.Reset(disk.Snapshot)
+	for _, record := range disk.Log {
+		j.Compaction.Add(record)
+	}
 }
 
 // Append adds a record to the log's buffer. It goes to disk only with the next record that must be
@@ -51,6 +59,7 @@ func (j *Journal) Init(disk protocols.Disk) {
 func (j *Journal) Append(record protocols.Record) {
 	j.Unforced = append(j.Unforced, record)
 	j.Next++
+	j.Compaction.Add(record)
 }
 
 // Force appends the record to the log, and starts to write and fsync it together with all buffered
@@ -109,7 +118,7 @@ func (j *Journal) SnapshotDue(interval uint64) (through uint64, due bool) {
 	if len(j.Forcing) > 0 {
 		through = j.Forcing[0].Index - 1
 	}
-	return through, interval > 0 && through+1 >= j.FirstIndex+interval
+	return through, interval > 0 && through >= j.FirstIndex && j.Compaction.Due(through+1 >= j.FirstIndex+interval)
 }
 
 // Compact writes the snapshot to disk and discards the log records that it covers, those up to the
@@ -117,8 +126,34 @@ func (j *Journal) SnapshotDue(interval uint64) (through uint64, due bool) {
 // every durable record has taken effect in memory.
 func (j *Journal) Compact(snapshot Snapshot, out *protocols.Effects) {
 	j.FirstIndex = snapshot.Through + 1
+	j.Compaction.Reset(snapshot)
 	j.Mark++
 	j.flush(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: j.FirstIndex, Redundant: true})
+}
+
+// Size returns the approximate size in bytes of the values that the branch writes and has read.
+func (b *Branch) Size() (bytes int) {
+	for _, image := range b.Images {
+		bytes += len(image.Key) + len(image.Before.Text) + len(image.After.Text)
+	}
+	for _, result := range b.Results {
+		bytes += result.Size()
+	}
+	return bytes
+}
+
+// Size implements protocols.Sized.
+func (r Prepared) Size() int { return r.Branch.Size() }
+
+// Size implements protocols.Sized.
+func (r OnePhase) Size() int { return r.Branch.Size() }
+
+// Size returns the approximate size in bytes of the committed keys and values.
+func (s Snapshot) Size() (bytes int) {
+	for _, key := range ordered.Keys(s.Values) {
+		bytes += len(key) + len(s.Values[key])
+	}
+	return bytes
 }
 
 // reservationSize is how many transaction sequence numbers a coordinator reserves with one log

@@ -43,7 +43,7 @@ var upgradeEdits = []struct{ dir, pattern, replacement string }{
 	{"protocols/paxos", `(?s)(type Vote struct \{.*?)\n\}`, "$1\nAdded any\n}"},
 	{"protocols/paxos", `(Append\{Record: Vote\{.*)\}\}`, "$1, Added: Novelty{Text: novelty}}}"},
 	{"protocols/paxos", `"paxos.Heartbeat":`, `"paxos.Novelty": Novelty{}, $0`},
-	{"protocols/paxos", `(n\.announce\(.*\s+return )Heartbeat\{`, "${1}Novelty{novelty} }, out)\n$0"},
+	{"protocols/paxos", `(out\.Send\(id, )Heartbeat\{`, "${1}Novelty{novelty})\n$0"},
 	{"protocols/paxos", `func \(m Heartbeat\) (\w+\(n \*Node.*\)) \{`, noveltyHandler + "type Novelty struct{ Text string }\n$0"},
 }
 
