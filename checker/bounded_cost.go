@@ -398,8 +398,9 @@ func (m *costMonitor) isAnyCatchingUp(state *Recording, n *nodeCost, now time.Du
 
 // mustHaveNoticedHungDisk reports whether a node's disk has hung for so long that it must have stopped taking on work.
 func (m *costMonitor) mustHaveNoticedHungDisk(state *Recording, id protocols.NodeID) bool {
+	_, join := m.setup.Protocol.Timeouts.Durations(m.setup.Parameters, m.setup.Tick) // A node that joins may be writing a snapshot.
 	isRecent := func(f FaultSpan) bool {
-		return f.Open && f.Node == m.setup.Name(id) && f.To-f.From <= grayfailure.StallTimeout(m.timeout)
+		return f.Open && f.Node == m.setup.Name(id) && f.To-f.From <= max(grayfailure.StallTimeout(m.timeout), join+m.timeout)
 	}
 	return m.toleratesHungDisks && slices.Contains(state.Health.HungDisks, id) && !slices.ContainsFunc(state.Faults, isRecent)
 }

@@ -2,9 +2,11 @@ package paxos
 
 import (
 	"math/bits"
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/support/grayfailure"
 )
@@ -105,7 +107,7 @@ func (n *Node) sendAccept(now time.Duration, values []protocols.Record, out *pro
 // ballot. The reply, an Accepted message, is sent once the accepted values are on disk.
 func (m Accept) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.rejectIfStale(from, m.Ballot, out) {
-		n.Grace.Observe(wireSize(m.Values))
+		n.Grace.Observe(catchup.Bytes(slices.Values(m.Values)))
 		return
 	}
 	n.follow(from, m.Ballot, out)

@@ -47,10 +47,11 @@ func (n *Node) detectDivergence(from int, slot uint64, peerChecksum protocols.No
 
 // shouldHandle reports whether the node processes the message in e. Normally it does. But a node
 // whose log was found to conflict with a peer's processes only the parts of that peer's snapshot,
-// which will replace the log.
+// which will replace the log, and the probes that precede their repetition.
 func (n *Node) shouldHandle(e protocols.Received) bool {
 	_, part := e.Message.(SnapshotPart)
-	return n.DivergedFrom == 0 || part && e.From == n.DivergedFrom
+	_, probe := e.Message.(Probe)
+	return n.DivergedFrom == 0 || (part || probe) && e.From == n.DivergedFrom
 }
 
 // divergedOnTick runs periodically on a node whose log was found to conflict with a peer's. It

@@ -15,7 +15,7 @@ import (
 //
 //   - The leader sends each peer the log as fast as that peer's window allows, so a thin link holds
 //     up no other.
-//   - Each node limits the writes that it has submitted (client.go).
+//   - Each node limits the writes that it has submitted (package pending).
 //   - Much data is repeated only when the first copy has left the link. A proposal has when the
 //     peer answers a later heartbeat, and a reply has when the peer echoes a Probe.
 
@@ -137,7 +137,7 @@ func (n *Node) sendBacklog(now time.Duration, to int, out *protocols.Effects) {
 			return
 		}
 		p.Next += uint64(len(values))
-		n.recordSent(now, p, wireSize(values))
+		n.recordSent(now, p, catchup.Bytes(slices.Values(values)))
 	}
 }
 
@@ -151,14 +151,6 @@ func (n *Node) batchFrom(first uint64, maxBytes int, isWanted func(slot uint64) 
 		bytes += catchup.SizeOf(value)
 	}
 	return values
-}
-
-// wireSize returns the approximate size of a message with the given values.
-func wireSize(values []protocols.Record) (bytes int) {
-	for _, value := range values {
-		bytes += catchup.SizeOf(value)
-	}
-	return bytes
 }
 
 // resendAccepts proposes the undecided slots again to the acceptors that have not voted for them. It
@@ -199,7 +191,7 @@ func (n *Node) resendTo(now time.Duration, to int, out *protocols.Effects) {
 		values := n.batchFrom(slot, p.Window.BatchBytes(), isMissing)
 		if len(values) > 0 {
 			out.Send(n.Nodes[to], n.newAccept(slot, values))
-			n.recordSent(now, p, wireSize(values))
+			n.recordSent(now, p, catchup.Bytes(slices.Values(values)))
 		}
 		slot += max(uint64(len(values)), 1)
 	}
@@ -231,8 +223,6 @@ type LargeReply struct {
 	Copy uint64
 	// MayBeInLink is true until a Probe has shown that the last of them has left the link.
 	MayBeInLink bool
-	// Idle counts the heartbeat intervals since the last request.
-	Idle uint64
 }
 
 // largeReplyTo returns the last large promise, or the last other large reply, to n.Nodes[to]. It may be nil.
@@ -264,17 +254,13 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 		n.LargeReplies = append(n.LargeReplies, LargeReply{To: to})
 		r = &n.LargeReplies[len(n.LargeReplies)-1]
 	}
-	r.Idle = 0
 	switch {
 	case r.Subject != subject:
 		r.Window.Ack(now, 0, n.Options.electionTimeout())
 		r.Window.Add(now, 0, bytes)
 		r.Subject = subject
-	case r.MayBeInLink && subject.isPromise(): // The probe must not overtake the promise.
+	case r.MayBeInLink: // A promise waits for the disk, and the probe must not overtake it.
 		n.sendWhenDurable(to, Probe{Subject: subject, Copy: r.Copy}, nil, out)
-		return false
-	case r.MayBeInLink:
-		out.Send(n.Nodes[to], Probe{Subject: subject, Copy: r.Copy})
 		return false
 	}
 	r.Copy++
@@ -292,12 +278,4 @@ func (m ProbeReply) handle(n *Node, _ time.Duration, from int, _ *protocols.Effe
 	if r := n.largeReplyTo(from, m.Subject.isPromise()); r != nil && r.Subject == m.Subject && r.Copy == m.Copy {
 		r.MayBeInLink = false
 	}
-}
-
-// largeRepliesOnTick forgets the replies to the peers that have stopped asking.
-func (n *Node) largeRepliesOnTick() {
-	for i := range n.LargeReplies {
-		n.LargeReplies[i].Idle++
-	}
-	n.LargeReplies = slices.DeleteFunc(n.LargeReplies, func(r LargeReply) bool { return r.Idle > 2*n.transferTimeout() })
 }

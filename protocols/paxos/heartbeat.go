@@ -1,6 +1,7 @@
 package paxos
 
 import (
+	"math"
 	"time"
 
 	"quorumlab/protocols"
@@ -10,15 +11,18 @@ import (
 // Heartbeats keep the followers from starting an election. Their replies confirm reads, grant leases, and tell the leader
 // how much of the log has arrived.
 
-// sendHeartbeats makes the leader send a new round of heartbeats to the receivers. The leader counts
+// anyRoundsBehind is for the periodic heartbeats, which go to every node. Rounds for reads have flow.MaxRoundsBehind.
+const anyRoundsBehind = math.MaxUint64
+
+// sendHeartbeats makes the leader send a new round of heartbeats to the nodes that lag by at most roundsBehind. The leader counts
 // itself as having acknowledged the round.
-func (n *Node) sendHeartbeats(now time.Duration, receivers uint64, receipt pending.Receipt, out *protocols.Effects) {
+func (n *Node) sendHeartbeats(now time.Duration, roundsBehind uint64, receipt pending.Receipt, out *protocols.Effects) {
 	proposer := &n.Proposer
 	proposer.Round++
 	proposer.AckedRound[n.Position], proposer.AckedDisk[n.Position] = proposer.Round, n.Incarnation.Disk
 	n.grantOwnLease(now)
 	for to, id := range n.Nodes {
-		if to != n.Position && receivers&bit(to) != 0 {
+		if to != n.Position && proposer.Round-proposer.AckedRound[to] <= roundsBehind {
 			chosen := min(n.Chosen, proposer.Peers[to].Next-1) // The peer would ask for the slots that wait for its window.
 			out.Send(id, Heartbeat{Ballot: proposer.Ballot, Round: proposer.Round, Chosen: chosen, Lineage: n.lineageAt(chosen), Padding: proposer.Padding, Receipt: receipt})
 		}
@@ -93,5 +97,5 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 	n.proposeReadmissions(now, out)
 	n.resendAccepts(now, out)
 	n.requestPromises(out)
-	n.sendHeartbeats(now, allNodes, receipt, out)
+	n.sendHeartbeats(now, anyRoundsBehind, receipt, out)
 }

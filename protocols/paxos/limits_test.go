@@ -111,8 +111,4 @@ func TestLargeReplyIsRepeatedOnlyAfterItHasLeftTheLink(t *testing.T) {
 		}
 		askAndExpect(2)
 	}
-	for range 3 * n.transferTimeout() {
-		c.tick(2)
-	}
-	askAndExpect(3) // After such a pause, the requests are new ones.
 }

@@ -155,7 +155,7 @@ func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 		proposer.Peers = slices.Repeat([]Peer{{Next: proposer.Next}}, len(n.Nodes))
 		n.Leader = n.Self
 		out.Note(protocols.Note{Kind: protocols.Role, Term: uint64(proposer.Ballot), Text: "leading"})
-		n.sendHeartbeats(now, allNodes, nil, out)
+		n.sendHeartbeats(now, anyRoundsBehind, nil, out)
 	}
 	n.propose(now, out)
 	n.establish(now, out)

@@ -66,18 +66,8 @@ func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
 		n.sendReadIndex(now, request, out)
 	}
 	if proposer.Reads.NeedsRound(proposer.Round) {
-		n.sendHeartbeats(now, n.promptPeers(), nil, out)
+		n.sendHeartbeats(now, flow.MaxRoundsBehind, nil, out)
 	}
-}
-
-// promptPeers returns the bit set of the nodes that keep up with the rounds of heartbeats.
-func (n *Node) promptPeers() (peers uint64) {
-	for p, acked := range n.Proposer.AckedRound {
-		if n.Proposer.Round < acked+flow.MaxRoundsBehind {
-			peers |= bit(p)
-		}
-	}
-	return peers
 }
 
 // isConfirmed reports whether the leader may answer read r, because no other node can have become

@@ -12,6 +12,8 @@ type Receiver struct {
 	Position int
 	// Progress decides how long the slots after the snapshot are kept for it.
 	catchup.Progress
+	// Transfer says which parts it has been sent.
+	Transfer catchup.Transfer
 }
 
 // receiverTimeout returns the number of heartbeat intervals for which a receiver may make no progress.
@@ -27,8 +29,8 @@ func (n *Node) receiverAt(position int) *Receiver {
 	return nil
 }
 
-// recordPartSent records that n.Nodes[peer] has asked for the part of n.Outgoing with the given index, and so has the earlier ones.
-func (n *Node) recordPartSent(peer int, part uint32) {
+// recordPartRequested records that n.Nodes[peer] has asked for the part of n.Outgoing with the given index, and so has the earlier ones.
+func (n *Node) recordPartRequested(peer int, part uint32) *Receiver {
 	r := n.receiverAt(peer)
 	if r == nil {
 		n.Receivers = append(n.Receivers, Receiver{Position: peer})
@@ -38,6 +40,7 @@ func (n *Node) recordPartSent(peer int, part uint32) {
 		r.Progress = catchup.Begin(n.Outgoing.Slot, true)
 	}
 	r.OnParts(part)
+	return r
 }
 
 // recordSlotsReceived records that n.Nodes[peer] has the log up to the slot last.
@@ -63,8 +66,12 @@ func (n *Node) firstSlotOfReceivers() uint64 {
 func (n *Node) receiversOnTick() {
 	for i := range n.Receivers {
 		if r := &n.Receivers[i]; r.IsHeld {
-			bytes := catchup.Bytes(n.Log.valuesBetween(r.Index, n.Chosen))
-			r.Tick(catchup.Lag{Bytes: bytes, Tolerance: 4 * n.replyBytes(r.Position, false), StateBytes: n.Log.Compaction.SnapshotSize}, n.receiverTimeout())
+			lag := catchup.Lag{Tolerance: 4 * n.replyBytes(r.Position, false), StateBytes: n.Log.Compaction.SnapshotSize}
+			lag.Bytes = catchup.Bytes(n.Log.valuesBetween(r.Index, n.Chosen))
+			if n.isLeader() { // It accepts new proposals while it fills the gap before them, so those are no sign of falling behind.
+				lag.Tolerance += catchup.Bytes(n.Log.valuesBetween(r.Index, n.Proposer.Peers[r.Position].Next-1))
+			}
+			r.Tick(lag, n.receiverTimeout())
 		}
 	}
 	n.Receivers = slices.DeleteFunc(n.Receivers, func(r Receiver) bool { return !r.IsHeld && r.Index != n.Outgoing.Slot })

@@ -222,3 +222,15 @@ func TestChosenValuesShowThatTheLeaderIsAlive(t *testing.T) {
 		t.Error("the node has given up its leader")
 	}
 }
+
+func TestSkippedChangeOfMembersIsNotAcknowledged(t *testing.T) {
+	c := newCluster(t, nil)
+	n := c.nodes[2]
+	change := protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}
+	c.step(2, protocols.Requested{Client: 1, Request: 1, Command: change})
+	n.execute(0, &Command{Client: 1, Request: 2, Command: put(1)}, &c.out)
+	n.execute(0, &Command{Client: 1, Request: 1, Command: change}, &c.out)
+	if len(n.AppliedChanges) > 0 {
+		t.Errorf("a later request has overtaken the change, but its client waits for success: %+v", n.AppliedChanges)
+	}
+}

@@ -77,7 +77,7 @@ type Node struct {
 	Outgoing OutgoingSnapshot
 	// Receivers lists the nodes that have been sent a snapshot, and are still catching up.
 	Receivers []Receiver
-	// LargeReplies holds the last large replies to each node that still sends requests.
+	// LargeReplies holds the last large replies to each node.
 	LargeReplies []LargeReply
 	// Incoming is the snapshot that this node is fetching.
 	Incoming IncomingSnapshot
@@ -242,7 +242,7 @@ type Proposer struct {
 	// whose disk was restored from a backup may reuse a ballot number, and the nonce tells the two
 	// uses apart; see divergence.go.
 	Nonce protocols.Nonce
-	// Age counts the heartbeat intervals that the candidate has spent in the current Stage. It
+	// Age counts the heartbeat intervals since the candidate last made progress in its Stage or on its disk. It
 	// stops counting once the leader is established.
 	Age uint64
 	// Timeout is the number of half ticks (heartbeat intervals) that a candidate may spend on one

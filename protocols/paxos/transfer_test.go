@@ -48,12 +48,21 @@ func transferTime(t *testing.T, isLost func(*cluster, protocols.Message) bool) t
 	deliver := func(isLost func(*cluster, protocols.Message) bool) {
 		queue := c.queue
 		c.queue = nil
+		var waiting []envelope // The link to n3 carries one part in each call.
+		isLinkBusy := false
 		for _, e := range queue {
 			r, isMessage := e.event.(protocols.Received)
+			if isMessage && e.to == 3 && isLinkBusy {
+				waiting = append(waiting, e)
+				continue
+			}
+			_, isPart := r.Message.(SnapshotPart)
+			isLinkBusy = isLinkBusy || isPart
 			if !isMessage || e.to != 3 && r.From != 3 || !isLost(c, r.Message) {
 				c.step(e.to, e.event)
 			}
 		}
+		c.queue = append(waiting, c.queue...)
 	}
 	for i := 0; i < 100 && !c.nodes[1].isLeader(); i++ {
 		c.drain()
@@ -82,7 +91,7 @@ func transferTime(t *testing.T, isLost func(*cluster, protocols.Message) bool) t
 	}
 	for ; c.now < time.Minute && len(state.byNumber) < commands; c.now += tick / 2 {
 		tickAll()
-		for range 4 {
+		for range 2 {
 			deliver(isLost)
 		}
 	}
@@ -115,7 +124,8 @@ func TestReceiverAsksForTheFirstPartOfANewSeries(t *testing.T) {
 		}
 		return false
 	})
-	if !hasLost || took > forgetAt+undisturbed+time.Second {
+	const wasted = 2 * time.Second // The link still carries the windows that answer earlier requests.
+	if !hasLost || took > forgetAt+undisturbed+wasted {
 		t.Errorf("a first part was lost: %t; the transfer takes %v, against %v without that", hasLost, took, undisturbed)
 	}
 }

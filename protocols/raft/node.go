@@ -110,7 +110,7 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 		n.followLeader(now, from, out)
 		n.onInstallSnapshot(m, out)
 	case SnapshotReply:
-		n.onSnapshotReply(from, m, out)
+		n.onSnapshotReply(now, from, m, out)
 	case Forward:
 		n.onForward(from, m.Command, out)
 	case ReadIndex:

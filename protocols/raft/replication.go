@@ -125,7 +125,7 @@ func (n *Node) onAppendReply(now time.Duration, from protocols.NodeID, m AppendR
 		p.Match = min(p.Match, m.Match.Index)
 		p.probeAt(guess.Index)
 		if !inLog {
-			n.sendSnapshot(p, out)
+			n.sendSnapshot(now, p, out)
 		} else if p.Probes < maxProbes { // Otherwise the next heartbeat is the probe.
 			p.Probes++
 			n.sendAppend(p, guess.Index, nil, out)

@@ -71,6 +71,9 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	s := &n.Storage
 	s.DurableMark = mark
 	n.DiskHealth.OnPersisted(out)
+	if n.Leader == 0 && len(s.Deferred) > 0 { // An election takes two fsyncs in a row, which together may outlast the timeout.
+		n.resetElectionTimer(out)
+	}
 	for len(s.Deferred) > 0 && s.Deferred[0].Mark <= mark {
 		held := s.Deferred[0]
 		s.Deferred = queue.DropFirst(s.Deferred)

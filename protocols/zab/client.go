@@ -98,18 +98,10 @@ func (n *Node) touchSession(client protocols.ClientID) {
 }
 
 // reportTouchedClients runs at every tick of a learner, and tells the leader which clients have been active.
-// It collects them for a small part of the session timeout, so that many readers do not fill a thin link.
 func (n *Node) reportTouchedClients(out *protocols.Effects) {
-	const reportsPerTimeout = 50
-	if len(n.TouchedClients) == 0 || !n.isServing() {
-		return
-	}
-	f := &n.Following
-	f.TouchTicks++
-	if f.TouchTicks >= n.Options.SessionTimeout/reportsPerTimeout {
-		out.Send(f.Leader, Touch{Epoch: f.Epoch, Clients: n.TouchedClients})
+	if len(n.TouchedClients) > 0 && n.isServing() {
+		out.Send(n.Following.Leader, Touch{Epoch: n.Following.Epoch, Clients: n.TouchedClients})
 		n.TouchedClients = nil // The message now owns the slice.
-		f.TouchTicks = 0
 	}
 }
 

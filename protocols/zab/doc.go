@@ -31,7 +31,7 @@
 //	l.1.1  LEADERINFO [NEWEPOCH]  chooseEpoch, proposeEpoch  LeaderInfo.handle
 //	f.1.2  ACKEPOCH [ACK-E]       sendAckEpoch               AckEpoch.handleAtLeader
 //	l.1.2  select the history     isAheadOfLeader (the election has picked the best one)
-//	l.2.1  NEWLEADER              synchronize                NewLeader.handleAtLearner
+//	l.2.1  NEWLEADER              sendHistory                NewLeader.handleAtLearner
 //	f.2.1  ACK [ACK-LD]           advanceFollowerSync        AckNewLeader.handleAtLeader
 //	l.2.2  UPTODATE [COMMIT-LD]   establishEpochIfQuorum     UpToDate.handleAtLearner
 //	l.3.1  PROPOSAL               broadcast                  Propose.handleAtLearner

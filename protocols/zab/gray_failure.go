@@ -104,18 +104,11 @@ func (n *Node) onBackoffTimeout(out *protocols.Effects) {
 // checkLeadership runs periodically on a leader, and reports whether the node still leads
 // afterwards. tick is the number of ticks since its election. The leader steps down if it has sent
 // large pings to test its links and no quorum has answered in time.
-//
-// A node that has failed as a leader normally waits before it stands for election again.
-// checkLeadership resets that backoff once the node has led for long enough.
 func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 	leading := &n.Leading
 	if leading.Probe.Round != 0 && tick > leading.Probe.Deadline && !n.awaitsSync() {
 		n.stepDownAndBackOff(grayfailure.LosesLargeMessages, out)
 		return false
-	}
-	// A leader that cannot commit would have stepped down by now.
-	if tick > leading.PhaseStartTick+uint64(grayfailure.CommitTimeout(n.Options.syncTimeout())/n.Options.Tick) {
-		n.Candidacy.OnLeaderWorks()
 	}
 	return true
 }

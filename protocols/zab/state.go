@@ -262,8 +262,6 @@ type FollowerState struct {
 	// Failure says why the node has closed the connection, if it now waits for initLimit before it looks
 	// for a leader again. Leader is 0 in that time.
 	Failure string
-	// TouchTicks counts the ticks for which Node.TouchedClients has waited to be sent.
-	TouchTicks uint64
 }
 
 // FollowerStage is a step in the attempt of a follower or observer to join a leader. Later steps

@@ -22,7 +22,8 @@ Each figure is followed by that of [the formula](baddays/formula_test.go), in br
 | disk, kB | What all nodes have written | Two copies of each write, or one if a single node owns its key, and what a node lacks | Not judged |
 
 The latency of a write counts [the round trips and forced writes of each protocol's paper](baddays/columns_test.go), and lets each
-forced write just miss an fsync. An empty cell means that the situation does not apply: the protocol has no elected leader, or
+forced write just miss an fsync. Slow fsyncs take a fraction of each column's own timeout, so compare columns only if their timeouts are equal.
+An empty cell means that the situation does not apply: the protocol has no elected leader, or
 its timeout bounds a whole request that would take longer. The simulator charges nothing for processor time, and an fsync takes
 the same time whatever its size.
 
@@ -33,11 +34,14 @@ that is at least twice the time that the largest write needs.
 
 func (played results) page() string {
 	var page strings.Builder
-	page.WriteString(introduction)
+	page.WriteString(introduction + "\n## The situations\n\n| Situation | What happens |\n|---|---|\n")
+	for _, r := range rows {
+		fmt.Fprintf(&page, "| %s | %s |\n", r.name, r.about)
+	}
 	for _, s := range settings {
 		header, misses, count := "| Situation | |", 0, 0
-		for _, c := range s.columns() {
-			header += " " + c.protocol + " |"
+		for _, c := range cellsOf(s, rows[0]) {
+			header += fmt.Sprintf(" %s, timeout %.2g s |", c.protocol, c.timeout)
 		}
 		var lines strings.Builder
 		for _, r := range rows {
@@ -50,10 +54,6 @@ func (played results) page() string {
 			}
 		}
 		fmt.Fprintf(&page, "\n## %s\n\nOf %d cells, %d miss.\n\n%s\n|---|---|%s\n%s", s.title, count, misses, header, strings.Repeat("--:|", len(s.columns())), &lines)
-	}
-	page.WriteString("\n## The situations\n\n| Situation | What happens |\n|---|---|\n")
-	for _, r := range rows {
-		fmt.Fprintf(&page, "| %s | %s |\n", r.name, r.about)
 	}
 	return page.String()
 }

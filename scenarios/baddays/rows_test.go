@@ -112,13 +112,16 @@ var rows = []row{
 		families: all, bandwidth: 40 * kB, clients: 100, rate: 2, size: 2000,
 	},
 	{
-		// ZooKeeper's API cannot refuse a write, so the service cannot keep its queue short.
-		name: "impatient-overload", about: "The same, but the clients give up after 2 s. It is played only with timeouts that are no longer.",
+		name: "impatient-overload", about: "The same, but the clients give up after 2 s. It is played only with timeouts that are no longer. The ZooKeeper service is left out: its API cannot refuse a write, so its queue grows until the clients time out.",
 		families: all &^ service, bandwidth: 40 * kB, clients: 100, rate: 2, size: 2000, patience: 2,
 	},
 	{
 		name: "long-links", about: "A round trip takes 100 ms, and 20 clients write 10 kB each without a pause.",
 		families: all, delay: 0.05, bandwidth: 100 * mB, clients: 20, rate: 10, size: 10_000, length: 6,
+	},
+	{
+		name: "very-long-links", about: "A round trip takes 400 ms, and 40 clients at a follower write 5 kB each second.",
+		families: elected, delay: 0.2, at: "n2", clients: 40, size: 5000, length: 60,
 	},
 	{
 		name: "far-follower", about: "One client writes at a follower whose round trip to the others takes 200 ms.",
@@ -150,7 +153,13 @@ var rows = []row{
 		events: []event{{0, "restart: n3"}, {0, "crash: n2"}},
 	},
 	{
-		name: "long-log", about: "The same, but the leader still has the 10 MB in its log.",
+		name: "large-state-long-links", about: "The same, but the follower's links carry 100 MB/s, and their round trip takes 200 ms.",
+		families: elected, lagging: "n3", lacks: 10 * mB, needsSnapshot: true, isNeeded: true, farNode: "n3", bandwidth: 100 * mB, delay: 0.1,
+		losesLeader: true, clients: 4,
+		events: []event{{0, "restart: n3"}, {0, "crash: n2"}},
+	},
+	{
+		name: "long-log", about: "Like large-state, but the leader still has the 10 MB in its log.",
 		families: elected, lagging: "n3", lacks: 10 * mB, isNeeded: true, farNode: "n3", bandwidth: 500 * kB,
 		losesLeader: true, clients: 4,
 		events: []event{{0, "restart: n3"}, {0, "crash: n2"}},
@@ -184,6 +193,11 @@ var rows = []row{
 		name: "silent-leader", about: "The leader is cut off from both followers.",
 		families: elected, at: "n2", losesLeader: true, clients: 4,
 		events: []event{{1, "partition: {cut: [n1 <-> n2, n1 <-> n3]}"}},
+	},
+	{
+		name: "failover-with-slow-disks", about: "The leader crashes while every fsync takes 0.9 timeouts.",
+		families: elected, slowDisks: "n1, n2, n3", fsync: 0.9, at: "n2", losesLeader: true, clients: 4,
+		events: []event{{5, "crash: n1"}},
 	},
 	{
 		name: "lasting-cuts", about: "Three of five nodes reach each other. The leader and the fifth node each reach only one of them in both directions.",

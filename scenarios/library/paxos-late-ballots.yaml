@@ -19,7 +19,10 @@ workload:
   script:
     - {at: 2s, client: a, write: x, value: 1}
     - {at: 3s, client: b, write: x, value: 2}
+    - {at: 4s, client: a, write: y, value: 1}
+    - {at: 5s, client: b, write: y, value: 2}
     - {at: 6s, client: a, read: x}
+    - {at: 8s, client: a, write: y, value: 3}
     - {at: 10s, client: b, write: x, value: 3}
     - {at: 16s, client: a, read: x}
     - {at: 17s, client: b, read: x}

@@ -15,7 +15,7 @@ workload:
   random: {from: 1s, until: 50s, rate: 10/s, keys: 60, mix: {write: 1}, size: 200}
 timeline:
   - {at: 0s, crash: n3, for: 15s}
-until: 50s
+until: 70s
 liveness: {within: 30s}
 expect:
   all: {liveness: holds}

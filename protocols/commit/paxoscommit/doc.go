@@ -13,8 +13,8 @@
 //	                        Vote: force Prepared
 //	                        proposePrepared ────────────▶ onProposePrepared: when all RMs
 //	                        (phase 2a of ballot 0)        have proposed, force Accepted
-//	onPhase2b ◀──────────── Phase2b ───────────────────── sendPhase2b
-//	learnChosen: with F+1 Phase2b, "prepared" is chosen everywhere
+//	onPhase2b: count F+1 ◀─ Phase2b ───────────────────── sendPhase2b
+//	learnChosen: commit if every instance has chosen "prepared"
 //	announce ─ Decide ────▶ onDecide: force, commit, unlock
 //	onDone ◀── Done ─────── onDecide
 //

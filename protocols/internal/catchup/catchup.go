@@ -1,4 +1,4 @@
-// Package catchup decides how long a replicated log is kept for a node that lags, and when that node has caught up.
+// Package catchup paces the snapshot for a node that lags, and decides how long the log is kept for it, and when that node has caught up.
 //
 // A node that is sent a snapshot also needs the entries that are appended meanwhile. If its sender discarded those, it would
 // get one snapshot after another for as long as clients write. So it is given up only when it makes no progress, or

@@ -137,3 +137,14 @@ func TestReadGetsNoIndexThatWasRequestedBeforeIt(t *testing.T) {
 		}
 	}
 }
+
+func TestIndexOfAFailedLeaderHoldsUpNoRead(t *testing.T) {
+	var q Reads
+	q.Add(protocols.Requested{Client: 1, Request: 1})
+	q.OnIndex(1, 50)
+	q.Add(protocols.Requested{Client: 2, Request: 1})
+	q.OnIndex(2, 1)
+	if q.List[0].Index != 1 || q.List[1].Index != 1 {
+		t.Errorf("the reads are %+v", q.List)
+	}
+}

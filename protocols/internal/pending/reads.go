@@ -73,13 +73,14 @@ func (q *Reads) Repeat() {
 func (q *Reads) Restart() { q.Asked, q.Unanswered = 0, 0 }
 
 // OnIndex gives a read index to the reads up to the given number. The request must be from since the node's last start.
+// A read keeps the lowest of its answers, because the log may never reach the index of a leader that has failed.
 func (q *Reads) OnIndex(number, index uint64) {
 	q.Unanswered = max(q.Unanswered-1, 0)
 	if number >= q.Asked {
 		q.Restart()
 	}
 	for i := 0; i < len(q.List) && q.List[i].Number <= number; i++ {
-		if r := &q.List[i]; !r.HasIndex {
+		if r := &q.List[i]; !r.HasIndex || index < r.Index {
 			r.Index, r.HasIndex = index, true
 		}
 	}

@@ -1,5 +1,5 @@
 // Package pending holds the requests of clients that wait at a node of a replicated log. The papers leave that
-// job out, and Zab, Raft and Paxos all do it with these types. A node holds them as fields, and calls them.
+// job out, and Zab, Raft, Paxos and primary-backup do it with these types. A node holds them as fields, and calls them.
 package pending
 
 import (
@@ -17,8 +17,8 @@ import (
 // A write must take effect once, however often and to whichever nodes its client sends it. Any node accepts it,
 // passes it to the leader, and replies after applying it. The sessions of package kv filter out duplicates.
 //
-// A refusal promises that the write has no effect. So a node refuses only writes that it has never passed on,
-// and sends no reply for one whose outcome it does not know.
+// A refusal promises that this copy of the write has no effect, though an earlier one may. So a node refuses only writes that it
+// has not passed on, and sends no reply for one whose outcome it does not know.
 
 // abandonmentTimeouts is the number of failure timeouts after which a client has long given up.
 const abandonmentTimeouts = 8
@@ -298,6 +298,9 @@ func (q *Writes) Overdue(interval time.Duration) iter.Seq[Write] {
 			w.Age += interval
 			w.SinceSent += interval
 			if w.SinceSent > interval && w.SinceSent >= w.Age/2 && q.mayResend(w) {
+				if q.Window.IsBusy() { // The link may have become thinner. The next copy waits twice as long, as in TCP.
+					q.Window.RoundTrip = max(q.Window.RoundTrip, w.SinceSent)
+				}
 				w.SinceSent = 0
 				if !yield(*w) {
 					return

@@ -133,7 +133,7 @@ type Candidacy struct {
 }
 
 // Fail records that this node had to step down as leader because it made no progress. From the
-// second such failure in a row, the node waits before it stands for election again, at first for
+// second such failure without a call of OnLeaderWorks, the node waits before it stands for election again, at first for
 // baseDelay.
 func (c *Candidacy) Fail(baseDelay time.Duration, out *protocols.Effects) {
 	if c.Failures < failuresTolerated {

@@ -145,12 +145,14 @@ type LivenessCount struct {
 	Violated uint64 `json:"violated"`
 	// Unknown counts those that could not decide it.
 	Unknown uint64 `json:"unknown"`
+	// FirstUnknown is the lowest seed of those runs, or 0.
+	FirstUnknown uint64 `json:"first_unknown"`
 	// NotRequired counts the runs that do not check liveness, or accept any verdict on it.
 	NotRequired uint64 `json:"not_required"`
 }
 
-// addRun counts a run that has the given verdicts.
-func (c *LivenessCount) addRun(verdicts []verdict.Verdict) {
+// addRun counts a run that has the given seed and verdicts.
+func (c *LivenessCount) addRun(seed uint64, verdicts []verdict.Verdict) {
 	i := slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == property.Liveness })
 	switch {
 	case i < 0 || verdicts[i].Expected == expect.Any:
@@ -160,11 +162,14 @@ func (c *LivenessCount) addRun(verdicts []verdict.Verdict) {
 	case verdicts[i].Status == verdict.Violated:
 		c.Violated++
 	default:
-		c.Unknown++
+		c.add(LivenessCount{Unknown: 1, FirstUnknown: seed})
 	}
 }
 
 func (c *LivenessCount) add(other LivenessCount) {
+	if other.Unknown > 0 && (c.Unknown == 0 || other.FirstUnknown < c.FirstUnknown) {
+		c.FirstUnknown = other.FirstUnknown
+	}
 	c.Held += other.Held
 	c.Violated += other.Violated
 	c.Unknown += other.Unknown
@@ -291,7 +296,7 @@ func isUnaskedLiveness(scenario *spec.Scenario, name string, v verdict.Verdict) 
 func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
 	run := &result.Run
 	r.Runs++
-	r.Liveness.addRun(result.Verdicts)
+	r.Liveness.addRun(options.Seed, result.Verdicts)
 	r.Steps += result.Steps
 	r.addVirtualSeconds(result.Duration.Seconds())
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)

@@ -32,10 +32,10 @@ func TestEachRunIsCountedByItsLiveness(t *testing.T) {
 		{Property: property.Linearizable, Status: verdict.Holds, Expected: expect.Holds},
 	} {
 		part := newReport()
-		part.Liveness.addRun([]verdict.Verdict{v})
+		part.Liveness.addRun(7, []verdict.Verdict{v})
 		sum.merge(part)
 	}
-	if want := (LivenessCount{Held: 1, Violated: 1, Unknown: 1, NotRequired: 2}); sum.Liveness != want {
+	if want := (LivenessCount{Held: 1, Violated: 1, Unknown: 1, FirstUnknown: 7, NotRequired: 2}); sum.Liveness != want {
 		t.Errorf("got %+v, want %+v", sum.Liveness, want)
 	}
 }

@@ -139,7 +139,7 @@ command.sweep.never-exercised:
 command.sweep.rarely-exercised: "{{.Name}} was exercised in only {{.Exercised}} of {{.Runs}} runs."
 command.sweep.gap-count: "{{.Text}}; see --verbose."
 command.sweep.gap-list: "{{.Text}}:"
-command.sweep.liveness: "Liveness: held in {{.Held}} of {{.Runs}}, {{if .Violated}}violated in {{.Violated}}, {{end}}unknown in {{.Unknown}}, not required in {{.NotRequired}}."
+command.sweep.liveness: "Liveness: held in {{.Held}} of {{.Runs}}, {{if .Violated}}violated in {{.Violated}}, {{end}}unknown in {{.Unknown}}{{if .Seed}} (first with seed {{.Seed}}){{end}}, not required in {{.NotRequired}}."
 command.sweep.totals: "{{.Seeds}}, {{.Steps}}, {{.Hours}} h of simulated time in {{.Duration}} ({{.Rate}} seeds an hour)"
 command.sweep.passed: "No run failed."
 command.sweep.mutant-missed: "The planted bug was not found. More seeds may find it, and so does the scenario {{.Scenario}}:"

@@ -93,7 +93,7 @@ command.sweep.never-exercised: "{{.Count}} 项检查在任何运行中都未经�
 command.sweep.rarely-exercised: "{{.Name}} 在 {{.Runs}} 次运行中只有 {{.Exercised}} 次得到检验。"
 command.sweep.gap-count: "{{.Text}}；见 --verbose。"
 command.sweep.gap-list: "{{.Text}}："
-command.sweep.liveness: "活性：{{.Runs}}中 {{.Held}} 次成立，{{if .Violated}}{{.Violated}} 次被违反，{{end}}{{.Unknown}} 次未知，{{.NotRequired}} 次不作要求。"
+command.sweep.liveness: "活性：{{.Runs}}中 {{.Held}} 次成立，{{if .Violated}}{{.Violated}} 次被违反，{{end}}{{.Unknown}} 次未知{{if .Seed}}（首个种子为 {{.Seed}}）{{end}}，{{.NotRequired}} 次不作要求。"
 command.sweep.totals: "{{.Seeds}}，{{.Steps}}，模拟时间 {{.Hours}} 小时，用时 {{.Duration}}（每小时 {{.Rate}} 个种子）"
 command.sweep.passed: "没有运行失败。"
 command.sweep.mutant-missed: "没有发现植入的缺陷。更多的种子也许能发现它，场景 {{.Scenario}} 则一定能："

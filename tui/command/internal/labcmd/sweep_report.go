@@ -72,7 +72,8 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	l.printSweepGoals(report)
 	l.printSweepGaps(report)
 	l.printParagraph(i18n.New("command.sweep.liveness", "Runs", labcli.Count("command.count.runs", report.Runs), "Held", cli.GroupDigits(report.Liveness.Held),
-		"Violated", report.Liveness.Violated, "Unknown", cli.GroupDigits(report.Liveness.Unknown), "NotRequired", cli.GroupDigits(report.Liveness.NotRequired)))
+		"Violated", report.Liveness.Violated, "Seed", report.Liveness.FirstUnknown,
+		"Unknown", cli.GroupDigits(report.Liveness.Unknown), "NotRequired", cli.GroupDigits(report.Liveness.NotRequired)))
 	if report.SafetyOnlyOverride != "" {
 		l.printParagraph(i18n.New("command.sweep.safety-only", "Setting", report.SafetyOnlyOverride))
 	}
