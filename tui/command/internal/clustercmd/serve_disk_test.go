@@ -108,6 +108,10 @@ func startSupervisedNode(ctx context.Context, t *testing.T, log io.Writer) (node
 	if err := errors.Join(err, node.Start()); err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { // The node must not write to its folder while that is being removed.
+		node.Process.Kill()
+		node.Wait()
+	})
 	return node, admin, faults
 }
 
