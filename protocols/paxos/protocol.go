@@ -204,7 +204,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	if r.Err != nil {
 		return nil, r.Err
 	}
-	n.Writes = pending.Writes{Timeout: n.Options.electionTimeout(), Patience: n.Options.electionTimeout(), Nodes: len(n.Nodes)}
+	n.Writes = pending.Writes{Timeout: n.Options.electionTimeout(), WaitMax: n.Options.electionTimeout(), Nodes: len(n.Nodes)}
 	n.Configurations = []Configuration{n.newConfiguration(1, 0, r.Voters())}
 	return n, nil
 }

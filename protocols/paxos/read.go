@@ -120,11 +120,11 @@ func (m ReadIndexReply) handle(n *Node, _ time.Duration, _ int, _ *protocols.Eff
 
 // readsOnTick refuses the reads that have timed out, and has the request for a read index repeated.
 func (n *Node) readsOnTick(out *protocols.Effects) {
-	patience := n.Writes.Patience
+	waitMax := n.Writes.WaitMax
 	if n.Leader != 0 { // The answer may only be slow: it takes two round trips.
-		patience *= 8
+		waitMax *= 8
 	}
-	n.Reads.Tick(n.Options.duration(1), patience, out)
+	n.Reads.Tick(n.Options.duration(1), waitMax, out)
 	if !n.isLeader() {
 		n.Reads.Repeat()
 	}

@@ -17,7 +17,7 @@ type Receiver struct {
 }
 
 // receiverTimeout returns the number of heartbeat intervals for which a receiver may make no progress.
-func (n *Node) receiverTimeout() uint64 { return catchup.PatienceTimeouts * n.transferTimeout() }
+func (n *Node) receiverTimeout() uint64 { return catchup.StallTimeouts * n.transferTimeout() }
 
 // receiverAt returns the receiver with the given index in n.Nodes, or nil.
 func (n *Node) receiverAt(position int) *Receiver {

@@ -211,7 +211,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 		Sessions: kv.SessionsFromConfig(r), Configurations: make([]Configuration, 1),
 	}
 	timeout := n.Options.electionTimeout()
-	n.Writes = pending.Writes{Timeout: timeout, Patience: 2 * timeout, Nodes: len(n.Nodes)}
+	n.Writes = pending.Writes{Timeout: timeout, WaitMax: 2 * timeout, Nodes: len(n.Nodes)}
 	for _, id := range r.Voters() {
 		n.Configurations[0].Voters = append(n.Configurations[0].Voters, Server{Node: id})
 	}

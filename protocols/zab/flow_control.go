@@ -35,8 +35,8 @@ func (n *Node) isCaughtUp(position int) bool {
 // 64 KiB and ticks of 100 ms, that is 10 MB per second.
 const minPartsPerTick = 16
 
-// syncPatience returns the number of ticks for which the synchronization of l may make no progress.
-func (n *Node) syncPatience(l *Learner) uint64 {
+// maxSyncStallTicks returns the number of ticks for which the synchronization of l may make no progress.
+func (n *Node) maxSyncStallTicks(l *Learner) uint64 {
 	return n.Options.InitLimit + n.Options.SyncLimit + uint64(l.CatchUp.Parts)/minPartsPerTick
 }
 
@@ -46,14 +46,14 @@ func (n *Node) trackCatchUp(l *Learner) bool {
 	h := &n.History
 	lag := catchup.Lag{Bytes: l.Window.BytesThrough(uint64(n.Leading.Committed)), Tolerance: catchup.Tolerance(&l.Window), StateBytes: h.Compaction.SnapshotSize}
 	if l.Stage == Serving {
-		l.CatchUp.Tick(lag, catchup.PatienceTimeouts*n.Options.SyncLimit)
+		l.CatchUp.Tick(lag, catchup.StallTimeouts*n.Options.SyncLimit)
 		return l.CatchUp.IsHeld
 	}
 	if l.Stage == SendingSnapshot {
 		lag.Bytes = h.DeliveredBytes + h.ExtraBytes + len(h.Entries)*entryOverheadBytes
 	}
 	lag.Bytes = max(lag.Bytes, 1) // It has not caught up before it has acknowledged NEWLEADER.
-	l.CatchUp.Tick(lag, n.syncPatience(l))
+	l.CatchUp.Tick(lag, n.maxSyncStallTicks(l))
 	return l.CatchUp.IsHeld
 }
 

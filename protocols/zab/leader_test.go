@@ -140,7 +140,7 @@ func TestLateLearner(t *testing.T) {
 			p.receive(2, FollowerInfo{Attempt: 8})
 			answer(p)
 			for half := 0; p.node.Leading.Learners[1].Stage != 0; half++ {
-				if half > 2*(catchup.PatienceTimeouts*5+2) || p.node.Role != LeadingFollowers {
+				if half > 2*(catchup.StallTimeouts*5+2) || p.node.Role != LeadingFollowers {
 					t.Fatalf("after %d half ticks the leader is %v and the learner still there", half, p.node.Role)
 				}
 				p.receive(1, Pong{Epoch: 1, Round: p.node.Leading.Round})

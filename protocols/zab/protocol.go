@@ -203,7 +203,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 		Disks: slices.Repeat([]DiskID{unknownDisk}, len(r.Nodes)), EarlyFollowers: make([]FollowerInfo, len(r.Nodes)),
 	}
 	timeout := n.Options.syncTimeout()
-	n.Writes = pending.Writes{Timeout: timeout, Patience: 8 * timeout, Nodes: len(n.Nodes)} // A handover takes several fsyncs.
+	n.Writes = pending.Writes{Timeout: timeout, WaitMax: 8 * timeout, Nodes: len(n.Nodes)} // A handover takes several fsyncs.
 	n.ActiveConfig = n.newQuorumVerifier(Configuration{Members: slices.Clone(r.Voters())})
 	return r.Result(n)
 }

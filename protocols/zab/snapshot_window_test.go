@@ -143,10 +143,10 @@ func TestAbandonedTransfersHoldNoLog(t *testing.T) {
 // snapshot, but only until it has waited for initLimit.
 func TestSlowReceiver(t *testing.T) {
 	p := leadWithSnapshot(t, 4)
-	patience := uint32(p.node.syncPatience(&p.node.Leading.Learners[1]))
-	for tick := range patience + 2 {
+	waitMax := uint32(p.node.maxSyncStallTicks(&p.node.Leading.Learners[1]))
+	for tick := range waitMax + 2 {
 		p.commitWrite(tick + 1)
-		if entries := len(p.node.History.Entries); (entries > int(tick)) != (tick <= patience) {
+		if entries := len(p.node.History.Entries); (entries > int(tick)) != (tick <= waitMax) {
 			t.Fatalf("after %d ticks, with a write in each, the log has %d entries", tick, entries)
 		}
 		if p.node.learnerTimedOut(1, 0) {

@@ -57,7 +57,7 @@ func cellsOf(s setting, r row) (cells []cell) {
 			panic(err)
 		}
 		ticks, _ := strconv.Atoi(values[c.timeout])
-		if timeout := float64(ticks) * tick; r.patience == 0 || r.patience >= timeout {
+		if timeout := float64(ticks) * tick; r.waitMax == 0 || r.waitMax >= timeout {
 			cells = append(cells, cell{s, r, c, parameters, timeout})
 		}
 	}
@@ -93,7 +93,7 @@ func (c cell) clientTimeout() float64 {
 	if c.losesLeader {
 		return max(1, 4*c.latency())
 	}
-	return cmp.Or(c.patience, max(20, 4*(c.timeout+c.latency())))
+	return cmp.Or(c.waitMax, max(20, 4*(c.timeout+c.latency())))
 }
 
 // standstill returns the time for which the row's faults may stop all writes.

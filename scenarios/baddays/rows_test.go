@@ -11,9 +11,9 @@ type row struct {
 	rate, length float64
 	size         int
 	at           string
-	// patience is how long a client waits for an answer, if the row is about that. A node judges a wait by its own timeout,
+	// waitMax is how long a client waits for an answer, if the row is about that. A node judges a wait by its own timeout,
 	// so the row does not apply if that is longer.
-	patience float64
+	waitMax float64
 	// keys is the number of keys, if they are few.
 	keys int
 
@@ -113,7 +113,7 @@ var rows = []row{
 	},
 	{
 		name: "impatient-overload", about: "The same, but the clients give up after 2 s. It is played only with timeouts that are no longer. The ZooKeeper service is left out: its API cannot refuse a write, so its queue grows until the clients time out.",
-		families: all &^ service, bandwidth: 40 * kB, clients: 100, rate: 2, size: 2000, patience: 2,
+		families: all &^ service, bandwidth: 40 * kB, clients: 100, rate: 2, size: 2000, waitMax: 2,
 	},
 	{
 		name: "long-links", about: "A round trip takes 100 ms, and 20 clients write 10 kB each without a pause.",

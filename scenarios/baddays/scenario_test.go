@@ -103,8 +103,8 @@ func numbered(format string, count int) string {
 
 // workload returns the groups of clients, and their random and scripted operations.
 func (c cell) workload() (clients, generators, script []string) {
-	add := func(name string, l load, patience float64) {
-		group, names := fmt.Sprintf("name: %s, side: %[1]s, at: %s, timeout: %v", name, c.place(l.at), seconds(patience)), name
+	add := func(name string, l load, waitMax float64) {
+		group, names := fmt.Sprintf("name: %s, side: %[1]s, at: %s, timeout: %v", name, c.place(l.at), seconds(waitMax)), name
 		if l.clients > 1 {
 			group, names = fmt.Sprint(group, ", count: ", l.clients), numbered(name+"%d", l.clients)
 		}

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// PatienceTimeouts is the number of failure timeouts for which a node may make no progress. A long transfer would
+	// StallTimeouts is the number of failure timeouts for which a node may make no progress. A long transfer would
 	// never end if a few lost messages undid it.
-	PatienceTimeouts = 4
+	StallTimeouts = 4
 	// lagLimit is the most bytes that are kept for a node, unless the state is larger. A small server has no room for more.
 	lagLimit = 64 << 20
 )
@@ -71,8 +71,8 @@ type Lag struct {
 	StateBytes int
 }
 
-// Tick ends IsHeld if the node has made no progress for more than patience ticks, or lags too far.
-func (p *Progress) Tick(lag Lag, patience uint64) {
+// Tick ends IsHeld if the node has made no progress for more than limit ticks, or lags too far.
+func (p *Progress) Tick(lag Lag, limit uint64) {
 	if p.HasAdvanced && p.LagMax == 0 && lag.Bytes > lag.Tolerance {
 		p.LagMax = 2 * lag.Bytes
 	}
@@ -80,10 +80,10 @@ func (p *Progress) Tick(lag Lag, patience uint64) {
 	if keepsUp || lag.Bytes == 0 && !p.AwaitsSnapshot {
 		p.StalledTicks = 0
 	} else {
-		p.StalledTicks = min(p.StalledTicks, patience) + 1
+		p.StalledTicks = min(p.StalledTicks, limit) + 1
 	}
 	p.HasAdvanced = false
-	p.IsHeld = p.StalledTicks <= patience && lag.Bytes <= max(lagLimit, lag.StateBytes)
+	p.IsHeld = p.StalledTicks <= limit && lag.Bytes <= max(lagLimit, lag.StateBytes)
 }
 
 // Tolerance returns how many committed bytes a node that has caught up may lack: what its link delivers in a fraction of

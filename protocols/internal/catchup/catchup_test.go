@@ -3,7 +3,7 @@ package catchup
 import "testing"
 
 func TestNodeIsKeptWhileItMakesProgress(t *testing.T) {
-	const patience, ticks = 10, 200
+	const limit, ticks = 10, 200
 	for name, c := range map[string]struct {
 		// step reports what the node has done by a tick, and returns its lag.
 		step   func(p *Progress, tick int) int
@@ -19,7 +19,7 @@ func TestNodeIsKeptWhileItMakesProgress(t *testing.T) {
 	} {
 		p := Begin(1, true)
 		for tick := 1; tick <= ticks && p.IsHeld; tick++ {
-			p.Tick(Lag{Bytes: c.step(&p, tick), Tolerance: 16 << 10}, patience)
+			p.Tick(Lag{Bytes: c.step(&p, tick), Tolerance: 16 << 10}, limit)
 		}
 		if p.IsHeld != c.isKept {
 			t.Errorf("%s: it ends with %+v", name, p)

@@ -22,7 +22,7 @@ type node struct {
 }
 
 func newNode() *node {
-	return &node{writes: Writes{Timeout: timeout, Patience: 2 * timeout, Nodes: 3}, sessions: kv.Sessions{Machine: kv.NewKV()}}
+	return &node{writes: Writes{Timeout: timeout, WaitMax: 2 * timeout, Nodes: 3}, sessions: kv.Sessions{Machine: kv.NewKV()}}
 }
 
 func put(client protocols.ClientID, bytes int) protocols.Requested {
@@ -104,7 +104,7 @@ func TestOnlyUnsentWritesAreRefused(t *testing.T) {
 func TestNewLeaderGetsOnlyWritesThatMayBeRepeated(t *testing.T) {
 	n := newNode()
 	n.add(put(0, 10), put(1, 10), protocols.Requested{Client: 2, Request: 1, Command: protocols.Reconfigure{}})
-	for range n.writes.Patience/tick + 1 {
+	for range n.writes.WaitMax/tick + 1 {
 		for w := range n.writes.Overdue(tick) {
 			if w.Client == 0 {
 				t.Fatal("a write without a session is sent again")

@@ -96,12 +96,12 @@ func (q *Reads) Answer(applied uint64, sessions *kv.Sessions, out *protocols.Eff
 	}
 }
 
-// Tick refuses the reads that have waited for longer than patience. A node calls it once in each interval.
-func (q *Reads) Tick(interval, patience time.Duration, out *protocols.Effects) {
+// Tick refuses the reads that have waited for longer than waitMax. A node calls it once in each interval.
+func (q *Reads) Tick(interval, waitMax time.Duration, out *protocols.Effects) {
 	for i := range q.List {
 		q.List[i].Age += interval
 	}
-	for ; len(q.List) > 0 && q.List[0].Age > patience; q.List = queue.DropFirst(q.List) {
+	for ; len(q.List) > 0 && q.List[0].Age > waitMax; q.List = queue.DropFirst(q.List) {
 		out.Refuse(q.List[0].Client, q.List[0].Request, protocols.NoQuorum)
 	}
 }

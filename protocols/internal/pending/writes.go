@@ -55,8 +55,8 @@ func (w *Write) size() int { return flow.EntryOverhead + kv.SizeOf(w.Command) }
 type Writes struct {
 	// Timeout is the time after which nodes suspect a silent peer.
 	Timeout time.Duration
-	// Patience is how long a write may wait for a leader that takes it.
-	Patience time.Duration
+	// WaitMax is how long a write may wait for a leader that takes it.
+	WaitMax time.Duration
 	// Nodes is the number of nodes that share the leader's links.
 	Nodes int
 
@@ -243,7 +243,7 @@ func (q *Writes) Restart() {
 // isRepeatable reports whether w may be sent once more. Without a session, every copy would be executed. A late copy of
 // a change of members, whose client may have given up, would undo the next change.
 func (q *Writes) isRepeatable(w *Write) bool {
-	return !w.IsSent || w.Client != 0 && (!w.IsChange() || w.Age <= q.Patience)
+	return !w.IsSent || w.Client != 0 && (!w.IsChange() || w.Age <= q.WaitMax)
 }
 
 // mayResend reports whether w may be sent once more, and its last copy must have left the links.
@@ -279,7 +279,7 @@ func (q *Writes) Tick(now, interval time.Duration, out *protocols.Effects) {
 			return !q.isRepeatable(&w) || w.Age > abandonmentTimeouts*q.Timeout
 		case waitsForRoom && q.Overload.MustRefuse(now, w.Age, q.Timeout):
 			out.Refuse(w.Client, w.Request, protocols.Busy)
-		case !waitsForRoom && w.Age > q.Patience:
+		case !waitsForRoom && w.Age > q.WaitMax:
 			out.Refuse(w.Client, w.Request, protocols.NoQuorum)
 		default:
 			return false
