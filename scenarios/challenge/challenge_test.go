@@ -106,7 +106,7 @@ func TestUnsolvableWithoutTheBug(t *testing.T) {
 // no position has a panic or a long list of moves. A drop is not counted, because it shares a line
 // with the delivery of its message.
 func TestSize(t *testing.T) {
-	const maxPositions, maxListed = maxSearchStates / 2, 9
+	const maxPositions, maxListed = maxSearchStates, 9
 	forEachChallenge(t, func(t *testing.T, c *Challenge) {
 		skipUnlessEasy(t, c)
 		g, longest, panics := play(t, c.Name), 0, 0

@@ -13,7 +13,8 @@ import (
 func raftParameters(reads string) map[string][]string {
 	return map[string][]string{
 		"reads": {reads}, "prevote": {"on", "off"}, "membership": {"joint", "single"}, "electionTimeout": {"5", "3"},
-		"batch": {"64", "1"}, "pipeline": {"8", "1"}, "snapshot": {"10000", "3"}, "retain": {"500", "0"}, "chunk": {"65536", "100"},
+		"batch": {"64", "1"}, "pipeline": {"8", "1"}, "snapshot": {"10000", "3"}, "retain": {"500", "0"},
+		"chunk": {"65536", "1000"}, // The large values of an overload would take smaller chunks too many round trips.
 	}
 }
 
