@@ -1,6 +1,7 @@
 package paxos
 
 import (
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -116,11 +117,18 @@ func (n *Node) enqueue(c Command) {
 	}
 	c.Nonce = proposer.Nonce
 	if c.Client != 0 {
-		if proposer.Pending[c.Client] >= c.Request {
+		before := proposer.Pending[c.Client]
+		if before >= c.Request {
 			return
 		}
 		proposer.Pending[c.Client] = c.Request
 		proposer.Activity.Touch(&n.Sessions, c.Client)
+		if before > 0 { // The client has abandoned that command, and the queue must not grow with those.
+			proposer.Queue = slices.DeleteFunc(proposer.Queue, func(waiting protocols.Record) bool {
+				earlier, isCommand := waiting.(Command)
+				return isCommand && earlier.Client == c.Client
+			})
+		}
 	}
 	proposer.Queue = append(proposer.Queue, c)
 }
