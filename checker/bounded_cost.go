@@ -398,9 +398,13 @@ func (m *costMonitor) isAnyCatchingUp(state *Recording, n *nodeCost, now time.Du
 
 // mustHaveNoticedHungDisk reports whether a node's disk has hung for so long that it must have stopped taking on work.
 func (m *costMonitor) mustHaveNoticedHungDisk(state *Recording, id protocols.NodeID) bool {
-	_, join := m.setup.Protocol.Timeouts.Durations(m.setup.Parameters, m.setup.Tick) // A node that joins may be writing a snapshot.
+	limit := grayfailure.StallTimeout(m.timeout)
+	if timeouts := m.setup.Protocol.Timeouts; timeouts.Join != "" { // A node that joins may be writing a snapshot.
+		_, join := timeouts.Durations(m.setup.Parameters, m.setup.Tick)
+		limit = max(limit, join+m.timeout)
+	}
 	isRecent := func(f FaultSpan) bool {
-		return f.Open && f.Node == m.setup.Name(id) && f.To-f.From <= max(grayfailure.StallTimeout(m.timeout), join+m.timeout)
+		return f.Open && f.Node == m.setup.Name(id) && f.To-f.From <= limit
 	}
 	return m.toleratesHungDisks && slices.Contains(state.Health.HungDisks, id) && !slices.ContainsFunc(state.Faults, isRecent)
 }
