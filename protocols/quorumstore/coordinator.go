@@ -251,6 +251,11 @@ func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out
 		version.Stamp.Node = n.Settings.Self
 	case conflictsSiblings:
 		version.Context = contextOf(merged)
+		if vectorCovers(version.Context, Stamp{Client: o.Client, Request: o.Request + 1}) {
+			// The client has moved on, or its numbers have gone back. Every replica would discard this write.
+			n.timeOut(o, out)
+			return
+		}
 		if o.Request > 1 {
 			version.Context = joinVectors(version.Context, []VectorEntry{{o.Client, o.Request - 1}})
 		}

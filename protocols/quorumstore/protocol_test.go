@@ -98,3 +98,40 @@ func TestWhatNeedsConsensusIsRefused(t *testing.T) {
 }
 
 func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Protocol().Types) }
+
+// A real node whose disk was replaced may number its requests too low: see package bootstrap.
+func TestWriteThatReplicasWouldDiscardIsNotAcknowledged(t *testing.T) {
+	config := configOf(1, 1, map[string]string{"n": "1", "r": "1", "w": "1", "conflicts": "siblings"})
+	var disk protocols.Disk
+	isAcknowledged := func(request uint64) (hasReply bool) {
+		node, err := Protocol().New(config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		put := protocols.Requested{Client: 1, Request: request, Command: kv.Command{Op: kv.Put, Key: "x", Value: "1"}}
+		for events := []protocols.Event{protocols.Recovered{Disk: disk}, put}; len(events) > 0; events = events[1:] {
+			var out protocols.Effects
+			node.Step(0, events[0], &out)
+			for _, effect := range out {
+				switch effect := effect.(type) {
+				case protocols.Persist:
+					for _, write := range effect.Writes {
+						disk.Apply(write)
+					}
+					events = append(events, protocols.Persisted{Mark: effect.Mark})
+				case protocols.Reply:
+					hasReply = effect.Refusal == ""
+				}
+			}
+		}
+		return hasReply
+	}
+	for _, c := range []struct {
+		request uint64
+		want    bool
+	}{{9, true}, {9, true}, {5, false}, {10, true}} {
+		if got := isAcknowledged(c.request); got != c.want {
+			t.Errorf("request %d: acknowledged is %v", c.request, got)
+		}
+	}
+}
