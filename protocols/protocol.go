@@ -114,6 +114,9 @@ type Lab struct {
 	// NeedsAllToStart is true if progress needs all servers, also those without a vote, until each has
 	// reported the note Started once.
 	NeedsAllToStart bool
+	// MaxWaitingRequests, if not 0, is the number of clients' requests that may wait at a server. It refuses
+	// further ones with Busy, except those of an operator.
+	MaxWaitingRequests int
 	// MayDropNonVoters reports whether a node without a vote may be no member at all, and so need make no
 	// progress. If it is nil, such a node is a learner.
 	MayDropNonVoters func(parameters map[string]string) bool

@@ -73,11 +73,34 @@ func (w *World) arrive(id uint64, step *Step) {
 		step.Calls = append(step.Calls, call.ID)
 		return
 	}
+	if w.lacksRoomFor(call) {
+		call.Answered, call.Refusal = true, protocols.Busy
+		step.Calls = append(step.Calls, call.ID)
+		return
+	}
 	event := box.New(&w.events.requested, protocols.Requested{Client: call.Client, Request: call.Request, Command: call.Command})
 	if call.Waiting = client.Open && client.Call == id; !call.Waiting {
 		w.Calls = slices.Delete(w.Calls, at, at+1) // The client has given up, but the node still gets the request.
 	}
 	w.handle(machine, event, step)
+}
+
+// lacksRoomFor reports whether the node of a call has reached protocols.Lab.MaxWaitingRequests.
+func (w *World) lacksRoomFor(call *Call) bool {
+	room := w.setup.Protocol.Lab.MaxWaitingRequests
+	if room == 0 || len(w.Calls) <= room || int(call.Node) > w.setup.Servers() {
+		return false
+	}
+	switch call.Command.(type) {
+	case protocols.Reconfigure, protocols.TransferLeadership:
+		return false
+	}
+	for i := range w.Calls {
+		if other := &w.Calls[i]; other.Node == call.Node && other.Waiting && !other.Answered {
+			room--
+		}
+	}
+	return room <= 0
 }
 
 // lose drops a client's request, or the reply to it, in transit. The client is not notified and

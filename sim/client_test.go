@@ -193,3 +193,17 @@ func TestRefusalOfAnEarlierAttempt(t *testing.T) {
 	s.injectAt(190*ms, resume(2))
 	s.saw(time.Second, "192ms c1 ok q")
 }
+
+func TestFullNodeRefusesFurtherRequests(t *testing.T) {
+	s := newScene(t, 2, protocols.Stream)
+	s.config.ClientDelay = network.ConstantDelay(2 * ms)
+	s.setup.Protocol.Lab.MaxWaitingRequests = 1
+	s.setup.Clients[0].Timeout = 100 * ms
+	s.setup.Clients[1].Contacts = []protocols.NodeID{1}
+	s.ask(0, 1, order{Word: "waits", Silent: true})
+	s.ask(10*ms, 2, order{Word: "early"})
+	s.ask(200*ms, 2, order{Word: "late"})
+	s.boot()
+	s.saw(time.Second, "0s c1 asks n1 waits", "10ms c2 asks n1 early", "14ms c2 fail busy", "100ms c1 info timeout",
+		"200ms c2 asks n1 late", "204ms c2 ok late")
+}

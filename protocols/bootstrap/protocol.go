@@ -8,6 +8,10 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
+// SessionsPerNode is the number of client sessions with which a real node submits the requests of its callers. Each
+// carries one at a time. The replicas keep the last results of 1,024 sessions, so that is the share of each of eight nodes.
+const SessionsPerNode = 128
+
 // Protocol returns the protocol "bootstrap", which tests this package in the simulator and the
 // model checker. Each of its nodes is a node of the consensus protocol inner, wrapped in a Node
 // that forms the cluster and detects wiped or rolled-back disks. As on a real server, nobody tells
@@ -69,6 +73,7 @@ func wrap(name string, inner protocols.Protocol) protocols.Protocol {
 	p.Lab.Blackboard = nil
 	// A node that stays down from the beginning prevents the bootstrap, so a majority is not enough.
 	p.Lab.NeedsAllToStart = true
+	p.Lab.MaxWaitingRequests = SessionsPerNode
 	p.Lab.Guarantees = func(config protocols.Config) (g protocols.Guarantees) {
 		if inner.Lab.Guarantees != nil {
 			g = inner.Lab.Guarantees(config)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/catalog"
 )
 
@@ -123,6 +124,9 @@ func (c cell) duration() float64 { return max(c.length, 3*c.floor(), 16*c.latenc
 // limit returns the number of writes that the clients, the disks and the links allow during the measurement.
 func (c cell) limit() float64 {
 	concurrent := c.clients
+	if c.family != service {
+		concurrent = min(concurrent, bootstrap.SessionsPerNode)
+	}
 	if c.keys > 0 {
 		const keysPerTransaction = 4
 		concurrent = min(concurrent, c.keys/keysPerTransaction)

@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 )
 
 // Client submits the requests of a process to its own node, and follows that node's role. It outlives restarts of the node.
@@ -51,7 +52,7 @@ type Session struct {
 // Each node reserves client IDs. One carries one write at a time, so their number also limits the writes in flight.
 const (
 	// SessionsPerNode is the number of those for clients, which count down from the highest ID.
-	SessionsPerNode = 128
+	SessionsPerNode = bootstrap.SessionsPerNode
 	// operatorSessions is the number of those for operators, which count up from above the IDs that callers may choose.
 	operatorSessions = 8
 )

@@ -96,8 +96,7 @@ type Resolved struct {
 	Err error
 }
 
-// concurrentResolutions limits the requests in flight, each of which may wait for several timeouts. A node
-// has only 128 slots for its clients' requests and these.
+// concurrentResolutions limits the requests in flight, each of which may wait for several timeouts.
 const concurrentResolutions = 32
 
 // Resolve sends request to each of nodes for each transaction that it has listed and to which the request applies.
