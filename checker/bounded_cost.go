@@ -121,6 +121,8 @@ type nodeCost struct {
 	// applied is the last slot that the node has delivered or restored, and appliedAt is when it did so.
 	applied   uint64
 	appliedAt time.Duration
+	// isJoining is true from a change of the node's role until it leads or is synchronized.
+	isJoining bool
 }
 
 // restart forgets the gauges of a node that starts with the given disk.
@@ -142,8 +144,11 @@ func (n *nodeCost) growingGauge() string {
 func (n *nodeCost) observeEffect(effect protocols.Effect, servers int, now time.Duration) {
 	switch e := effect.(type) {
 	case protocols.Note:
-		if e.Kind == protocols.Delivered || e.Kind == protocols.Restored {
+		switch e.Kind {
+		case protocols.Delivered, protocols.Restored:
 			n.applied, n.appliedAt = e.Slot, now
+		case protocols.Role, protocols.Synchronized, protocols.Leading:
+			n.isJoining = e.Kind == protocols.Role
 		}
 	case protocols.Send:
 		if int(e.To) <= servers {
@@ -399,7 +404,7 @@ func (m *costMonitor) isAnyCatchingUp(state *Recording, n *nodeCost, now time.Du
 // mustHaveNoticedHungDisk reports whether a node's disk has hung for so long that it must have stopped taking on work.
 func (m *costMonitor) mustHaveNoticedHungDisk(state *Recording, id protocols.NodeID) bool {
 	limit := grayfailure.StallTimeout(m.timeout)
-	if timeouts := m.setup.Protocol.Timeouts; timeouts.Join != "" { // A node that joins may be writing a snapshot.
+	if timeouts := m.setup.Protocol.Timeouts; timeouts.Join != "" && m.nodes[id-1].isJoining { // It may be writing a snapshot.
 		_, join := timeouts.Durations(m.setup.Parameters, m.setup.Tick)
 		limit = max(limit, join+m.timeout)
 	}
