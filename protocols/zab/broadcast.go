@@ -44,11 +44,8 @@ func (n *Node) broadcast(
 // transaction to its log. The ACK is sent when the disk write completes.
 func (m Propose) handleAtLearner(n *Node, out *protocols.Effects) {
 	transaction := m.Transaction.(Transaction)
-	if f := &n.Following; f.Stage == ReceivingHistory {
-		f.SyncProgressed = true
-		if f.SyncMode == syncTrunc {
-			f.SyncMode = syncTruncDiff
-		}
+	if f := &n.Following; f.Stage == ReceivingHistory && f.SyncMode == syncTrunc {
+		f.SyncMode = syncTruncDiff
 	}
 	n.appendLog(&transaction, m.Transaction, out)
 }

@@ -103,7 +103,7 @@
 //     rounds, and a node may join a leader whose followers it cannot reach (election.go). As in
 //     ZooKeeper, a node that cannot reach a working leader serves nobody.
 //   - A follower is dropped when it is silent, or makes no progress with committed transactions; not when its disk is slow.
-//   - A long initLimit gives a follower time to write a snapshot. It does not make a node wait for a silent peer (role.go).
+//   - A long initLimit applies to synchronization, but not to discovery (discoveryLimit).
 //   - ACK and COMMIT are cumulative: one stands for all before it.
 //   - A follower logs every proposal of a DIFF, committed or not, before it acks
 //     NEWLEADER. Its log is then ahead of its currentEpoch for a while, which

@@ -4,8 +4,6 @@ import (
 	"cmp"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/catchup"
-	"quorumlab/protocols/internal/flow"
 )
 
 // A change of role must leave nothing of the old one behind: both ends of every attempt
@@ -248,10 +246,8 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 	f := &n.Following
 	limit := n.Options.SyncLimit
 	switch {
-	case f.Failure != "":
+	case f.Failure != "", f.Stage == ReceivingSnapshot, f.Stage == ReceivingHistory: // No pings arrive.
 		limit = n.Options.InitLimit
-	case f.Stage == ReceivingSnapshot, f.Stage == ReceivingHistory: // No pings arrive, and one part may be slow. But the leader may be dead.
-		limit = min(n.Options.InitLimit, catchup.StallTimeouts*limit+uint64(flow.MaxTransmission(n.Options.SnapChunk)/n.Options.Tick))
 	case n.Phase != Broadcast:
 		limit = n.Options.discoveryLimit(f.Epoch)
 	}

@@ -243,17 +243,21 @@ func TestSlowObserverDoesNotKeepALeaderWithoutAQuorum(t *testing.T) {
 }
 
 func TestLeaderThatCannotCommitWaitsOnlyForAVoterThatSynchronizes(t *testing.T) {
-	for learner, waits := range map[protocols.NodeID]bool{2: true, 4: false} {
-		p := newLeader(t)
+	for _, c := range []struct {
+		learner protocols.NodeID
+		parts   uint32
+		waits   bool
+	}{{2, 1, true}, {2, 0, false}, {4, 1, false}} {
+		learner, waits, p := c.learner, c.waits, newLeader(t)
 		p.step(protocols.Requested{Client: 1, Request: 1, Command: increment{}})
 		p.finishWrite()
 		p.receive(learner, FollowerInfo{Attempt: 8})
 		p.receive(learner, AckEpoch{Attempt: 8, Epoch: 1})
 		for ; p.now < 2*grayfailure.CommitTimeout(p.node.Options.syncTimeout()); p.now += testTick {
-			p.receive(learner, SnapNext{Attempt: 8, Epoch: 1})
+			p.receive(learner, SnapNext{Attempt: 8, Epoch: 1, Received: c.parts})
 		}
 		if p.node.isServing() != waits || p.node.BackingOff == waits {
-			t.Errorf("while node %d synchronizes, the node is %v", learner, p.node.Role)
+			t.Errorf("while node %d synchronizes and has %d parts, the node is %v", learner, c.parts, p.node.Role)
 		}
 	}
 }

@@ -257,8 +257,6 @@ type FollowerState struct {
 	Acked Zxid
 	// SilentTicks counts the ticks since the last message from the leader.
 	SilentTicks uint64
-	// SyncProgressed is true if a part of the leader's snapshot or history has arrived since the last tick.
-	SyncProgressed bool
 	// Failure says why the node has closed the connection, if it now waits for initLimit before it looks
 	// for a leader again. Leader is 0 in that time.
 	Failure string
