@@ -160,14 +160,18 @@ func (c *Context) distanceToTwoValues(s *State) int {
 func (p *Predicate) distanceOfRequests(s *State) int {
 	weightOfRequest := weightOfMissing * len(s.Nodes)
 	distance := weightOfRequest * len(p.Requests)
-	writesLeft, readsLeft := p.CountRequests(history.Write), p.CountRequests(history.Read)
+	writes, readsLeft := p.CountRequests(history.Write), p.CountRequests(history.Read)
+	writesLeft := writes
+	for _, op := range s.History { // A read may be listed before a write that began earlier, so the writes come first.
+		if op.Kind == history.Write {
+			writesLeft--
+		}
+	}
 	for _, op := range s.History {
 		if op.Outcome == history.OK {
 			distance -= weightOfRequest
 		}
-		if op.Kind == history.Write {
-			writesLeft--
-		} else if op.Outcome == history.OK && p.needsWrite {
+		if op.Kind == history.Read && op.Outcome == history.OK && p.needsWrite {
 			readsLeft--
 			// The last read would have made the condition true. An earlier one must see a write.
 			if writesLeft > 0 || readsLeft == 0 || !op.Out.Present {
@@ -175,10 +179,19 @@ func (p *Predicate) distanceOfRequests(s *State) int {
 			}
 		}
 	}
+	holders := 0
 	for _, node := range s.Nodes {
 		if p.needsWrite && node.Values != nil {
-			distance++
+			holders++
 		}
 	}
-	return distance
+	q := &p.context.Quorums
+	meetsEveryRead := holders == len(s.Nodes) || !p.context.HasLeaders() && !q.IsSloppy && holders+q.Read > q.Replicas
+	if readsLeft > 0 && meetsEveryRead && (writes == 1 || !q.OrdersByClock) && p.Properties == nil {
+		distance += weightOfDeadEnd
+	}
+	if p.needsWrite && p.context.HasLeaders() { // No read sees a write before it is on a quorum.
+		return distance + max(holders-q.Write, q.Write-holders)
+	}
+	return distance + holders
 }
