@@ -60,6 +60,10 @@ type Quorums struct {
 	IsSloppy bool
 	// ReadsAskLeader is true if a read needs the leader.
 	ReadsAskLeader bool
+	// JoinsBeforeReading is true if a node that has started answers no read until it leads or follows a leader.
+	JoinsBeforeReading bool
+	// RefusesNewerClients is true if a server refuses a client that has seen a later write than it has applied.
+	RefusesNewerClients bool
 	// OrdersByClock is true if the nodes' clocks decide which of two writes stays.
 	OrdersByClock bool
 	// KeepsSiblings is true if both of two conflicting writes stay.

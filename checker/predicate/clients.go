@@ -88,20 +88,52 @@ func (c *Context) addSucceeds(p *Predicate, match []string) (text, problem i18n.
 	return describeAt(id, r), problem
 }
 
-// addReadIf adds the condition that a read succeeds, and that test is true of it and some operation on its key.
-func (p *Predicate) addReadIf(r Request, test func(ops history.History, read, other *history.Operation) bool) {
-	p.needsWrite = true
-	p.add(func(s *State) bool {
-		for i := range s.History {
-			for j := range s.History {
-				read, other := &s.History[i], &s.History[j]
-				if r.succeeds(*read) && read.Key == other.Key && test(s.History, read, other) {
-					return true
-				}
+// readTest tests a read that has succeeded, together with some operation on its key.
+type readTest func(ops history.History, read, other *history.Operation) bool
+
+// findRead returns a read such as r and another operation of which test is true, or nil.
+func findRead(ops history.History, r Request, test readTest) (read, other *history.Operation) {
+	for i := range ops {
+		for j := range ops {
+			if r.succeeds(ops[i]) && ops[i].Key == ops[j].Key && test(ops, &ops[i], &ops[j]) {
+				return &ops[i], &ops[j]
 			}
 		}
-		return false
+	}
+	return nil, nil
+}
+
+// addReadIf adds the condition that a read succeeds, and that test is true of it and some operation on its key.
+func (p *Predicate) addReadIf(r Request, test readTest, detail i18n.Message) {
+	p.needsWrite = true
+	p.conditions = append(p.conditions, func(s *State) (bool, i18n.Message) {
+		read, _ := findRead(s.History, r, test)
+		return read != nil, detail
 	})
+}
+
+// addReadAfter is addReadIf for a test that is true only if the other operation precedes the read. The nodes do not
+// remember what a client has seen, so the same run serves whether one client sends both requests or two do.
+// ownGoal is the goal that says it of one client.
+func (c *Context) addReadAfter(p *Predicate, r Request, test readTest, isOneClient bool, ownGoal string) {
+	if !isOneClient {
+		advice := i18n.First(c.whySessionsAreOrdered(), i18n.New("predicate.detail.ask-one-client", "Goal", ownGoal))
+		p.addReadIf(r, test, i18n.Sentences(i18n.New("predicate.detail.two-clients"), advice))
+		return
+	}
+	p.refuteBy(c.whySessionsAreOrdered)
+	p.addReadIf(r, test, i18n.New("predicate.detail.one-client"))
+	p.sessions = append(p.sessions, func(ops history.History) (read, other *history.Operation) { return findRead(ops, r, test) })
+}
+
+// SameClient returns the pairs of operations that stem from one client, in a history of which p is true. The first of
+// a pair precedes the second. Every other operation has a client of its own.
+func (p *Predicate) SameClient(ops history.History) (pairs [][2]*history.Operation) {
+	for _, find := range p.sessions {
+		read, earlier := find(ops)
+		pairs = append(pairs, [2]*history.Operation{earlier, read})
+	}
+	return pairs
 }
 
 // precedes reports whether a had succeeded before b began.
@@ -127,29 +159,49 @@ func reflects(ops history.History, values []string, write *history.Operation) bo
 	})
 }
 
-// addStaleRead adds the condition that a read misses a write which was acknowledged before it began.
-func (c *Context) addStaleRead(p *Predicate, match []string) (text, problem i18n.Message) {
-	r, problem := c.addRequest(p, history.Read, match[0])
-	p.refuteBy(func() i18n.Message {
-		return i18n.First(c.whyReadsAreFresh(p), c.whyLinearizable())
-	})
-	p.addReadIf(r, func(ops history.History, read, write *history.Operation) bool {
-		return write.Kind == history.Write && precedes(write, read) && !reflects(ops, returnedValues(read), write)
-	})
-	return describeAt("predicate.goal.stale-read", r), problem
+// These goals are the negations of two session guarantees (Terry et al., 1994), which are about one client.
+const (
+	ownWriteMissed = "a client misses its own write"
+	notMonotonic   = "reads are not monotonic"
+)
+
+// staleRead returns the form.add for the condition that a read misses a write which was acknowledged before it began.
+func staleRead(isOneClient bool) func(*Context, *Predicate, []string) (text, problem i18n.Message) {
+	return func(c *Context, p *Predicate, match []string) (text, problem i18n.Message) {
+		r, problem := c.addRequest(p, history.Read, match[0])
+		p.refuteBy(func() i18n.Message { return i18n.First(c.whyReadsAreFresh(p), c.whyLinearizable()) })
+		c.addReadAfter(p, r, missesWrite, isOneClient, ownWriteMissed)
+		if isOneClient {
+			return describeAt("predicate.goal.own-write-missed", r), problem
+		}
+		return describeAt("predicate.goal.stale-read", r), problem
+	}
 }
 
-// addNonMonotonicReads adds the condition that a read misses a write which an earlier read has returned.
-func (c *Context) addNonMonotonicReads(p *Predicate, _ []string) (text, problem i18n.Message) {
-	r, problem := c.addRequest(p, history.Read, "")
-	p.Requests = append(p.Requests, r)
-	p.refuteBy(func() i18n.Message { return c.whyReadsAreMonotonic(p) })
-	p.addReadIf(r, func(ops history.History, read, earlier *history.Operation) bool {
-		return earlier.Kind == history.Read && precedes(earlier, read) && slices.ContainsFunc(ops, func(write history.Operation) bool {
-			return hasRead(earlier, &write) && !reflects(ops, returnedValues(read), &write)
-		})
+// missesWrite reports whether a read misses a write that precedes it.
+func missesWrite(ops history.History, read, write *history.Operation) bool {
+	return write.Kind == history.Write && precedes(write, read) && !reflects(ops, returnedValues(read), write)
+}
+
+// olderRead returns the form.add for the condition that a read misses a write which an earlier read has returned.
+func olderRead(isOneClient bool) func(*Context, *Predicate, []string) (text, problem i18n.Message) {
+	return func(c *Context, p *Predicate, _ []string) (text, problem i18n.Message) {
+		r, problem := c.addRequest(p, history.Read, "")
+		p.Requests = append(p.Requests, r)
+		p.refuteBy(func() i18n.Message { return c.whyReadsAreMonotonic(p) })
+		c.addReadAfter(p, r, goesBack, isOneClient, notMonotonic)
+		if isOneClient {
+			return i18n.New("predicate.goal.not-monotonic"), problem
+		}
+		return i18n.New("predicate.goal.older-than-another"), problem
+	}
+}
+
+// goesBack reports whether a read misses a write that a read which precedes it has returned.
+func goesBack(ops history.History, read, earlier *history.Operation) bool {
+	return earlier.Kind == history.Read && precedes(earlier, read) && slices.ContainsFunc(ops, func(write history.Operation) bool {
+		return hasRead(earlier, &write) && !reflects(ops, returnedValues(read), &write)
 	})
-	return i18n.New("predicate.goal.not-monotonic"), problem
 }
 
 // addFailedWriteRead adds the condition that a read returns the value of a write which has not been acknowledged.
@@ -157,7 +209,7 @@ func (c *Context) addFailedWriteRead(p *Predicate, _ []string) (text, problem i1
 	r, problem := c.addRequest(p, history.Read, "")
 	p.addReadIf(r, func(_ history.History, read, write *history.Operation) bool {
 		return write.Outcome != history.OK && hasRead(read, write)
-	})
+	}, i18n.Message{})
 	return i18n.New("predicate.goal.failed-write-read"), problem
 }
 

@@ -38,7 +38,7 @@ type Predicate struct {
 	Invariant i18n.Message
 	// IsAboutService is true if the predicate asks how a cluster that is in service copes with faults.
 	IsAboutService bool
-	// Requests lists the reads and writes that the predicate is about. Each has a client of its own.
+	// Requests lists the reads and writes that the predicate is about. SameClient says which of them share a client.
 	Requests []Request
 	// CrashesMax is the number of nodes that the predicate allows to crash for good.
 	CrashesMax int
@@ -61,6 +61,8 @@ type Predicate struct {
 	estimate func(s *State) int
 	// refutations holds the arguments that Refutation tries. They may depend on all conditions.
 	refutations []func() i18n.Message
+	// sessions holds, for each condition about one client, the function that finds its two operations.
+	sessions []func(ops history.History) (read, earlier *history.Operation)
 	// needsWrite is true if a condition is about some write, whichever node gets it.
 	needsWrite bool
 }
@@ -145,7 +147,8 @@ func isLeaderless(c *Context) bool   { return hasClients(c) && !c.HasLeaders() }
 var forms = []form{
 	{"n4 leads", hasElections, sentence(`NODE (?:leads|is elected|becomes (?:the )?leader)`), (*Context).addLeads},
 	{"a leader is elected", hasElections, sentence(`a (?:new )?leader is elected`), (*Context).addAnyElected},
-	{"n4 leads later", hasElections, sentence(`NODE leads (?:later|(?:in )?(?:term|epoch) (\d+))`), (*Context).addLeadsLater},
+	{"n4 leads later", hasElections, sentence(`NODE leads later()`), (*Context).addLeadsLater},
+	{"n4 leads in term 3", hasElections, sentence(`NODE leads (?:in )?(?:term|epoch) (\d+)`), (*Context).addLeadsLater},
 	{protocols.HarmTwoLeaders, hasLogs, sentence(`two (?:nodes lead|leaders)(?: are elected)? in (?:one|the same) (?:term|epoch)`), (*Context).addTwoLeaders},
 	{"two nodes lead at once", hasElections, sentence(`two (?:nodes lead|leaders)(?: at once| at the same time)?`), (*Context).addSplitBrain},
 	{"entry 3 is overwritten", hasLogs, sentence(`ENTRY is (?:overwritten|lost|removed)`), (*Context).addOverwritten},
@@ -163,8 +166,12 @@ var forms = []form{
 	{protocols.HarmDisagreement, hasTransaction, sentence(`the nodes disagree`), (*Context).addDisagreement},
 	{"a write succeeds at n1", hasClients, sentence(`a (write) succeeds(?: at NODE)?`), (*Context).addSucceeds},
 	{"a read succeeds at n1", hasClients, sentence(`a (read) succeeds(?: at NODE)?`), (*Context).addSucceeds},
-	{protocols.HarmStaleRead, hasClients, sentence(`a read is stale(?: at NODE)?`), (*Context).addStaleRead},
-	{"reads are not monotonic", hasClients, sentence(`reads are (?:not |non-)monotonic`), (*Context).addNonMonotonicReads},
+	{protocols.HarmStaleRead, hasClients, sentence(`a read is stale()`), staleRead(false)},
+	{"a read is stale at n2", hasClients, sentence(`a read is stale at NODE`), staleRead(false)},
+	{ownWriteMissed, hasClients, sentence(`(?:(?:a|one) client misses its own write|read.your.writes is violated)()`), staleRead(true)},
+	{ownWriteMissed + " at n2", hasClients, sentence(`(?:a|one) client misses its own write at NODE`), staleRead(true)},
+	{notMonotonic, hasClients, sentence(`reads are (?:not |non-)monotonic|(?:a|one) client['’]s reads go back|monotonic.reads (?:is|are) violated`), olderRead(true)},
+	{"reads of two clients are not monotonic", hasClients, sentence(`reads of two clients are (?:not |non-)monotonic`), olderRead(false)},
 	{"a failed write is read", hasClients, sentence(`(?:a failed|an unacknowledged) write is read`), (*Context).addFailedWriteRead},
 	{"an acknowledged write is lost", hasClients, sentence(`(?:an acknowledged|a) write is lost`), (*Context).addLostWrite},
 	{"an acknowledged write is lost in 2 crashes", isLeaderless, sentence(`(?:an acknowledged|a) write is lost in ([0-9]) crash(?:es)?`), (*Context).addLostWrite},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
 
@@ -86,7 +87,8 @@ func (c *Context) whyUnavailableAt(node int, kind history.Kind) i18n.Message {
 	needsLeader := c.HasLeaders()
 	if kind == history.Read {
 		needed, id = c.Quorums.Read, "predicate.no.read-quorum"
-		needsLeader = c.Quorums.ReadsAskLeader
+		hasJoined := slices.ContainsFunc(c.Start, func(s protocols.Sketch) bool { return s.Leads })
+		needsLeader = c.Quorums.ReadsAskLeader || c.Quorums.JoinsBeforeReading && !hasJoined
 	}
 	replicas := 0
 	for _, peer := range c.Reachable[node] {
@@ -111,6 +113,15 @@ func (c *Context) whyLinearizable() i18n.Message {
 		return i18n.Message{}
 	}
 	return i18n.New("predicate.no.linearizable")
+}
+
+// whySessionsAreOrdered says why a client never misses a write that it has made or read. Every node applies the same
+// committed writes in the same order, so one that has applied as many as the client has seen has that write too.
+func (c *Context) whySessionsAreOrdered() i18n.Message {
+	if !c.Quorums.RefusesNewerClients {
+		return i18n.Message{}
+	}
+	return i18n.New("predicate.no.session")
 }
 
 // whyReadsAreFresh says that in a protocol without leaders every read meets the latest write among the requests of p.

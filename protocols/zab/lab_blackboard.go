@@ -14,7 +14,10 @@ func blackboard() *protocols.Blackboard {
 		Parameters: "reads=local", // This is how ZooKeeper reads.
 		Settings:   []string{"reads"},
 		Configure: func(settings map[string]string, nodes int) protocols.Quorums {
-			return protocols.MajorityQuorums(nodes, settings["reads"] == "local")
+			q := protocols.MajorityQuorums(nodes, settings["reads"] == "local")
+			q.JoinsBeforeReading = true
+			q.RefusesNewerClients = true // Package zookeeper does that when a client connects.
+			return q
 		},
 	}
 }

@@ -39,6 +39,8 @@ type Result struct {
 	Summary string
 	// Story holds each event of that run, followed by the states that it changes.
 	Story [][]string
+	// Numbers holds the question.Episode.Number of each element of Story.
+	Numbers []int
 }
 
 // blackboard is what the page needs to offer questions about one protocol.
@@ -120,6 +122,7 @@ func (s *Session) ask(text string) (*Answer, error) {
 		if r.Run != nil {
 			result.Summary = b.render(r.Run.Summary())
 			for _, e := range r.Run.Story {
+				result.Numbers = append(result.Numbers, e.Number)
 				result.Story = append(result.Story, b.renderAll(append([]i18n.Message{i18n.Sentences(e.Event, e.Sentence())}, e.Changes...)))
 			}
 		}

@@ -185,7 +185,8 @@ func (c *cluster) findStarts(ctx context.Context) (starts startSet, err error) {
 		for i, node := range c.view(settled.state).Nodes {
 			c.context.Start[i].Term = node.Term // A leader that cannot resume its term has begun the next.
 		}
-		return startSet{append([]*position{c.startAt(settled)}, c.startsAfterWrite(settled)...), true}, nil
+		positions := append([]*position{c.startAt(settled)}, c.startsAfterWrite(settled)...)
+		return startSet{append(positions, c.silentStarts(positions)...), true}, nil
 	}
 	if !c.hasLeadUp() {
 		initial.sides = c.sides
@@ -234,6 +235,20 @@ func (c *cluster) startsAfterWrite(settled *position) (starts []*position) {
 				starts = append(starts, start)
 			}
 		}
+	}
+	return starts
+}
+
+// silentStarts returns a copy of each start in which the given crashes go unnoticed. A node may answer reads until it
+// notices them, and with streams it would otherwise do that before any request.
+func (c *cluster) silentStarts(starts []*position) []*position {
+	if !c.hasStreams() || !c.isAnyDown() || c.Goals[0].CountRequests(history.Read) == 0 {
+		return nil
+	}
+	starts = clonePositions(starts)
+	for _, start := range starts {
+		start.crashesAreSilent = true
+		start.losses++ // A search thus prefers a run in which they are noticed.
 	}
 	return starts
 }
@@ -314,7 +329,7 @@ func (c *cluster) answer(ctx context.Context, goal *predicate.Predicate, starts 
 			return refuteCompletedStart(goal, why), nil
 		}
 		result.Verdict = Yes
-		result.Run, err = c.newRun(s.found, isShortest || int(s.found.events) <= complete+1)
+		result.Run, err = c.newRun(goal, s.found, isShortest || int(s.found.events) <= complete+1)
 		result.Reason = i18n.First(s.detail, result.Run.describeViolation(goal))
 		return result, err
 	case hasPanics:

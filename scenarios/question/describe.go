@@ -91,14 +91,13 @@ func (q *Question) describePremises(goal *predicate.Predicate) (premises []i18n.
 		}
 	}
 	c := &q.context
-	isAnyDown := slices.ContainsFunc(c.Start, func(s protocols.Sketch) bool { return s.IsDown })
 	hasLeader := slices.ContainsFunc(c.Start, func(s protocols.Sketch) bool { return s.Leads })
 	add(q.dependsOnSettings(goal), "question.bound.settings", "Settings", q.listSettings(), "Choices", DescribeSettings(&q.Protocol))
 	add(c.Quorums.OrdersByClock && goal.CountRequests(history.Write) == 1, "question.bound.one-write")
 	add(!q.sides.isWhole() && !q.needs(protocols.HealEvents), "question.bound.stay-apart")
 	add(!q.sides.isWhole() && c.Board.Notation == protocols.LogOfTerms && !hasLeader, "question.bound.no-old-leader")
 	add(q.assumesStates() && goal.MayWriteBeforeFaults(), "question.bound.given-entries")
-	add(isAnyDown && !q.needs(protocols.RestartEvents), "question.bound.stay-down")
+	add(q.isAnyDown() && !q.needs(protocols.RestartEvents), "question.bound.stay-down")
 	return append(premises, i18n.New("question.bound.faults"))
 }
 

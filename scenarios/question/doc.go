@@ -18,6 +18,12 @@
 // unchanged protocol forbids, that refutes the start. A question about clients that gives no logs starts from a cluster
 // in service, on which the partition and the crashes then fall.
 //
+// # Clients
+//
+// Each request comes from a client of its own in the model. No node remembers what a client has seen, so two requests
+// of which one precedes the other may as well be one client's, and the story tells them so if the goal is about one.
+// ZooKeeper's rule for sessions is in package zookeeper and not in Zab, so it enters as an argument and not by a search.
+//
 // # The search
 //
 // The nodes are those of the model checker (checker/explore/nodes), but the order of events is a blackboard's:

@@ -26,6 +26,8 @@ type position struct {
 	begins eventKind
 	// isStart is true if the state is the start of the question.
 	isStart bool
+	// crashesAreSilent is true if no node learns that a stream to a crashed node has broken, as after a loss of power.
+	crashesAreSilent bool
 }
 
 // eventKind says how an event is told in the story of a run.
@@ -182,7 +184,9 @@ func (c *cluster) nextPacket(p *position) (next nodes.Packet, class messageClass
 		case packet == delayed:
 			delayed = nodes.Packet{}
 			continue
-		case c.hasStreams() && (!c.driver.IsUp(p.state, packet.To) || packet.ID != 0 && !c.driver.IsUp(p.state, packet.From)):
+		case c.hasStreams() && !c.driver.IsUp(p.state, packet.To):
+			continue
+		case c.hasStreams() && !c.driver.IsUp(p.state, packet.From) && (packet.ID != 0 || p.crashesAreSilent):
 			continue
 		case c.hasStreams() && p.sides.separates(packet.From, packet.To):
 			continue
@@ -198,7 +202,10 @@ func (c *cluster) nextPacket(p *position) (next nodes.Packet, class messageClass
 
 // child returns a position after p that has taken no step yet.
 func (p *position) child(begins eventKind) *position {
-	child := &position{state: p.state, parent: p, events: p.events, losses: p.losses, delayed: p.delayed, sides: p.sides, begins: begins}
+	child := &position{
+		state: p.state, parent: p, events: p.events, losses: p.losses, delayed: p.delayed, sides: p.sides, begins: begins,
+		crashesAreSilent: p.crashesAreSilent,
+	}
 	if begins != noEvent && begins != releaseEvent {
 		child.events++
 	}

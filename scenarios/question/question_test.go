@@ -62,6 +62,17 @@ func checkClaims(t *testing.T, text string) {
 		if r.Run == nil {
 			continue
 		}
+		count := 0
+		for _, e := range r.Run.Story {
+			if e.Number != 0 {
+				if count++; e.Number != count {
+					t.Errorf("%s\nevent %d has the number %d", text, count, e.Number)
+				}
+			}
+		}
+		if count != r.Run.Events {
+			t.Errorf("%s\n%d events are numbered, want %d", text, count, r.Run.Events)
+		}
 		source, err := r.Source(render.English)
 		if err != nil {
 			t.Fatal(err)
@@ -227,6 +238,16 @@ func TestAnswerNamesItsPremises(t *testing.T) {
 		if said := i18n.Sentences(append(answer.Setting, answer.Results[0].Bounds...)...); !said.Has(id) {
 			t.Errorf("%s: %s is not in: %s", text, id, render.English(said))
 		}
+	}
+}
+
+func TestEveryListedGoalCanBeAsked(t *testing.T) {
+	for _, goal := range ExampleGoals(&mustParse(t, "protocol: zab; goal: n1 leads").Protocol) {
+		start := "n1: 1 1 1; "
+		if goal == "linearizable is violated" {
+			start = ""
+		}
+		mustParse(t, "protocol: zab; nodes: 4; "+start+"goal: "+goal)
 	}
 }
 

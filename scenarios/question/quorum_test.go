@@ -17,6 +17,64 @@ func TestPublicQuestionsOnCAP(t *testing.T) {
 	}
 }
 
+func TestSessionGuarantees(t *testing.T) {
+	for _, text := range readQuestions(t, "sessions.txt") {
+		checkClaims(t, text)
+	}
+}
+
+func TestStoryTellsClientsApart(t *testing.T) {
+	for text, want := range map[string]string{
+		"goal: a read is stale":                                   "1 2",
+		"goal: a client misses its own write":                     "1 1",
+		"goal: reads of two clients are not monotonic":            "1 2 3",
+		"goal: reads are not monotonic":                           "1 2 2",
+		"n1: down; n2: down; goal: a read is stale":               "1 2",
+		"n1: down; n2: down; goal: a client misses its own write": "1 1",
+	} {
+		_, answer := mustAsk(t, "protocol: raft; reads: local; "+text)
+		var clients []string
+		for _, e := range answer.Results[0].Run.Story {
+			if words := strings.Fields(render.English(e.Event)); words[0] == "Client" {
+				clients = append(clients, words[1])
+			}
+		}
+		if got := strings.Join(clients, " "); got != want {
+			t.Errorf("%s: the clients are %s, want %s", text, got, want)
+		}
+	}
+}
+
+// TestZabMissesWritesOnlyAtANodeThatIsBehind tests the premise of the argument about sessions: a node that has
+// committed as much as a client has seen answers with the write.
+func TestZabMissesWritesOnlyAtANodeThatIsBehind(t *testing.T) {
+	c, err := newCluster(mustParse(t, "protocol: zab; goal: a read is stale"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	starts, err := c.findStarts(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	misses := 0
+	s := search{cluster: c, goal: c.Goals[0], eventsMax: maxEvents, statesMax: effort.Of(20_000, 20_000, 200_000)}
+	s.collect = func(p *position) bool {
+		state := c.view(p.state)
+		isMissed, _ := s.goal.Holds(state)
+		if isMissed {
+			misses++
+			read := state.History[len(state.History)-1]
+			if node := state.Nodes[c.context.NodeNamed(read.Node)-1]; node.Committed > 0 {
+				t.Fatalf("%s misses the only write, although it has committed it: %+v", read.Node, node)
+			}
+		}
+		return !isMissed
+	}
+	if _, err := s.run(t.Context(), starts.positions); err != nil || misses == 0 {
+		t.Fatalf("%d reads miss the write, error %v", misses, err)
+	}
+}
+
 func TestReadIsStaleUnlessQuorumsOverlap(t *testing.T) {
 	for n := 1; n <= effort.Of(3, 3, 5); n++ {
 		for r := 1; r <= n; r++ {
@@ -56,7 +114,7 @@ func TestNoRunReachesARefutedGoal(t *testing.T) {
 	for _, design := range designs {
 		goals := []string{
 			"a write succeeds at n1", "a write succeeds at n3", "a read succeeds at n1", "a read succeeds at n3",
-			"a read is stale", "reads are not monotonic", "an acknowledged write is lost",
+			"a read is stale", "reads of two clients are not monotonic", "an acknowledged write is lost",
 		}
 		if !strings.HasPrefix(design, "quorumstore") {
 			goals = append(goals, "n1 leads later", "n3 leads", "a leader is elected", "two nodes lead at once")

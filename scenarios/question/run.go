@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
 
@@ -34,6 +35,9 @@ type Run struct {
 
 // Episode is one event of a run, with all that follows from it.
 type Episode struct {
+	// Number counts the episodes that are among Run.Events, from 1. It is 0 for what leads up to the start, and for the
+	// arrival of a message whose delay has been counted.
+	Number int
 	// Event says what happens.
 	Event i18n.Message
 	// Messages says which messages then arrive and which are lost.
@@ -46,7 +50,7 @@ type Episode struct {
 
 // newRun returns the run that leads to a position. It repeats the run in a model that has only the clients which
 // take part, and in the simulator.
-func (c *cluster) newRun(last *position, isShortest bool) (*Run, error) {
+func (c *cluster) newRun(goal *predicate.Predicate, last *position, isShortest bool) (*Run, error) {
 	steps, positions := last.path()
 	var clients []string
 	for _, label := range steps {
@@ -65,7 +69,7 @@ func (c *cluster) newRun(last *position, isShortest bool) (*Run, error) {
 		err = r.model.Replay(r.path)
 	}
 	if err == nil {
-		err = r.tell(c, positions)
+		err = r.tell(c, goal, positions)
 	}
 	if err != nil {
 		return r, fmt.Errorf("the run that answers the question cannot be repeated: %w", err)
@@ -82,7 +86,7 @@ func (r *Run) describeViolation(goal *predicate.Predicate) i18n.Message {
 }
 
 // tell fills in the story of the run, which passes through the given positions of a search of c.
-func (r *Run) tell(c *cluster, positions []*position) error {
+func (r *Run) tell(c *cluster, goal *predicate.Predicate, positions []*position) error {
 	driver, err := r.model.NewDriver()
 	if err != nil {
 		return err
@@ -92,11 +96,15 @@ func (r *Run) tell(c *cluster, positions []*position) error {
 		return err
 	}
 	t := teller{run: r, driver: driver, narrator: narrate.Of(world.Setup()), event: i18n.New("question.story.begin")}
+	t.numberClients(goal, world.Setup().Clients)
 	isStarted := false
 	for _, p := range positions {
 		switch {
 		case !isStarted && p.isStart && p.parent != nil:
-			t.end, t.event = t.end+len(p.steps), c.describeLeadUp(p)
+			t.end, t.event, t.number = t.end+len(p.steps), c.describeLeadUp(p), int(p.events)
+			if p.crashesAreSilent {
+				t.event = i18n.Sentences(t.event, i18n.New("question.story.silent"))
+			}
 			t.finishEpisode(false)
 			t.event, isStarted = i18n.Message{}, true
 			continue
@@ -104,7 +112,10 @@ func (r *Run) tell(c *cluster, positions []*position) error {
 			isStarted = true
 		case isStarted && p.begins != noEvent:
 			t.finishEpisode(true)
-			t.event = t.describeEvent(p, c)
+			t.event, t.number = t.describeEvent(p, c), int(p.events)
+			if p.begins == releaseEvent {
+				t.number = 0
+			}
 		}
 		t.end += len(p.steps)
 	}
@@ -133,6 +144,30 @@ type teller struct {
 	// event is the event of the current episode, which has the steps from start up to end.
 	event      i18n.Message
 	start, end int
+	// number is the Episode.Number of the current episode.
+	number int
+	// clients holds the number by which the story calls each client of the model, by its name.
+	clients map[string]int
+}
+
+// numberClients numbers the clients in the order of their requests. A client of the model sends one request to one
+// node, so those that stand for one client of the goal share a number.
+func (t *teller) numberClients(goal *predicate.Predicate, clients []sim.Client) {
+	path, continues := t.run.path, map[string]string{}
+	for _, pair := range goal.SameClient(t.driver.History(path.States[len(path.Steps)])) {
+		continues[clients[pair[1].Session-1].Name] = clients[pair[0].Session-1].Name
+	}
+	t.clients = map[string]int{}
+	count := 0
+	for _, label := range path.Steps {
+		name := t.run.model.Action(label).Client
+		if earlier, ok := continues[name]; ok {
+			t.clients[name] = t.clients[earlier]
+		} else if name != "" && t.clients[name] == 0 {
+			count++
+			t.clients[name] = count
+		}
+	}
 }
 
 // describeEvent says with which event the steps to the position p of a search of c begin.
@@ -158,7 +193,7 @@ func (t *teller) describeEvent(p *position, c *cluster) i18n.Message {
 	case a.Message != nil:
 		return i18n.New("question.story.lost-reply", "From", name(a.Peer), "To", name(a.Node), "Message", t.narrator.MessageLabel(a.Message))
 	case a.Command != nil:
-		return i18n.New("question.story.request", "Node", name(a.Node), "Command", t.narrator.ShortCommand(a.Command))
+		return i18n.New("question.story.request", "Client", t.clients[a.Client], "Node", name(a.Node), "Command", t.narrator.ShortCommand(a.Command))
 	case a.Timer.Name != "":
 		return i18n.New("question.story.timeout", "Node", name(a.Node), "Timer", stepper.TimerName(a.Timer))
 	default:
@@ -168,7 +203,7 @@ func (t *teller) describeEvent(p *position, c *cluster) i18n.Message {
 
 // finishEpisode adds the current episode to the story, unless it is the beginning and nothing has changed in it.
 func (t *teller) finishEpisode(tellsMessages bool) {
-	e, c := Episode{Event: t.event, end: t.end}, &t.run.question.context
+	e, c := Episode{Number: t.number, Event: t.event, end: t.end}, &t.run.question.context
 	for i, name := range c.Names {
 		before, after := t.describeNode(t.start, protocols.NodeID(i+1)), t.describeNode(t.end, protocols.NodeID(i+1))
 		if !before.Equal(after) {

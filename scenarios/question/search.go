@@ -168,7 +168,7 @@ func (s *search) keyOf(p *position) uint64 {
 	if s.goal.Properties == nil && s.goal.Requests == nil {
 		words = s.driver.WithoutChecks(words)
 	}
-	key := uint64(p.delayed.ID)<<16 | uint64(p.delayed.From)<<8 | uint64(p.delayed.To)
+	key := bit(p.crashesAreSilent)<<48 | uint64(p.delayed.ID)<<16 | uint64(p.delayed.From)<<8 | uint64(p.delayed.To)
 	for _, side := range p.sides {
 		key = mix(key, uint64(side))
 	}

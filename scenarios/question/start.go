@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/history"
+	"quorumlab/checker/predicate"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
@@ -49,14 +51,37 @@ func (q *Question) defaultLeader() protocols.NodeID {
 	if q.context.Board.Disk == nil || len(running) == 0 {
 		return 1
 	}
+	if other := q.leaderBeyondReader(running); other != 0 {
+		return other
+	}
 	return slices.MinFunc(running, func(a, b protocols.NodeID) int {
 		return cmp.Compare(len(q.context.Reachable[a-1]), len(q.context.Reachable[b-1]))
 	})
 }
 
+// leaderBeyondReader returns a leader that the node of the goal's read cannot reach, if the faults allow no election.
+// Only that leader's write before the faults can then be missed. Otherwise it returns 0.
+func (q *Question) leaderBeyondReader(running []protocols.NodeID) protocols.NodeID {
+	c, goal := &q.context, q.Goals[0]
+	read := slices.IndexFunc(goal.Requests, func(r predicate.Request) bool { return r.Kind == history.Read })
+	mayElect := slices.ContainsFunc(c.Reachable, func(reached []int) bool { return len(reached) >= c.Quorums.Election })
+	if read < 0 || mayElect || goal.Leaders != nil || !goal.MayWriteBeforeFaults() {
+		return 0
+	}
+	reader := cmp.Or(c.NodeNamed(goal.Requests[read].Node), running[len(running)-1])
+	candidates := slices.AppendSeq(slices.Clone(running), q.ids)
+	isBeyond := func(id protocols.NodeID) bool { return !slices.Contains(c.Reachable[reader-1], int(id)-1) }
+	return candidates[slices.IndexFunc(candidates, isBeyond)] // The reader reaches fewer nodes than an election needs.
+}
+
 // assumesStates reports whether the nodes start from logs, terms or votes that no run is known to reach.
 func (q *Question) assumesStates() bool {
 	return slices.ContainsFunc(q.given, func(s protocols.Sketch) bool { return s.Log != nil || s.Term != 0 || s.Vote != 0 })
+}
+
+// isAnyDown reports whether a node is down at the start.
+func (q *Question) isAnyDown() bool {
+	return slices.ContainsFunc(q.given, func(s protocols.Sketch) bool { return s.IsDown })
 }
 
 // hasLeadUp reports whether the start is reached by running the nodes. The question's faults begin only then.
@@ -67,7 +92,7 @@ func (q *Question) hasLeadUp() bool {
 
 // mayWriteBeforeFaults reports whether the question has faults, and a write may be part of what leads up to them.
 func (q *Question) mayWriteBeforeFaults() bool {
-	hasFaults := !q.sides.isWhole() || slices.ContainsFunc(q.given, func(s protocols.Sketch) bool { return s.IsDown })
+	hasFaults := !q.sides.isWhole() || q.isAnyDown()
 	return hasFaults && q.Goals[0].MayWriteBeforeFaults() && (q.startsInService || q.context.Board.Notation == protocols.StoredValues)
 }
 

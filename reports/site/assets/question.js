@@ -94,7 +94,8 @@ function drawBoard() {
 
 // resultSection returns the answer for one goal of the question with the given text.
 function resultSection(text, result, index) {
-  const episode = ([event, ...changes]) => element("li", {}, event, ...changes.map((change) => element("div", { class: "soft" }, change)));
+  const episode = ([event, ...changes], i) => element("li", { value: String(result.Numbers[i]) }, event,
+    ...changes.map((change) => element("div", { class: "soft" }, change)));
   return element("section", { "data-verdict": result.Verdict }, element("h3", {}, result.Headline), result.Reason && paragraph("", result.Reason),
     result.Bounds.length > 0 && element("ul", {}, ...result.Bounds.map((bound) => element("li", {}, bound))),
     result.Summary && element("details", { open: index === 0 && "" }, element("summary", {}, result.Summary), element("ol", {}, ...result.Story.map(episode))),

@@ -158,7 +158,9 @@ func printAnswer(e *labcli.Env, q *question.Question, answer *question.Answer) {
 		if r.Run != nil {
 			object["events"], object["shortest"] = r.Run.Events, r.Run.IsShortest
 			object["story"] = cli.Map(r.Run.Story, func(episode question.Episode) cli.JSONObject {
-				return cli.JSONObject{"event": e.Text(episode.Event), "messages": e.Text(episode.Messages), "changes": texts(episode.Changes)}
+				return cli.JSONObject{
+					"number": episode.Number, "event": e.Text(episode.Event), "messages": e.Text(episode.Messages), "changes": texts(episode.Changes),
+				}
 			})
 		}
 		return object
@@ -198,8 +200,12 @@ func printResult(e *labcli.Env, r *question.Result, repeatsBounds bool) {
 		return
 	}
 	paragraph("  ", r.Run.Summary())
-	for i, episode := range r.Run.Story {
-		paragraph(fmt.Sprintf("  %2d. ", i+1), i18n.Sentences(episode.Event, episode.Sentence()))
+	for _, episode := range r.Run.Story {
+		prefix := "    - "
+		if episode.Number > 0 {
+			prefix = fmt.Sprintf("  %2d. ", episode.Number)
+		}
+		paragraph(prefix, i18n.Sentences(episode.Event, episode.Sentence()))
 		for _, change := range episode.Changes {
 			paragraph("        ", change)
 		}
