@@ -57,7 +57,7 @@ type truthRecorder struct {
 
 // appliedEntry is a client's log entry that some node has applied.
 type appliedEntry struct {
-	client  protocols.ClientID
+	session protocols.ClientID
 	holders []protocols.NodeID
 	// ackedAt is the time of its first successful reply, and undoneAt that at which a holder last discarded it.
 	ackedAt, undoneAt time.Duration
@@ -111,7 +111,7 @@ func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
 				entry.ackedAt = step.Time
 			}
 		case protocols.Note:
-			t.recordEntry(step, &e)
+			t.recordEntry(w, step, &e)
 			mayHaveChanged = true
 			if e.Kind == protocols.Leading {
 				t.electedAt = step.Time
@@ -127,7 +127,7 @@ func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
 }
 
 // recordEntry records that a node has applied or discarded a client's entry, if the note says so.
-func (t *truthRecorder) recordEntry(step *sim.Step, note *protocols.Note) {
+func (t *truthRecorder) recordEntry(w *sim.World, step *sim.Step, note *protocols.Note) {
 	carrier, ok := note.Value.(protocols.CommandCarrier)
 	if !ok {
 		return
@@ -136,7 +136,10 @@ func (t *truthRecorder) recordEntry(step *sim.Step, note *protocols.Note) {
 	key.client, key.request = carrier.Origin()
 	switch entry := t.entries[key]; {
 	case note.Kind == protocols.Delivered && entry == nil:
-		t.entries[key] = &appliedEntry{client: key.client, holders: []protocols.NodeID{step.Node}}
+		t.entries[key] = &appliedEntry{session: key.client, holders: []protocols.NodeID{step.Node}}
+		if key.client > 0 && int(key.client) <= len(w.Clients) {
+			t.entries[key].session = w.Clients[key.client-1].Session()
+		}
 	case note.Kind == protocols.Delivered:
 		entry.holders = append(entry.holders, step.Node)
 	case note.Kind == protocols.Discarded && entry != nil:
@@ -151,7 +154,7 @@ func (t *truthRecorder) findUndoneWrites(ops history.History) {
 	t.truth.UndoneAt = map[int]time.Duration{}
 	for _, entry := range t.undone {
 		i := slices.IndexFunc(ops, func(op history.Operation) bool {
-			return op.Session == uint64(entry.client) && op.Outcome == history.OK && op.Invoke < int64(entry.ackedAt) && int64(entry.ackedAt) <= op.Return
+			return op.Session == uint64(entry.session) && op.Outcome == history.OK && op.Invoke < int64(entry.ackedAt) && int64(entry.ackedAt) <= op.Return
 		})
 		if i >= 0 && len(entry.holders) == 0 && (ops[i].MayWrite() || ops[i].Swapped) {
 			t.truth.UndoneAt[ops[i].ID] = entry.undoneAt
@@ -269,9 +272,9 @@ func (t *truthRecorder) haltTime(r *Recording) int64 {
 
 // findDiscardedWrites records the writes that the replicas have thrown away before the given time.
 func (t *truthRecorder) findDiscardedWrites(r *Recording, until int64) {
-	var repairs []int64
+	var faults []history.Fault
 	for _, f := range r.Faults {
-		repairs = append(repairs, int64(f.To))
+		faults = append(faults, history.Fault{From: int64(f.From), To: int64(f.To)})
 	}
 	replicas := t.truth.Replicas
 	if t.truth.HasHalted {
@@ -281,7 +284,7 @@ func (t *truthRecorder) findDiscardedWrites(r *Recording, until int64) {
 			replicas.Running = append(replicas.Running, r.World.Setup().Name(r.World.Nodes[i].ID))
 		}
 	}
-	discarded, isComplete := replicas.DiscardedWrites(r.History, repairs)
+	discarded, isComplete := replicas.DiscardedWrites(r.History, faults)
 	t.truth.HasUntracedWrites = !isComplete
 	for _, op := range r.History {
 		if _, isDiscarded := slices.BinarySearch(discarded, op.ID); isDiscarded && op.Return <= until {

@@ -41,13 +41,14 @@ func LostWrites(ops history.History) (lost []int, checked int) {
 
 // DiscardedWrites returns the IDs of the acknowledged writes that the replicas have thrown away, as after the failover of an
 // asynchronous primary, or when the last writer wins after a partition. Unlike LostWrites it also finds those whose keys
-// have been written again. repairs holds the times at which faults ended.
+// have been written again.
 //
-// A write is kept if a running node has it at the end, if all replicas had it before a later write came, or if a kept write has
-// replaced it knowingly. A replacement is not knowing if the new value is the older one, or if it had been acknowledged before a
-// repair and arrived only afterwards. A write that overlaps a kept one in time is not counted either, because no order is
-// promised between them. Keys are left out if their values cannot be traced to single writes, and then isComplete is false.
-func (r *Replicas) DiscardedWrites(ops history.History, repairs []int64) (discarded []int, isComplete bool) {
+// A write is kept if a running node has it at the end, or if a kept write has replaced it knowingly. A replacement is not knowing if
+// the new value is the older one, or if it had been acknowledged before a fault ended and arrived only afterwards. A write that all
+// replicas had before a later one came is kept too, unless it was made during that same fault. A write that overlaps a kept one in
+// time is not counted either, because no order is promised between them. Keys are left out if their values cannot be traced to
+// single writes, and then isComplete is false.
+func (r *Replicas) DiscardedWrites(ops history.History, faults []history.Fault) (discarded []int, isComplete bool) {
 	keys := map[string]*keyHistory{}
 	writes := map[string]map[history.Value]*history.Operation{}
 	for i := range ops {
@@ -75,7 +76,7 @@ func (r *Replicas) DiscardedWrites(ops history.History, repairs []int64) (discar
 		if keys[key] == nil || keys[key].hasDerivedValues {
 			continue
 		}
-		l := lineage{writes: writes[key], repairs: repairs}
+		l := lineage{writes: writes[key], faults: faults}
 		kept := l.keptWrites(updates, r.Owners[key], r.Running)
 		for _, write := range keys[key].acked {
 			isConcurrent := func(other *history.Operation) bool { return !precedes(write, other) && !precedes(other, write) }
@@ -93,8 +94,8 @@ func precedes(a, b *history.Operation) bool { return a.Outcome == history.OK && 
 
 // lineage finds out which writes to one key have replaced which.
 type lineage struct {
-	writes  map[history.Value]*history.Operation
-	repairs []int64
+	writes map[history.Value]*history.Operation
+	faults []history.Fault
 }
 
 // writesOf returns the writes of the given values, each of which may hold several concurrent versions.
@@ -109,9 +110,12 @@ func (l *lineage) writesOf(values ...history.Value) (writes []*history.Operation
 	return writes
 }
 
-// isDelayed reports whether a fault has ended between the acknowledgement of a write and its arrival at a replica.
-func (l *lineage) isDelayed(write *history.Operation, arrival int64) bool {
-	return write.Outcome == history.OK && slices.ContainsFunc(l.repairs, func(at int64) bool { return write.Return < at && at <= arrival })
+// isDelayed reports whether a fault that had begun by the time since has ended between the acknowledgement of a write and its
+// arrival at a replica.
+func (l *lineage) isDelayed(write *history.Operation, since, arrival int64) bool {
+	return write.Outcome == history.OK && slices.ContainsFunc(l.faults, func(f history.Fault) bool {
+		return f.From <= since && write.Return < f.To && f.To <= arrival
+	})
 }
 
 // keptWrites returns the writes that are kept; see DiscardedWrites.
@@ -132,9 +136,10 @@ func (l *lineage) keptWrites(updates []ReplicaValue, owners, running []string) (
 				if old == next || precedes(next, old) {
 					continue
 				}
-				if !slices.ContainsFunc(owners, func(node string) bool { return !wasStored[storedWrite{old, node}] }) {
+				wasEverywhere := !slices.ContainsFunc(owners, func(node string) bool { return !wasStored[storedWrite{old, node}] })
+				if wasEverywhere && !l.isDelayed(next, old.Invoke, u.At) {
 					pending = append(pending, old)
-				} else if !l.isDelayed(next, u.At) {
+				} else if !l.isDelayed(next, u.At, u.At) {
 					replaced[next] = append(replaced[next], old)
 				}
 			}

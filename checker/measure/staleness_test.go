@@ -88,7 +88,7 @@ func TestConvergenceOfABusyKey(t *testing.T) {
 	}
 }
 
-// A fault ends at 50. In each case the key is written again afterwards.
+// A fault lasts from 5 to 50. In each case the key is written again afterwards.
 func TestDiscardedWrites(t *testing.T) {
 	ops := history.History{write(1, "x", "a", 10, 12), write(2, "x", "b", 20, 22), write(3, "x", "c", 60, 62)}
 	batch := stores(21, "n2", "b")
@@ -99,11 +99,12 @@ func TestDiscardedWrites(t *testing.T) {
 	}{
 		"one side writes":              {[]measure.ReplicaValue{stores(21, "n1", "b"), stores(51, "n2", "b")}, nil},
 		"the last writer wins":         {[]measure.ReplicaValue{stores(21, "n2", "b"), stores(51, "n1", "b")}, []int{1}},
+		"a stand-in had the last one":  {[]measure.ReplicaValue{stores(12, "n2", "a"), stores(51, "n1", "b"), stores(51, "n2", "b")}, []int{1}},
 		"the earlier writer wins":      {[]measure.ReplicaValue{stores(21, "n2", "b"), stores(23, "n2", "a")}, []int{2}},
 		"a new leader applies a batch": {[]measure.ReplicaValue{batch, stores(51, "n1", "b")}, nil},
 	} {
 		updates := append([]measure.ReplicaValue{stores(11, "n1", "a")}, test.updates...)
-		if got, _ := twoReplicas(append(updates, stores(61, "n1", "c"), stores(61, "n2", "c"))...).DiscardedWrites(ops, []int64{50}); !slices.Equal(got, test.want) {
+		if got, _ := twoReplicas(append(updates, stores(61, "n1", "c"), stores(61, "n2", "c"))...).DiscardedWrites(ops, []history.Fault{{From: 5, To: 50}}); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %v are discarded", name, got)
 		}
 	}
