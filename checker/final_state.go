@@ -192,6 +192,11 @@ func (c *runChecker) isShardDown() bool {
 func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.NodeID) bool {
 	w := c.run.World
 	client := &w.Clients[op.Session-1]
+	for i := range w.Clients {
+		if moved := &w.Clients[i]; moved.SameAs == client.ID && w.Setup().Name(moved.Place) == op.Node {
+			client = moved
+		}
+	}
 	if int(client.Place) > w.Setup().Servers() {
 		return w.Nodes[client.Place-1].Up && slices.ContainsFunc(servers, func(id protocols.NodeID) bool { return ReachEachOther(w, client.Place, id) })
 	}

@@ -83,7 +83,8 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 // given simulator step. Its outcome is unknown until it returns.
 func startOperation(op *history.Operation, w *sim.World, step *sim.Step) {
 	c, client := &step.Client, &w.Clients[step.Client.Client-1]
-	op.ID, op.Session, op.Client, op.Side, op.Node = c.Operation, uint64(c.Client), client.Name, client.Side, w.Setup().Name(c.Node)
+	op.ID, op.Side, op.Node = c.Operation, client.Side, w.Setup().Name(c.Node)
+	op.Session, op.Client = uint64(client.Session()), w.Clients[client.Session()-1].Name
 	op.Invoke, op.Return, op.Outcome, op.Error = int64(step.Time), history.Never, history.Info, sim.TimedOut
 	SetRequest(op, c.Command)
 }

@@ -306,6 +306,9 @@ type Variant struct {
 	ID string
 	// Title is the name that the report shows.
 	Title string
+	// CAP is "AP" if both sides of a partition serve reads and writes, "CP" if the clients see one copy of the data
+	// instead, and "" if neither is so. The playground shows it, and its tests try it.
+	CAP string
 	// Parameters holds the protocol's parameters in YAML, such as "n: 3, r: 2".
 	Parameters string
 	// Description explains in one or two sentences how the protocol works in this configuration.

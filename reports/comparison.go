@@ -169,7 +169,7 @@ func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 	var rows []Row
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
-		if len(protocols) > 0 && !slices.Contains(protocols, run.Protocol) {
+		if len(protocols) > 0 && !slices.Contains(protocols, run.Protocol) && !slices.Contains(protocols, cmp.Or(run.Design, run.Name)) {
 			continue
 		}
 		var parameters []string

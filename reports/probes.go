@@ -115,7 +115,7 @@ func (r *probedRun) addProbe(at time.Duration, place int, kind spec.OperationKin
 		i = len(r.probeClients)
 		client := p.client
 		client.ID = protocols.ClientID(len(r.Clients) + 1)
-		client.Name = fmt.Sprint("probe", client.ID)
+		client.Name, client.SameAs = fmt.Sprint("probe", client.ID), ""
 		r.Clients = append(r.Clients, client)
 		r.probeClients = append(r.probeClients, probeClient{place: place, kind: kind})
 	}

@@ -204,7 +204,7 @@ func (run *RealRun) availabilityPlot(r *Report, ops []measure.Operation) *plot {
 	result := run.Result
 	ops = slices.Clone(ops)
 	for i := range ops {
-		ops[i].Side = result.Run.Cluster.Nodes[result.Run.Clients[ops[i].Session-1].Nodes[0]-1].Name
+		ops[i].Side = result.Run.Cluster.Nodes[clientOf(&result.Run, &ops[i].Operation).Nodes[0]-1].Name
 	}
 	interval := max(time.Second, (result.Duration / intervalsMax).Round(time.Second))
 	var all []charts.Series

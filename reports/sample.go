@@ -323,13 +323,24 @@ func (s *sample) check(ctx context.Context, result *runner.Result, models []Mode
 	s.modelResults = checkModels(ctx, h, models)
 }
 
+// clientOf returns the client that has sent an operation, at the node where it then was.
+func clientOf(run *spec.Run, op *history.Operation) *spec.Client {
+	client := &run.Clients[op.Session-1]
+	for i := range run.Clients {
+		if moved := &run.Clients[i]; moved.SameAs == client.Name && run.Cluster.Nodes[moved.Nodes[0]-1].Name == op.Node {
+			return moved
+		}
+	}
+	return client
+}
+
 // scheduledOperations returns all operations of a run's workload, including those that never
 // started, ordered by when they were due. Each is tagged with its client's side, such as the
 // minority of a partition. Deletes count as writes.
 func scheduledOperations(result *runner.Result) []measure.Operation {
 	ops := make([]measure.Operation, 0, len(result.Run.Script))
 	for op := range result.ScheduledOperations() {
-		op.Side = clientSide(result, &result.Run.Clients[op.Session-1], time.Duration(op.Intended))
+		op.Side = clientSide(result, clientOf(&result.Run, &op.Operation), time.Duration(op.Intended))
 		if op.Kind == history.Kind(spec.Delete) {
 			op.Kind = history.Write
 		} else if workloads.IsRead(&op.Operation) {
@@ -410,7 +421,7 @@ func (s *sample) measureClients(run *spec.Run) {
 	}
 	ops := slices.Clone(s.ops)
 	for i := range ops {
-		ops[i].Side = run.Clients[ops[i].Session-1].Side
+		ops[i].Side = clientOf(run, &ops[i].Operation).Side
 	}
 	s.groups[byRegion] = s.measureGroups(ops, int64(run.Deadline))
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"time"
 
 	"quorumlab/protocols"
@@ -12,6 +13,8 @@ type Client struct {
 	ID protocols.ClientID
 	// Name is the client's name in the scenario.
 	Name string
+	// SameAs, if not 0, is the client that this one is after a move to another node. Both are one session.
+	SameAs protocols.ClientID
 	// Side names the group of clients, such as those on one side of a partition, under which this
 	// client's availability is reported.
 	Side string
@@ -126,6 +129,9 @@ type ClientStep struct {
 	// for an unknown outcome).
 	Reason string
 }
+
+// Session returns the client under whose ID and name histories record the operations of c.
+func (c *Client) Session() protocols.ClientID { return cmp.Or(c.SameAs, c.ID) }
 
 // skipOverdue skips the operations that the client may no longer start at the given time.
 func (c *Client) skipOverdue(now time.Duration) {

@@ -57,7 +57,7 @@ func showModel(t *testing.T, width, height int) *screen {
 func TestModelWithoutNodes(t *testing.T) {
 	s := showModel(t, 80, 24)
 	s.press("v")
-	s.says(`<terminal.verdicts.violated Properties=✗ .+>`)
+	s.says(`<playground.verdict.inconsistent>`)
 	s.shows("4/4")
 	s.says(`\[2\] <terminal.panel.diagram>`) // and not the last page of a lesson
 	for key, want := range map[string]string{
@@ -65,7 +65,7 @@ func TestModelWithoutNodes(t *testing.T) {
 	} {
 		s.press(key).shows(want)
 	}
-	s.press("h", "h", "1", "enter") // the first is another than what was taken
+	s.press("left", "left", "1", "enter") // the first is another than what was taken
 	s.says(`<stepper.branch.default-name Number=1>`)
 	s.shows("client 2 → server 0: Put(2, A)")
 	s.press("z").shows("2/4")
@@ -87,6 +87,6 @@ func TestModelWithoutNodes(t *testing.T) {
 // TestModelScreens compares screens with the golden ones.
 func TestModelScreens(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {120, 40}, {60, 20}} {
-		showModel(t, size[0], size[1]).press("v", "h").golden(fmt.Sprintf("model_%dx%d", size[0], size[1]))
+		showModel(t, size[0], size[1]).press("v", "left").golden(fmt.Sprintf("model_%dx%d", size[0], size[1]))
 	}
 }

@@ -16,16 +16,17 @@ import (
 // description of the current step. New property violations are printed after the commentary, so
 // that they never hide it. They are withheld while a question is unanswered.
 func (m *Model) captionLines(width int) (lines []string) {
-	if m.tree().IsPlayground() {
-		return m.playgroundCaption(width)
-	}
 	n, violations := m.controller.Narration(), m.controller.NewViolations()
+	if m.showsValues() && (n.IsAtStop || !m.controller.Values().Explanation.IsZero()) || m.tree().IsPlayground() { // The answers and the verdict say it in plainer words.
+		violations = nil
+	}
 	switch {
+	case m.isSimple && m.showsLastPage() && n.IsAtStop: // It has been read.
 	case n.IsQuestion && (n.IsAtStop || !m.isSimple && violations == nil):
 		lines = m.questionLines(&n, width)
 	case n.IsAtStop || n.Text != "" && !m.isSimple && violations == nil:
 		lines = applyStyle(m.theme.strong, wrapStyled("» "+n.Text, width))
-	case violations != nil || m.isSimple && m.showsLastPage():
+	case violations != nil || m.isSimple && (m.showsLastPage() || m.showsClusters() || m.tree().IsPlayground()):
 	case m.isSimple && m.tree().Branch().Fork != m.tree().Step(): // At a fork, the user may have prevented a fault.
 		lines = m.wrapMessages(width, m.controller.Scene().Event)
 	default:
@@ -34,11 +35,29 @@ func (m *Model) captionLines(width int) (lines []string) {
 	if n.AwaitsPrediction { // The verdict might give the answer away.
 		return lines
 	}
-	lines = append(lines, m.actionLines(width)...)
+	lines = append(lines, m.findingLines(width, lines != nil)...)
 	for _, violation := range violations {
 		lines = append(lines, applyStyle(m.theme.violated, m.wrapMessages(width, violation))...)
 	}
 	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(plainLowerCase(line)) == "" })
+}
+
+// findingLines draws the answers to the user's last actions unless a panel has them, why they differ, and what to try next.
+func (m *Model) findingLines(width int, followsText bool) (lines []string) {
+	const maxActions = 3
+	t := m.tree()
+	if !t.HasValues() || !m.isSimple && len(t.Branch().Interventions) == 0 {
+		return nil
+	}
+	v := m.controller.Values()
+	if !m.showsValues() {
+		own := slices.DeleteFunc(slices.Clone(v.Actions), func(a stepper.Action) bool { return a.IsLater || !a.IsOwn && !t.IsPlayground() })
+		return m.actionTable(own, width, maxActions)
+	}
+	if !followsText {
+		lines = applyStyle(m.theme.strong, m.wrapMessages(width, v.Explanation))
+	}
+	return append(lines, m.wrapMessages(width, v.Hint)...)
 }
 
 // questionLines draws a question with its numbered choices. Once the user has answered, it marks the

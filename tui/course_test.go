@@ -49,11 +49,15 @@ func TestLessons(t *testing.T) {
 				s.to(s.tree().Branch().DecisiveStep())
 				for _, v := range s.tree().Violations()[:min(1, len(s.tree().Violations()))] {
 					checkTranslated(t, v.Line())
-					s.showsText(s.render(v.Line()))
+					if !s.showsValues() {
+						s.showsText(s.render(v.Line()))
+					}
 				}
 				for _, size := range [][2]int{{80, 24}, {120, 40}} {
 					s.send(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
-					s.says(`\[7\] <terminal.panel.nodes>`)
+					if s.updateLayout(); s.layout.fullWidth[0].panel != panelNodes && s.tree().Step() < s.tree().StepCount() {
+						t.Errorf("the nodes are not shown:\n%s", s.text())
+					}
 					if slices.Contains(goldenLessons, lesson.Name) {
 						s.golden(fmt.Sprintf("lessons/%s_%dx%d", lesson.Name, size[0], size[1]))
 					}
@@ -102,7 +106,7 @@ func TestCourse(t *testing.T) {
 	s.Init()
 	s.says("<terminal.contents.start-here Title=" + first.Title + ">")
 	s.press("enter")
-	s.says(`═ \[2\] <terminal.panel.first-page>`)
+	s.says(`─ <terminal.panel.first-page>`)
 	s.press("G", "n", "n", "q") // the second run is left unfinished
 	s.says(fmt.Sprintf("▸ +<terminal.contents.minutes Minutes=%d>  <terminal.contents.start-here>", first.Minutes))
 	s.press("j", "j", "enter", "q")
@@ -125,7 +129,7 @@ func TestCourse(t *testing.T) {
 	s.press("/", "crash zab")
 	s.shows("▸ zab-leader-crash")
 	s.press("enter")
-	s.shows("zab-leader-crash")
+	s.shows(s.tree().Scenario.Title[:20])
 	s.press("i")
 	s.says(`<terminal.hint.search>`)
 	s.press("zxid")
@@ -168,7 +172,7 @@ func TestChinese(t *testing.T) {
 // values that the node has not rebuilt yet are not marked as changed.
 func TestRestartInTheFirstLesson(t *testing.T) {
 	s := show(t, "one-application", 0, 80, 24)
-	s.to(s.tree().Branch().StepAt(3*time.Second)).press("c", "1", "r", "1")
+	s.to(s.tree().Branch().StepAt(3*time.Second)).press("c", "1", "c", "1")
 	s.says(`<stepper.step.restart Event=<narrate.label.restarts Node=n1>>`)
 	for _, fact := range s.tree().Summary() {
 		if fact.Changed[0] {
@@ -199,7 +203,7 @@ func TestTerms(t *testing.T) {
 			here += "\n" + plainLowerCase(c.text)
 		}
 	}
-	for _, want := range []string{"in doubt:", "lock, locks:", "coordinator, coordinates:", "open:", "waits for:"} {
+	for _, want := range []string{"in doubt:", "lock, locks:", "coordinator, coordinates:", "waits for:"} {
 		if !strings.Contains(here, "\n"+want) {
 			t.Errorf("%q is not among the terms on the screen:%s", want, here)
 		}

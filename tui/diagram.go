@@ -56,36 +56,117 @@ func (l *laneLayout) columnOf(node protocols.NodeID) int {
 func (m *Model) diagramLines(b box) []string {
 	t := m.tree()
 	l := newLaneLayout(b.width, t.NodeNames(), t.StepCount())
-	if m.isSimple { // Step numbers make way for the labels.
-		l.numberWidth = 0
-		if b.width < minFivePanelWidth {
-			const minLaneWidth, lanesWidth = 5, 40
-			l.laneWidth = min(l.laneWidth, max(minLaneWidth, min(widestName(t.NodeNames())+1, lanesWidth/(l.nodeLanes+1))))
-		}
-	}
 	if t.Branch().EndTime() == 0 { // No time passes in the run of a model.
 		l.timeWidth = 1
 	}
-	header := strings.Repeat(" ", l.numberWidth+l.timeWidth+3)
-	for _, name := range t.NodeNames()[:l.nodeLanes] {
-		header += center(shortenName(name, l.laneWidth-1), l.laneWidth)
-	}
-	client := m.render(i18n.New("terminal.diagram.client"))
-	header += center(client, max(l.laneWidth, Columns(client)+1))
-	lines := []string{m.theme.strong.Render(header)}
-	var inFlight []string
-	if m.isSimple {
-		inFlight = m.inFlightLines(&l, b.width, (b.height-1)/2)
-	}
-	steps := m.visibleSteps(b.height - 1 - len(inFlight))
+	lines, steps := []string{m.diagramHeading(&l)}, m.visibleSteps(b.height-1)
 	if len(steps) == 0 {
-		return append(lines, inFlight...)
+		return lines
 	}
 	past := t.Branch().CausalPast(t.Step(), steps[0], steps[len(steps)-1])
 	for _, step := range steps {
 		lines = append(lines, m.diagramLine(&l, step, past[step], b.width))
 	}
+	return lines
+}
+
+// diagramHeading draws the names above the lanes.
+func (m *Model) diagramHeading(l *laneLayout) string {
+	heading := strings.Repeat(" ", l.margin())
+	for _, name := range m.tree().NodeNames()[:l.nodeLanes] {
+		heading += center(shortenName(name, l.laneWidth-1), l.laneWidth)
+	}
+	client := m.render(i18n.New("terminal.diagram.client"))
+	return m.theme.strong.Render(heading + center(client, max(l.laneWidth, Columns(client)+1)))
+}
+
+// margin returns the number of columns before the first lane.
+func (l *laneLayout) margin() int { return l.numberWidth + l.timeWidth + 3 }
+
+// foldedDiagram draws the level of messages for the run that t views: the latest steps with their repetitions folded,
+// and the messages in flight. It shows no later step, which might give away the answer to a question.
+func (m *Model) foldedDiagram(t *stepper.Tree, width, height int) []string {
+	const minLaneWidth, lanesWidth = 5, 40
+	l := newLaneLayout(width, t.NodeNames(), 0)
+	if l.numberWidth = 0; width < minFivePanelWidth {
+		l.laneWidth = min(l.laneWidth, max(minLaneWidth, min(widestName(t.NodeNames())+1, lanesWidth/(l.nodeLanes+1))))
+	}
+	var inFlight []string
+	if m.showsClusters() { // Each of two diagrams has half of the width.
+		l.timeWidth, l.laneWidth = 0, min(l.laneWidth, 3+width/60)
+		l.nodeLanes = max(1, min(len(t.NodeNames()), width/2/l.laneWidth))
+	} else {
+		inFlight = m.inFlightLines(&l, width, (height-1)/2)
+	}
+	if t.Branch().EndTime() == 0 { // No time passes in the run of a model.
+		l.timeWidth = 0
+	}
+	lines := []string{m.diagramHeading(&l)}
+	for _, row := range t.FoldedRows(max(0, height-1-len(inFlight))) {
+		lines = append(lines, m.foldedLine(t, &l, &row, width))
+	}
 	return append(lines, inFlight...)
+}
+
+func (m *Model) foldedLine(t *stepper.Tree, l *laneLayout, row *stepper.FoldedRow, width int) string {
+	faults, label := t.Branch().FaultsAt(row.Step), m.render(row.Label)
+	cells := l.drawNodeLines(&faults)
+	if row.Repeaters == nil {
+		cells = l.drawLanes(&row.Row, &faults)
+	}
+	for _, arrow := range row.Arrows {
+		if from, to := l.columnOf(arrow.From), l.columnOf(arrow.To); from != to {
+			drawArrow(cells, from, to)
+		}
+	}
+	if glyph, nodes := row.Marks(); len(row.Arrows) > 1 || row.Repeaters != nil {
+		for _, node := range nodes {
+			cells[l.columnOf(node)] = glyph
+		}
+	}
+	if row.Kind == stepper.StepFsync {
+		label = m.render(i18n.New("terminal.diagram.fsync"))
+	}
+	line := fit(l.prefix(t, row.Step, " ")+string(cells)+l.namesBeyondLanes(t, &row.Row)+label, width)
+	switch {
+	case row.Repeaters != nil:
+		return m.theme.faint.Render(line)
+	case row.Step == t.Step():
+		return m.theme.selected.Render(line)
+	case row.Kind == stepper.StepFault || row.Kind == stepper.StepCrash:
+		return m.theme.fault.Render(line)
+	}
+	return line
+}
+
+// prefix draws what precedes the lanes: a pointer at the current step or else mark, the step's number and time,
+// and a sign of the faults in effect.
+func (l *laneLayout) prefix(t *stepper.Tree, step int, mark string) string {
+	b, number, clock, sign := t.Branch(), "", "", " "
+	if step == t.Step() {
+		mark = "▸"
+	}
+	if l.numberWidth > 0 {
+		number = fmt.Sprint(step)
+	}
+	if l.timeWidth > 1 {
+		clock = strings.TrimSuffix(stepper.FormatTime(b.Time(step)), "s")
+	}
+	if faults := b.FaultsAt(step); len(faults.Cut) > 0 {
+		sign = "╳"
+	} else if faults.HasFaults() && b.Time(step) > 0 {
+		sign = "▒"
+	}
+	return fmt.Sprintf("%s%*s%*s%s ", mark, l.numberWidth, number, l.timeWidth, clock, sign)
+}
+
+// namesBeyondLanes returns a text such as "n1→n9 " if the lanes do not show which nodes take part in a step.
+func (l *laneLayout) namesBeyondLanes(t *stepper.Tree, row *stepper.Row) string {
+	if int(max(row.Node, row.From)) <= l.nodeLanes {
+		return ""
+	}
+	name := t.World().Setup().Name
+	return strings.Trim(name(row.From)+"→"+name(row.Node), "→") + " "
 }
 
 // inFlightLines draws the messages that are in flight, or that the current step failed to send, as
@@ -93,7 +174,7 @@ func (m *Model) diagramLines(b box) []string {
 func (m *Model) inFlightLines(l *laneLayout, width, height int) (lines []string) {
 	s, faults := m.controller.Scene(), m.tree().Branch().FaultsAt(m.tree().Step())
 	messages := slices.DeleteFunc(slices.Clone(s.Messages), func(message stepper.SceneMessage) bool {
-		return message.Routine && m.hidesRoutine || message.EndStep == s.Step && message.SentStep < s.Step
+		return message.Routine || message.EndStep == s.Step && message.SentStep < s.Step
 	})
 	slices.SortStableFunc(messages, func(a, b stepper.SceneMessage) int { return b.SentStep - a.SentStep })
 	at, lastSent := 0, -1 // The newest messages get the room, and are listed last.
@@ -117,7 +198,7 @@ func (m *Model) inFlightLines(l *laneLayout, width, height int) (lines []string)
 		if at++; first.SentStep != lastSent {
 			at, lastSent = 0, first.SentStep
 		}
-		line := strings.Repeat(" ", l.numberWidth+l.timeWidth+3) + string(cells) + m.render(status)
+		line := strings.Repeat(" ", l.margin()) + string(cells) + m.render(status)
 		lines = slices.Insert(lines, at, m.theme.changed.Render(fit(line, width)))
 	}
 	return lines
@@ -150,13 +231,9 @@ func shortenName(name string, width int) string {
 
 // visibleSteps returns, in ascending order, the simulation steps that get a row in a space-time
 // diagram of the given height. About two thirds of them lie before the step that the user is
-// viewing. In the simplified layout for lessons (m.isSimple), an unfiltered diagram shows no future
-// step, which might give away the answer to a quiz question.
+// viewing.
 func (m *Model) visibleSteps(height int) []int {
 	current, last := m.tree().Step(), m.tree().StepCount()
-	if m.isSimple && !m.isFiltered() {
-		last = current
-	}
 	if shown, isSubset := m.shownSteps(); isSubset {
 		i, _ := slices.BinarySearch(shown, current)
 		if !m.isFiltered() { // A routine step gets a row only while it is the current one.
@@ -182,36 +259,11 @@ func (m *Model) visibleSteps(height int) []int {
 // whether that step happened before the one that the user is viewing, in Lamport's sense.
 func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width int) string {
 	t := m.tree()
-	b, row := t.Branch(), t.Row(step)
-	pointer, clock, margin := " ", "", " "
-	switch {
-	case step == t.Step():
-		pointer = "▸"
-	case inCausalPast && !m.isSimple:
-		pointer = "•"
+	row, faults, mark := t.Row(step), t.Branch().FaultsAt(step), " "
+	if inCausalPast {
+		mark = "•"
 	}
-	if l.timeWidth > 1 {
-		clock = strings.TrimSuffix(stepper.FormatTime(b.Time(step)), "s")
-	}
-	faults := b.FaultsAt(step)
-	if len(faults.Cut) > 0 {
-		margin = "╳"
-	} else if faults.HasFaults() && b.Time(step) > 0 {
-		margin = "▒"
-	}
-	number := ""
-	if l.numberWidth > 0 {
-		number = fmt.Sprint(step)
-	}
-	prefix := fmt.Sprintf("%s%*s %*s%s %s", pointer, l.numberWidth, number, l.timeWidth-1, clock, margin, string(l.drawLanes(&row, &faults)))
-	label := m.render(row.Label)
-	if row.Kind == stepper.StepFsync && m.isSimple {
-		label = m.render(i18n.New("terminal.diagram.fsync"))
-	}
-	if int(max(row.Node, row.From)) > l.nodeLanes { // The lanes do not show which nodes take part.
-		name := t.World().Setup().Name
-		label = strings.Trim(name(row.From)+"→"+name(row.Node), "→") + " " + label
-	}
+	prefix, label := l.prefix(t, step, mark)+string(l.drawLanes(&row, &faults)), l.namesBeyondLanes(t, &row)+m.render(row.Label)
 	line := prefix + fit(label, width-Columns(prefix))
 	switch {
 	case step == t.Step():
@@ -272,7 +324,7 @@ func drawArrow(cells []rune, from, to int) {
 	for x := min(from, to) + 1; x < max(from, to); x++ {
 		if cells[x] == ' ' {
 			cells[x] = '─'
-		} else if cells[x] != '╳' {
+		} else if strings.ContainsRune("│┊‖", cells[x]) {
 			cells[x] = '┼'
 		}
 	}

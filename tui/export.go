@@ -15,6 +15,9 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
+// LinkExtension ends the name of a file that holds a link to a playground.
+const LinkExtension = ".link.txt"
+
 // newExportMenu returns the menu of the formats in which the run being viewed can be saved: a
 // trace, and the formats of the export command.
 func newExportMenu(m *Model) *menu {
@@ -27,7 +30,9 @@ func newExportMenu(m *Model) *menu {
 	add := func(title i18n.Message, extension string, write branchWriter) {
 		formats.items = append(formats.items, menuItem{text: m.render(title), choose: func() tea.Cmd {
 			label, suggestion := m.render(i18n.New("terminal.prompt.file")), unusedFileName(strings.ReplaceAll(name, " ", "-"), extension)
-			m.overlay = newPrompt(label, suggestion, func(file string) tea.Cmd { return m.export(file, write) })
+			m.overlay = newPrompt(label, suggestion, func(file string) tea.Cmd {
+				return m.export(file, write, extension)
+			})
 			return nil
 		}})
 	}
@@ -39,6 +44,10 @@ func newExportMenu(m *Model) *menu {
 			return err
 		})
 		formats.items[0].refusal = refusal
+		add(i18n.New("terminal.export.link"), LinkExtension, func(_ context.Context, t *stepper.Tree, w io.Writer) error {
+			_, err := fmt.Fprintln(w, site.PlaygroundAddress(t))
+			return err
+		})
 	}
 	add(i18n.New("terminal.export.trace"), ".trace.jsonl", func(ctx context.Context, t *stepper.Tree, w io.Writer) error {
 		return t.Save(ctx, t.Branch(), w)
@@ -46,12 +55,6 @@ func newExportMenu(m *Model) *menu {
 	for _, format := range site.Formats() {
 		add(format.Title(), format.Extension, func(_ context.Context, t *stepper.Tree, w io.Writer) error {
 			return format.Write(t, site.ExportOptions{At: t.Step(), Lang: lang}, w)
-		})
-	}
-	if m.tree().IsPlayground() {
-		add(i18n.New("terminal.export.link"), ".link.txt", func(_ context.Context, t *stepper.Tree, w io.Writer) error {
-			_, err := fmt.Fprintln(w, site.PlaygroundAddress(t))
-			return err
 		})
 	}
 	return formats
@@ -68,11 +71,14 @@ func unusedFileName(name, extension string) string {
 	}
 }
 
+// savedNotices says what to do with each kind of file from which a playground opens again.
+var savedNotices = map[string]string{".yaml": "terminal.export.saved", LinkExtension: "terminal.export.link-written"}
+
 // branchWriter writes the run that the user is viewing in some file format.
 type branchWriter func(context.Context, *stepper.Tree, io.Writer) error
 
 // export writes the run being viewed to a file, in the background. If that fails, no file is left.
-func (m *Model) export(file string, write branchWriter) tea.Cmd {
+func (m *Model) export(file string, write branchWriter, extension string) tea.Cmd {
 	c := m.controller
 	switch {
 	case file == "":
@@ -82,7 +88,7 @@ func (m *Model) export(file string, write branchWriter) tea.Cmd {
 		c.Notice = i18n.New("stepper.notice.still-checking")
 		return nil
 	}
-	clone := m.tree().CloneCurrent()
+	branch, clone := m.tree().Branch(), m.tree().CloneCurrent()
 	save := func(ctx context.Context) (string, error) {
 		var content bytes.Buffer
 		if err := write(ctx, clone, &content); err != nil {
@@ -94,6 +100,9 @@ func (m *Model) export(file string, write branchWriter) tea.Cmd {
 		c.Notice = i18n.New("terminal.export.written", "File", file)
 		if err != nil {
 			c.Notice = i18n.New("terminal.export.failed", "Error", err)
+		} else if notice, isExperiment := savedNotices[extension]; isExperiment && c.Tree.Branch() == branch {
+			c.MarkSaved()
+			c.Notice = i18n.New(notice, "File", file)
 		}
 		return nil
 	}))

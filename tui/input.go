@@ -18,6 +18,8 @@ func (m *Model) handleKey(msg tea.KeyPressMsg) tea.Cmd {
 	switch key := msg.String(); {
 	case key == "ctrl+c":
 		return m.quit()
+	case key != "esc" && m.controller.Activity().Has("stepper.activity.branching"):
+		m.queuedKeys = append(m.queuedKeys, msg)
 	case m.overlay != nil:
 		return m.overlay.handleKey(m, msg)
 	case m.tree() != nil:
@@ -26,6 +28,17 @@ func (m *Model) handleKey(msg tea.KeyPressMsg) tea.Cmd {
 		return m.leave()
 	}
 	return nil
+}
+
+// handleQueuedKeys handles the keys that were pressed while an intervention was being executed, which another would have cancelled.
+func (m *Model) handleQueuedKeys() tea.Cmd {
+	var cmds []tea.Cmd
+	for len(m.queuedKeys) > 0 && m.controller.Activity().IsZero() {
+		key := m.queuedKeys[0]
+		m.queuedKeys = m.queuedKeys[1:]
+		cmds = append(cmds, m.handleKey(key))
+	}
+	return tea.Batch(cmds...)
 }
 
 // runBinding performs the action that is bound to a key. Any key stops the automatic playback of
@@ -47,7 +60,21 @@ func (m *Model) quit() tea.Cmd {
 
 // leave closes the open lesson and returns to the table of contents of the built-in course. If no
 // course is loaded, it quits the program.
-func (m *Model) leave() tea.Cmd {
+func (m *Model) leave() tea.Cmd { return m.confirmDiscard(m.discard) }
+
+// confirmDiscard calls action, but asks first if that would discard the user's requests and faults.
+func (m *Model) confirmDiscard(action func() tea.Cmd) tea.Cmd {
+	if !m.controller.HasUnsavedWork() {
+		return action()
+	}
+	m.overlay = &menu{title: i18n.New("page.unsaved"), items: []menuItem{
+		{text: m.render(i18n.New("page.unsaved.save")), choose: func() tea.Cmd { m.overlay = newExportMenu(m); return nil }},
+		{text: m.render(i18n.New("page.unsaved.discard")), choose: action},
+	}}
+	return nil
+}
+
+func (m *Model) discard() tea.Cmd {
 	if len(m.options.Course) == 0 {
 		return m.quit()
 	}
@@ -65,23 +92,18 @@ func (m *Model) closeTree() {
 	m.controller.Close()
 }
 
-// move moves the debugger forward by n steps of the current run, or backward if n is negative. It
-// counts only the steps that are shown in the space-time diagram, which may hide some, such as
-// heartbeats.
+// move moves forward by n of the things that the screen lists, or backward if n is negative: requests and faults at the
+// level of values, and otherwise steps.
 func (m *Model) move(n int) tea.Cmd {
-	if !m.hidesRoutine || m.isFiltered() {
+	switch {
+	case !m.hidesRoutine() || m.isFiltered():
 		return m.do(stepper.Command{Name: stepper.Move, Number: n})
+	case !m.showsValues():
+		return m.do(stepper.Command{Name: stepper.MoveShown, Number: n})
+	case n < 0:
+		return m.do(stepper.Command{Name: stepper.Previous})
 	}
-	steps, _ := m.shownSteps()
-	i, found := slices.BinarySearch(steps, m.tree().Step())
-	if !found && n > 0 {
-		i--
-	}
-	target := 0
-	if i = min(i+n, len(steps)-1); i >= 0 {
-		target = steps[i]
-	}
-	return m.do(stepper.Command{Name: stepper.GoToStep, Number: target})
+	return m.next()
 }
 
 // moveInPanel moves down by n lines in the panel that has the focus. In the space-time diagram,
@@ -103,6 +125,10 @@ func (m *Model) moveInPanel(n int) tea.Cmd {
 // run's summary or introduction, the focus moves to the diagram panel, which shows these texts.
 func (m *Model) next() tea.Cmd {
 	wasAtEnd := m.tree().Step() == m.tree().StepCount()
+	if summary, suggestions := m.controller.Ending(); m.waitsBeforeLastPage() && !m.controller.Narration().AwaitsPrediction && (suggestions != nil || !summary.IsZero()) {
+		m.lastPageOf = m.tree().Branch()
+		return nil
+	}
 	cmd := m.do(stepper.Command{Name: stepper.Next})
 	if wasAtEnd || m.showsLastPage() {
 		m.focusPanel(panelDiagram)
@@ -115,7 +141,7 @@ func (m *Model) next() tea.Cmd {
 // Otherwise it opens or closes the panel with the details of the step being viewed.
 func (m *Model) handleEnter() tea.Cmd {
 	switch {
-	case m.showsFirstPage():
+	case m.showsFirstPage(), m.focus == panelDiagram && m.showsValues():
 		return m.next()
 	case m.focus == panelInbox:
 		return m.applyToSelection(stepper.Deliver)
@@ -190,7 +216,11 @@ func newFilterPrompt(m *Model) *prompt {
 
 // togglePlayback starts or stops playback, in which the debugger steps through the run
 // automatically. If the user is viewing the last step, playback starts over from the beginning.
+// The level of values has no steps to play, so there it does what next does.
 func (m *Model) togglePlayback() tea.Cmd {
+	if m.showsValues() {
+		return m.next()
+	}
 	m.playing = !m.playing
 	m.playbackID++
 	if m.playing && m.tree().Step() == m.tree().StepCount() {

@@ -50,9 +50,9 @@ func openOverlay[O overlay](newOverlay func(*Model) O) keyHandler {
 	return changeScreen(func(m *Model) { m.overlay = newOverlay(m) })
 }
 
-// chooseNode returns a key handler that asks for a node, and applies the named command to it.
-func chooseNode(title i18n.Message, name stepper.CommandName) keyHandler {
-	return openOverlay(func(m *Model) *menu { return newNodeMenu(m, title, stepper.Command{Name: name}) })
+// sendRequest returns a key handler that asks for the node that gets the request with the given index in stepper.Tree.RequestMenu.
+func sendRequest(index int) keyHandler {
+	return changeScreen(func(m *Model) { m.askForRequest(m.tree().RequestMenu()[index]) })
 }
 
 // movementKeys returns the key bindings that move through the steps of a run.
@@ -63,8 +63,8 @@ func movementKeys() []binding {
 	return []binding{
 		{"n", "next", runCmd((*Model).next)},
 		{"N", "previous", sendCommand(stepper.Previous)},
-		{"l right", "forward", runCmd(func(m *Model) tea.Cmd { return m.move(1) })},
-		{"h left", "back", runCmd(func(m *Model) tea.Cmd { return m.move(-1) })},
+		{"right", "forward", runCmd(func(m *Model) tea.Cmd { return m.move(1) })},
+		{"left", "back", runCmd(func(m *Model) tea.Cmd { return m.move(-1) })},
 		{"j down", "down", runCmd(func(m *Model) tea.Cmd { return m.moveInPanel(1) })},
 		{"k up", "up", runCmd(func(m *Model) tea.Cmd { return m.moveInPanel(-1) })},
 		{"g home", "start", goTo(0)},
@@ -83,19 +83,19 @@ func movementKeys() []binding {
 // crashing a node or dropping a message.
 func interventionKeys() []binding {
 	return []binding{
+		{"w", "write", sendRequest(0)},
+		{"r", "read", sendRequest(1)},
+		{"a", "request", openOverlay(newRequestMenu)},
+		{"p", "partition", changeScreen((*Model).askForSides)},
+		{"h", "heal", sendCommand(stepper.HealLinks)},
+		{"c", "crash", changeScreen(func(m *Model) { m.askForNode(i18n.New("terminal.menu.crash"), stepper.Command{Name: stepper.Crash}) })},
+		{"d", "settings", changeScreen((*Model).openSettingsMenu)},
+		{"X", "prevent", sendCommand(stepper.PreventFault)},
+		{"F", "fire", changeScreen((*Model).openTimerMenu)},
 		{"enter", "deliver", runCmd((*Model).handleEnter)},
 		{"x", "drop", runCmd(func(m *Model) tea.Cmd { return m.applyToSelection(stepper.Drop) })},
 		{"D", "duplicate", runCmd(func(m *Model) tea.Cmd { return m.applyToSelection(stepper.Duplicate) })},
-		{"w", "delay", runCmd(func(m *Model) tea.Cmd { return m.applyToSelection(stepper.Delay) })},
-		{"X", "prevent", sendCommand(stepper.PreventFault)},
-		{"a", "request", openOverlay(newRequestMenu)},
-		{"c", "crash", chooseNode(i18n.New("terminal.menu.crash"), stepper.Crash)},
-		{"r", "restart", chooseNode(i18n.New("terminal.menu.restart"), stepper.Restart)},
-		{"F", "fire", changeScreen((*Model).openTimerMenu)},
-		{"P", "partition", openOverlay(newPartitionMenu)},
-		{"H", "heal", sendCommand(stepper.HealLinks)},
-		{"S", "settings", changeScreen((*Model).openSettingsMenu)},
-		{"C", "compare", changeScreen((*Model).openComparisonMenu)},
+		{"W", "delay", runCmd(func(m *Model) tea.Cmd { return m.applyToSelection(stepper.Delay) })},
 		{"z", "undo", sendCommand(stepper.Undo)},
 		{"ctrl+r", "redo", sendCommand(stepper.Redo)},
 	}
@@ -104,26 +104,26 @@ func interventionKeys() []binding {
 // keyOfCommand maps a debugger command to its keyboard key, for the commands that the screen
 // suggests together with the key to press.
 var keyOfCommand = map[stepper.CommandName]string{
-	stepper.Deliver: "enter", stepper.Drop: "x", stepper.Duplicate: "D", stepper.Delay: "w",
-	stepper.PreventFault: "X", stepper.Crash: "c", stepper.CutLinks: "P", stepper.Next: "n",
+	stepper.Deliver: "enter", stepper.Drop: "x", stepper.Duplicate: "D", stepper.Delay: "W",
+	stepper.PreventFault: "X", stepper.Crash: "c", stepper.CutLinks: "p", stepper.Next: "n",
 }
 
 // viewKeys returns the key bindings that change what the screen shows, and not the run itself.
 func viewKeys() []binding {
 	return []binding{
+		{"m", "level", changeScreen((*Model).switchLevel)},
 		{"tab", "next-panel", changeScreen(func(m *Model) { m.focusPanel(m.focus%panelNodes + 1) })},
 		{"1 2 3 4 5 6 7", "panels", (*Model).handleDigit},
-		{"L", "simple", changeScreen(func(m *Model) { m.setSimple(!m.isSimple) })},
-		{"T", "routine", changeScreen(func(m *Model) { m.hidesRoutine = !m.hidesRoutine })},
+		{"L", "simple", changeScreen(func(m *Model) { m.isSimple = !m.isSimple })},
 		{"+", "maximize", changeScreen(func(m *Model) { m.maximized = !m.maximized })},
 		{"o", "inbox-node", changeScreen((*Model).showNextInbox)},
-		{"d", "baseline", runCmd((*Model).nextBaseline)},
+		{"B", "baseline", runCmd((*Model).nextBaseline)},
 		{"b", "branches", openOverlay(newBranchMenu)},
 		{"R", "next-run", sendCommand(stepper.NextRun)},
 		{"t", "narration", openOverlay(newNarrationViewer)},
 		{"s", "state", openOverlay(newStateViewer)},
 		{"i", "terms", openOverlay(newTermsMenu)},
-		{"m", "mark", openOverlay(func(m *Model) *textViewer { return newMarkViewer(m, i18n.New("keys.help.mark"), stepper.SetMark) })},
+		{"M", "mark", openOverlay(func(m *Model) *textViewer { return newMarkViewer(m, i18n.New("keys.help.mark"), stepper.SetMark) })},
 		{"'", "jump", openOverlay(func(m *Model) *textViewer { return newMarkViewer(m, i18n.New("keys.help.jump"), stepper.JumpToMark) })},
 		{"/", "filter", openOverlay(newFilterPrompt)},
 		{":", "command", openOverlay(func(m *Model) *prompt { return newPrompt(":", "", m.runCommandLine) })},
@@ -151,7 +151,7 @@ func bindingOf(key string) *binding {
 // help returns the help text that tells the user what the keys of this key binding do.
 func (b *binding) help() i18n.Message { return i18n.New("keys.help." + b.name) }
 
-// formatKeys returns the binding's keys in the short form that the help shows, such as "l →".
+// formatKeys returns the binding's keys in the short form that the help shows, such as "j ↓".
 func (b *binding) formatKeys() string { return keyAbbreviations.Replace(b.keys) }
 
 // keyAbbreviations shortens a list of key names for the help screen. It uses arrows, and omits

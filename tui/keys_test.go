@@ -27,6 +27,13 @@ func (s *screen) at(step int) {
 	}
 }
 
+func (s *screen) isOnBranch(name string) {
+	s.Helper()
+	if s.tree().Branch().Name != name {
+		s.Errorf("the branch is %s, want %s", s.tree().Branch().Name, name)
+	}
+}
+
 func TestKeysWalk(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24)
 	first, last := s.tree().Branch().KeySteps()[1], s.tree().Branch().Len()
@@ -34,9 +41,7 @@ func TestKeysWalk(t *testing.T) {
 		keys string
 		want int
 	}{
-		{"l", 1},
-		{"right", 2},
-		{"h", 1},
+		{"right", 1},
 		{"left", 0},
 		{"j", 1},
 		{"down", 2},
@@ -59,12 +64,12 @@ func TestKeysWalk(t *testing.T) {
 // TestDigitChoosesAPanel checks that a digit gives a panel the focus, and is not a repeat count for
 // the next key.
 func TestDigitChoosesAPanel(t *testing.T) {
-	s := show(t, "cap-partition", 1, 80, 24).press("l")
+	s := show(t, "cap-partition", 1, 80, 24).press("right")
 	for i, name := range []string{"inbox", "diagram", "inspector", "changes", "history", "verdicts", "nodes"} {
 		s.press(string(rune('1' + i)))
 		s.says(fmt.Sprintf(`═ \[%d\] <terminal.panel.%s>`, i+1, name))
 	}
-	s.press("6", "l")
+	s.press("6", "right")
 	if s.at(2); s.focus != panelVerdicts {
 		t.Errorf("a step gave panel %d the focus", s.focus)
 	}
@@ -86,7 +91,7 @@ func TestLesson(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("v")
 	reason := s.render(s.tree().Violations()[0].Line())
 	s.showsText(reason)
-	s.says(`<terminal.verdicts.violated Properties=✗ .+>`)
+	s.says(`<playground.verdict.stale>`)
 	s.press("t")
 	s.showsText(reason)
 	s.press("esc", "X")
@@ -97,16 +102,16 @@ func TestLesson(t *testing.T) {
 		t.Errorf("found %+v", v)
 	}
 	s.press("z")
-	s.shows("cap-partition/stale-answer  ")
+	s.isOnBranch("stale-answer")
 	s.press("v", "V", "v")
 	s.press("v")
 	s.at(23) // v wraps around to the first violation.
 	s.press("ctrl+r")
 	s.says(`↳ <stepper.branch.default-name Number=1>`)
 	s.press("b")
-	s.says(`<stepper.branch.fork Parent=stale-answer Step=12>`)
+	s.says(`<stepper.branch.fork Parent=N2 answers from its own copy Step=12>`)
 	s.press("k", "k", "enter")
-	s.shows("cap-partition/stale-answer  ")
+	s.isOnBranch("stale-answer")
 }
 
 // TestPlan prevents a planned fault from the inbox.
@@ -118,23 +123,21 @@ func TestPlan(t *testing.T) {
 	s.press("x")
 	s.says(`<stepper.notice.no-longer-violated>`)
 	s.press("R")
-	s.shows("cap-partition/no-answer  ")
+	s.isOnBranch("no-answer")
 	s.press("R")
-	s.shows("cap-partition/no-fault  ")
+	s.isOnBranch("no-fault")
 }
 
 func TestKeysAct(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24)
 	s.to(4).press("c")
 	s.says(`<terminal.menu.crash>`)
-	s.press("j", "enter")
+	s.press("2")
 	s.at(5)
 	if s.tree().World().Nodes[1].Up {
 		t.Error("N2 is up")
 	}
 	s.press("c", "2")
-	s.says(`<stepper.refusal.node-down Node=N2>`)
-	s.press("esc", "r", "2")
 	s.at(6)
 	if !s.tree().World().Nodes[1].Up {
 		t.Error("N2 is down")
@@ -146,18 +149,17 @@ func TestKeysAct(t *testing.T) {
 	}
 	s.press("z")
 	s.at(6)
-	s.press("H")
+	s.press("h")
 	s.says(`<stepper.notice.refused Reason=<stepper.refusal.nothing-cut>>`)
-	s.press("P")
-	s.says(`<terminal.menu.node-in-group Node=N1 \(.+\) Group=A>`)
-	s.press("j", "enter")
-	s.says(`<terminal.menu.node-in-group Node=N2 Group=B>`)
-	s.press("j", "enter")
+	s.press("p")
+	s.says(`<terminal.sides.question>`)
+	s.press("2").shows("N1 | N2")
+	s.press("enter")
 	s.shows("╳")
 	if s.tree().World().Network.Reachable(1, 2) {
 		t.Error("N1 reaches N2")
 	}
-	s.press("H")
+	s.press("h")
 	if !s.tree().World().Network.Reachable(1, 2) {
 		t.Error("healed, N1 does not reach N2")
 	}
@@ -167,7 +169,7 @@ func TestKeysAct(t *testing.T) {
 func TestInboxOfDatagrams(t *testing.T) {
 	s := show(t, "quorum-rw", 0, 80, 24)
 	for !hasMessage(s) && s.tree().Step() < s.tree().Branch().Len() {
-		s.press("2", "l")
+		s.press("2", "right")
 	}
 	at := s.tree().Position()
 	for key, kind := range map[string]sim.Kind{"enter": sim.Deliver, "x": sim.Drop, "D": sim.Duplicate} {
@@ -182,7 +184,7 @@ func TestInboxOfDatagrams(t *testing.T) {
 	s.tree().GoTo(at)
 	s.press("1")
 	selectMessage(s)
-	s.press("w")
+	s.press("W")
 	interventions := s.tree().Branch().Interventions
 	if s.tree().Branch() == at.Branch || interventions[len(interventions)-1].Delay == nil {
 		t.Errorf("delayed is %+v", interventions)
@@ -213,9 +215,9 @@ func selectMessage(s *screen) {
 
 func TestKeysLook(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24)
-	s.to(5).press("m", "a", "G", "'", "a")
+	s.to(5).press("M", "a", "G", "'", "a")
 	s.at(5)
-	s.to(s.tree().Step() + 12).press("d")
+	s.to(s.tree().Step() + 12).press("B")
 	s.says(`\[4\] <stepper.baseline.mark Mark=a>`)
 	s.press("/", "node:n2 type:receive", "enter")
 	s.says(`\[2\] <terminal.panel.filtered-diagram Query=node:n2 type:receive>`)
@@ -223,11 +225,11 @@ func TestKeysLook(t *testing.T) {
 	if found == 0 || found == s.tree().Branch().Len() {
 		t.Errorf("found %d steps", found)
 	}
-	s.press("g", "l")
+	s.press("g", "right")
 	s.at(s.matches()[0])
-	s.press("l")
+	s.press("right")
 	s.at(s.matches()[1])
-	s.press("h")
+	s.press("left")
 	s.at(s.matches()[0])
 	if s.press("'", "a"); len(s.matches()) != found {
 		t.Errorf("after a jump %d steps are found, and were %d", len(s.matches()), found)
@@ -375,8 +377,8 @@ func TestEveryKeyIsUsedOnce(t *testing.T) {
 // TestNextLessonStartsAfresh checks that the marks and the inbox filter of one lesson do not carry
 // over to the next.
 func TestNextLessonStartsAfresh(t *testing.T) {
-	s := show(t, "zab-partition", 0, 80, 24).press("l", "m", "a", "d", "o", "o", "o")
+	s := show(t, "zab-partition", 0, 80, 24).press("right", "M", "a", "B", "o", "o", "o")
 	s.run(runTasks(s.controller.OpenScenario(show(t, "cap-partition", 0, 80, 24).tree().Scenario)))
-	s.press("l", "1").says(`\[1\] <terminal.panel.inbox> ═`)
+	s.press("right", "1").says(`\[1\] <terminal.panel.inbox> ═`)
 	s.press("4").says(`\[4\] <stepper.baseline.previous-step>`)
 }

@@ -86,6 +86,18 @@ func newSimpleLayout(width, height, pictureHeight, textHeight int, lowerPanel pa
 	return l
 }
 
+// makeRoom gives the lower panel of a simple layout the given height, if it can. The room comes from the lines that the text
+// does not need, and then from the picture, which disappears.
+func (l *layout) makeRoom(height, textHeight int) {
+	picture, room := l.fullWidth[0], l.bodyHeight+l.narrationHeight
+	l.narrationHeight = min(l.narrationHeight, textHeight)
+	l.bodyHeight = room - l.narrationHeight
+	l.fullWidth = []box{picture, {panelDiagram, picture.width, l.bodyHeight - picture.height - 2}}
+	if l.fullWidth[1].height < height {
+		l.fullWidth = []box{{panelDiagram, picture.width, l.bodyHeight - 1}}
+	}
+}
+
 // newLayout divides a screen of width by height characters into panels. The table of node states,
 // which has summaryHeight lines, is at the top, and lowerPanel is shown below it. If the screen is
 // small or maximized is true, only focusedPanel is shown. The text below the panels wants textHeight

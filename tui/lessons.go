@@ -10,7 +10,6 @@ import (
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -25,7 +24,7 @@ func newContentsMenu(m *Model) *menu {
 	contents.items = []menuItem{{
 		text: "  " + m.render(i18n.New("terminal.contents.playground")), heading: m.render(i18n.New("page.playground.title")),
 		choose: func() tea.Cmd {
-			tasks := c.OpenPlayground(stepper.DefaultPlayground(c.Source.Lab))
+			tasks := c.OpenPlayground(stepper.DefaultPlayground())
 			if tasks == nil { // The notice says why.
 				m.overlay = contents
 			}
@@ -128,112 +127,29 @@ func newTermsMenu(m *Model) *menu {
 	return &menu{title: i18n.New("terminal.terms.title"), searchable: true, items: slices.Concat(onScreen, symbols, others)}
 }
 
-// firstPageLines draws the introduction to a run: its title, its nodes and clients, and what the
-// scenario is about. If that does not fit into the box, the empty lines are removed.
-func (m *Model) firstPageLines(b box) []string {
+// pageLines draws the introduction to a run at its start, and its summary at its end. It returns nil at any other step.
+func (m *Model) pageLines(width int) (lines []string) {
 	t := m.tree()
-	title := m.render(t.Title())
-	if run := t.Branch().Run; run.Title != "" {
-		title += fmt.Sprintf(" – %d/%d: %s", t.RunIndex()+1, len(t.Runs()), run.Title)
-	}
-	lines := slices.Concat(applyStyle(m.theme.strong, wrapStyled(title, b.width)), []string{""}, m.topologyLines(b.width))
-	for paragraph := range strings.SplitSeq(t.Scenario.About, "\n\n") {
-		lines = append(append(lines, ""), wrapStyled(strings.Join(strings.Fields(paragraph), " "), b.width)...)
-	}
-	if len(lines) > b.height {
-		return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
-	}
-	return lines
-}
-
-// topologyLines draws an overview of a scenario's cluster: the servers in a row, and above each
-// server the clients that use it. Nodes that run example applications, and clients that sit outside
-// the cluster's network, are listed in text instead.
-func (m *Model) topologyLines(width int) (lines []string) {
-	setup, run := m.tree().World().Setup(), m.tree().Branch().Run
-	servers, applications := setup.Names[:setup.Servers()], setup.Names[setup.Servers():]
-	clientsAt := make([][]string, len(setup.Names))
-	var outside []string
-	for _, c := range run.Clients {
-		switch {
-		case !slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == c.ID }): // The client is idle.
-		case c.Outside:
-			outside = append(outside, c.Name)
-		default:
-			clientsAt[c.Nodes[0]-1] = append(clientsAt[c.Nodes[0]-1], c.Name)
+	switch {
+	case m.showsFirstPage():
+		if run := t.Branch().Run; run.Title != "" && len(t.Runs()) > 1 {
+			lines = applyStyle(m.theme.strong, wrapStyled(fmt.Sprintf("%d/%d: %s", t.RunIndex()+1, len(t.Runs()), run.Title), width))
 		}
-	}
-	if len(applications) > 0 {
-		text := i18n.Plain(abbreviateNames(applications))
-		if len(servers) > 0 {
-			text = i18n.New("terminal.topology.uses", "Applications", text, "Servers", abbreviateNames(servers), "Count", len(applications))
+		for paragraph := range strings.SplitSeq(t.Scenario.About, "\n\n") {
+			lines = append(lines, wrapStyled(strings.Join(strings.Fields(paragraph), " "), width)...)
 		}
-		lines = append(lines, "  "+m.theme.strong.Render(m.render(text)))
-	}
-	if len(servers) > 0 {
-		lines = append(lines, m.serverRowLines(servers, clientsAt, width)...)
-	}
-	if len(outside) > 0 {
-		lines = append(lines, "  "+m.render(i18n.New("terminal.topology.outside", "Clients", abbreviateNames(outside))))
-	}
-	return lines
-}
-
-// serverRowLines draws the servers side by side, joined by a line, with the names of each server's
-// clients above it. The element clientsAt[i] names the clients of servers[i].
-func (m *Model) serverRowLines(servers []string, clientsAt [][]string, width int) []string {
-	laneWidth := min(24, (width-2)/len(servers))
-	var clientLine, connectorLine, serverLine string
-	for i, name := range servers {
-		connector := ""
-		if len(clientsAt[i]) > 0 {
-			connector = "│"
+	case !m.showsLastPage():
+	case t.Branch().Result() == nil:
+		lines = []string{m.checkingText()}
+	default:
+		summary, suggestions := m.controller.Ending()
+		if !summary.IsZero() {
+			lines = applyStyle(m.theme.strong, m.wrapMessages(width, summary))
 		}
-		clientLine += center(abbreviateNames(clientsAt[i]), laneWidth)
-		connectorLine += center(connector, laneWidth)
-		spare := max(0, laneWidth-Columns(name)-2)
-		left, right := strings.Repeat("─", spare/2), strings.Repeat("─", spare-spare/2)
-		if i == 0 {
-			left = strings.Repeat(" ", spare/2)
+		lines = append(lines, strings.FieldsFunc(FormatCode(m.controller.Code(), m.options.Lang), func(r rune) bool { return r == '\n' })...)
+		for _, s := range suggestions {
+			lines = append(lines, m.theme.key.Render(keyOfCommand[s.Command.Name])+"  "+m.render(s.Label))
 		}
-		if i == len(servers)-1 {
-			right = ""
-		}
-		serverLine += left + " " + m.theme.strong.Render(name) + " " + right
-	}
-	if strings.TrimSpace(clientLine) == "" {
-		return []string{serverLine}
-	}
-	return []string{clientLine, connectorLine, serverLine}
-}
-
-// abbreviateNames lists the given names if there are at most three. Otherwise it gives the first,
-// the last and how many there are.
-func abbreviateNames(names []string) string {
-	if n := len(names); n > 3 {
-		return fmt.Sprintf("%s … %s (%d)", names[0], names[n-1], n)
-	}
-	return strings.Join(names, ", ")
-}
-
-// lastPageLines draws the summary at the end of a run: what it has shown,
-// and what to try next. In the simplified layout for lessons, the run's last steps are shown above
-// the summary if there is room.
-func (m *Model) lastPageLines(b box) []string {
-	width := b.width
-	if m.tree().Branch().Result() == nil {
-		return []string{m.checkingText()}
-	}
-	summary, suggestions := m.controller.Ending()
-	var lines []string
-	if !summary.IsZero() {
-		lines = wrapStyled(m.render(summary), width)
-	}
-	for _, s := range suggestions {
-		lines = append(lines, fit(m.theme.key.Render(keyOfCommand[s.Command.Name])+"  "+m.render(s.Label), width))
-	}
-	if b.height -= len(lines); m.isSimple && b.height >= minDiagramHeight {
-		return append(fill(m.diagramLines(b), width, b.height), lines...)
 	}
 	return lines
 }

@@ -27,16 +27,8 @@ func (s student) press(keys ...string) student {
 // after moves to a virtual time.
 func (s student) after(text string) student { return s.press(":time "+text, "enter") }
 
-// cut cuts nodes off from the others with P: each is put into another group.
-func (s student) cut(nodes ...string) student {
-	s.press("P")
-	s.press(nodes...)
-	s.press("g")
-	for range s.tree().World().Nodes {
-		s.press("j")
-	}
-	return s.press("enter")
-}
+// cut cuts nodes off from the others.
+func (s student) cut(nodes ...string) student { return s.press("p").press(nodes...).press("enter") }
 
 // crashLeader crashes the current leader.
 func (s student) crashLeader() student { return s.press("c", fmt.Sprint(s.tree().Leader())) }
@@ -165,7 +157,7 @@ func capForks() []fork {
 		},
 		{
 			"mysql-ab", "eventual",
-			func(s student) student { return s.after("9s").cut("1").after("18s").press("H") },
+			func(s student) student { return s.after("9s").cut("1").after("18s").press("h") },
 			saw("reader"), `reader: 1, 1, 1, 2; violated: linearizable`,
 		},
 		{
@@ -203,19 +195,19 @@ func commitForks() []fork {
 			saw("ann read"), `ann: 90, info late, waits; violated: availability in-doubt`,
 		},
 		{
-			lesson, "undecided", func(s student) student { return s.after("6500ms").press("r", "3") },
+			lesson, "undecided", func(s student) student { return s.after("6500ms").press("c", "3") },
 			saw("ann read", "bob read"), `ann: 90, 90, 90; bob: 110, 110; violated: `,
 		},
 		{
-			lesson, "decided", func(s student) student { return s.after("6500ms").press("r", "3") },
+			lesson, "decided", func(s student) student { return s.after("6500ms").press("c", "3") },
 			saw("ann read", "bob read"), `ann: 90, 70, 70; bob: 130, 130; violated: `,
 		},
 		{
-			lesson, "never-back", func(s student) student { return s.after("21s").press("r", "3") },
+			lesson, "never-back", func(s student) student { return s.after("21s").press("c", "3") },
 			saw("ann read", "bob read"), `ann: 90, 90 late, 90; bob: 110 late, 110; violated: availability in-doubt`,
 		},
 		{
-			lesson, "heuristic", func(s student) student { return s.after("6500ms").press("r", "3") },
+			lesson, "heuristic", func(s student) student { return s.after("6500ms").press("c", "3") },
 			saw("ann read", "bob read"), `ann: 90, 70, 70; bob: 130, 130; violated: `,
 		},
 		{
@@ -255,7 +247,7 @@ func consensusForks() []fork {
 		},
 		{
 			"paxos-duelling-proposers", "with-backoff",
-			func(s student) student { return s.after("2005ms").press("1", "w") },
+			func(s student) student { return s.after("2005ms").press("1", "W") },
 			saw("c1 write", "c2 write"), `c1: ok, ok; c2: ok, ok; violated: `,
 		},
 		{
@@ -270,7 +262,7 @@ func consensusForks() []fork {
 			}, is(8000, 12_000, 8500, 12_000), "led 0 times, served false; violated: ",
 		},
 		{
-			"zab-partition", "three-nodes", func(s student) student { return s.after("8100ms").press("H") },
+			"zab-partition", "three-nodes", func(s student) student { return s.after("8100ms").press("h") },
 			is(8100, 18_000, 8500, 18_000), "led 0 times, served true; violated: ",
 		},
 		{
@@ -280,7 +272,7 @@ func consensusForks() []fork {
 			}, is(13_000, 18_000, 15_000, 18_000), "led 0 times, served false; violated: ",
 		},
 		{
-			"isolated-voter", "without-cure", func(s student) student { return s.after("12s").press("H") },
+			"isolated-voter", "without-cure", func(s student) student { return s.after("12s").press("h") },
 			is(12_000, 15_000, 13_000, 20_000), "led 1 times, served true; violated: ",
 		},
 		{

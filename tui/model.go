@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -32,15 +33,13 @@ type Model struct {
 	maximized     bool
 	scroll        map[panel]int
 	overlay       overlay
+	queuedKeys    []tea.KeyPressMsg
+	// lastPageOf is the run from whose last narration the user has gone on to its summary.
+	lastPageOf *stepper.Branch
 
 	// isSimple is true for the screen on which lessons open: a picture of the nodes, one panel and the
 	// narration. It is false for the debugger's screen, which has the table of nodes and more panels.
 	isSimple bool
-	// hidesRoutine is true if the diagram and the keys for single steps skip ticks, heartbeats and fsyncs.
-	hidesRoutine bool
-	// notable caches the steps that are not routine, for the run and the verdicts in notableFor.
-	notable    []int
-	notableFor notableKey
 
 	// lastTree and lastPosition record which runs were open, and which step was shown, at the
 	// previous call of Update. When either changes, the focus and the selection are reset.
@@ -62,16 +61,6 @@ type Model struct {
 	exitText      string // exitText is printed after the screen has closed.
 }
 
-// notableKey is the cache key for the list of steps that the diagram shows when it hides routine
-// steps, such as heartbeats. The list must be computed again when the key changes.
-type notableKey struct {
-	// branch is the run that is being viewed.
-	branch *stepper.Branch
-	// isChecked is true once the run's properties have been checked, which may add steps to the
-	// list.
-	isChecked bool
-}
-
 // playbackSpeeds lists the speeds of automatic playback, in steps per second.
 var playbackSpeeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
 
@@ -86,8 +75,8 @@ func NewModel(ctx context.Context, options Options) *Model {
 	}
 	m.controller = stepper.NewController(ctx, stepper.Config{
 		Source: options.Source, Course: options.Course, CompletedLessons: options.CompletedLessons, SaveProgress: options.SaveProgress,
-		SkipsReactions: true,
-		Language:       options.Lang, Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
+		SkipsReactions: true, ChosenLevel: options.Level,
+		Language: options.Lang, Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
 	})
 	return m
 }
@@ -97,6 +86,13 @@ func NewModel(ctx context.Context, options Options) *Model {
 // open.
 func (m *Model) tree() *stepper.Tree { return m.controller.Tree }
 
+func (m *Model) renderAll(messages []i18n.Message) (texts []string) {
+	for _, message := range messages {
+		texts = append(texts, m.render(message))
+	}
+	return texts
+}
+
 // render returns the text of a message in the user's language.
 func (m *Model) render(message i18n.Message) string { return m.controller.Render(message) }
 
@@ -105,6 +101,10 @@ func (m *Model) Init() tea.Cmd {
 	go m.glossary() // Loading the glossary takes longer than a frame, so it is done in advance.
 	if m.options.Game != nil {
 		return tea.Batch(tea.RequestBackgroundColor, m.openChallenge(m.options.Game))
+	}
+	if m.options.Tree != nil {
+		m.controller.OpenTree(m.options.Tree)
+		return tea.Batch(tea.RequestBackgroundColor, m.followController())
 	}
 	if m.options.Source.Scenario == nil {
 		m.overlay = newContentsMenu(m)
@@ -173,7 +173,7 @@ func (m *Model) handleMessage(msg tea.Msg) tea.Cmd {
 			p.edit(msg)
 		}
 	case callback:
-		return msg()
+		return tea.Batch(msg(), m.handleQueuedKeys())
 	}
 	return nil
 }
@@ -192,14 +192,9 @@ func (m *Model) followController() (cmd tea.Cmd) {
 	case t != nil && t != m.lastTree:
 		m.inboxNode = 0
 		run := t.Branch().Run
-		m.setSimple(run.HasNarration() || t.IsPlayground() || run.Program != nil && run.Program.Raft)
-		m.hidesRoutine = m.hidesRoutine || run.Program != nil // Most steps of a native program are polls.
+		m.isSimple = run.HasNarration() || m.controller.Level() == spec.Values || t.Beside() != nil || t.IsPlayground() || run.Program != nil && run.Program.Raft
 		m.focusPanel(panelDiagram)
 		cmd = m.verifyTrace()
-	}
-	if comparison := m.controller.Comparison; comparison != nil {
-		m.overlay = m.newComparisonViewer(comparison)
-		m.controller.Comparison = nil
 	}
 	if m.lastTree = t; t != nil && t.Position() != m.lastPosition {
 		m.lastPosition, m.selectedItem = t.Position(), 0
@@ -233,7 +228,7 @@ const hashDelay = 60 * time.Millisecond
 // the user stops stepping through the run. It returns nil if the hash is known or quick to compute.
 func (m *Model) hashLater() tea.Cmd {
 	t := m.tree()
-	if t == nil || m.hashPending {
+	if t == nil || m.hashPending || m.isSimple {
 		return nil
 	}
 	if _, known := t.CachedHash(); known {
@@ -257,39 +252,30 @@ func (m *Model) updateLayout() {
 		m.layout = newLayout(m.width, m.height, 0, 0, m.focus, m.lowerPanel, m.maximized)
 		return
 	}
-	textHeight, maximized := len(m.captionLines(m.width)), m.maximized || m.showsFirstPage()
-	if _, isText := m.overlay.(*textViewer); isText && m.tree().IsPlayground() { // A comparison repeats the caption.
-		textHeight = 0
-	}
-	if m.isSimple && !maximized && m.height >= minSimpleHeight && m.focus != panelNodes && len(m.controller.Scene().Nodes) > 0 {
+	textHeight := len(m.captionLines(m.width))
+	if m.isSimple && !m.maximized && m.height >= minSimpleHeight && m.focus != panelNodes && m.tree().HasValues() {
 		m.layout = newSimpleLayout(m.width, m.height, len(m.pictureLines(m.width, m.height)), textHeight, m.lowerPanel)
+		if page := m.pageLines(m.width); page != nil && m.lowerPanel == panelDiagram {
+			m.layout.makeRoom(len(page), textHeight)
+		}
 		return
 	}
-	m.layout = newLayout(m.width, m.height, len(m.controller.Summary())+1, textHeight, m.focus, m.lowerPanel, maximized)
-	if l := &m.layout; m.showsFirstPage() && textHeight < l.narrationHeight { // The first page gets the unused lines.
-		unused := l.narrationHeight - textHeight
-		l.fullWidth[0].height += unused
-		l.bodyHeight, l.narrationHeight = l.bodyHeight+unused, textHeight
-	}
+	m.layout = newLayout(m.width, m.height, len(m.controller.Summary())+1, textHeight, m.focus, m.lowerPanel, m.maximized || m.showsFirstPage())
 }
 
-// setSimple switches to the simplified view for lessons, which hides routine steps such as
-// heartbeats. If isSimple is false, it switches to the full debugger.
-func (m *Model) setSimple(isSimple bool) { m.isSimple, m.hidesRoutine = isSimple, isSimple }
+// hidesRoutine reports whether the diagram and the keys for single steps skip ticks, heartbeats and fsyncs.
+// Most steps of a native program are polls.
+func (m *Model) hidesRoutine() bool { return m.isSimple || m.tree().Branch().Run.Program != nil }
 
 // shownSteps returns the numbers of the steps that the space-time diagram lists, in ascending
 // order. These are the steps that match the user's filter or, without a filter, all but routine
 // steps such as heartbeats. It returns false if nothing is hidden, so that the diagram lists all
 // steps.
 func (m *Model) shownSteps() ([]int, bool) {
-	if query, matches := m.controller.Filter(); query != "" || !m.hidesRoutine {
+	if query, matches := m.controller.Filter(); query != "" || !m.hidesRoutine() {
 		return matches, query != ""
 	}
-	b := m.tree().Branch()
-	if key := (notableKey{b, b.Result() != nil}); key != m.notableFor {
-		m.notable, m.notableFor = b.NotableSteps()[1:], key // Step 0 is the start, and has no row.
-	}
-	return m.notable, true
+	return m.tree().Branch().NotableSteps()[1:], true // Step 0 is the start, and has no row.
 }
 
 // isFiltered reports whether the space-time diagram shows only the steps that match a filter that
@@ -302,14 +288,19 @@ func (m *Model) isFiltered() bool {
 // showsFirstPage reports whether the introduction to the run replaces the diagram. It does until
 // the user takes a step or chooses another panel.
 func (m *Model) showsFirstPage() bool {
-	return m.tree() != nil && m.tree().Step() == 0 && m.focus == panelDiagram && !m.isFiltered()
+	return m.tree() != nil && m.tree().Step() == 0 && m.focus == panelDiagram && !m.isFiltered() && !m.tree().IsPlayground()
 }
 
 // showsLastPage reports whether the summary at the end of a run is shown in place of the space-time
 // diagram. Runs that come from the model checker or from real nodes have no summary.
 func (m *Model) showsLastPage() bool {
 	t := m.tree()
-	return t != nil && t.Step() == t.StepCount() && !m.isFiltered() && t.IsSimulated() && !t.IsPlayground()
+	return t != nil && t.Step() == t.StepCount() && !m.isFiltered() && t.IsSimulated() && !t.IsPlayground() && !m.waitsBeforeLastPage()
+}
+
+// waitsBeforeLastPage reports whether a narration still needs the picture, for which the summary might leave no room.
+func (m *Model) waitsBeforeLastPage() bool {
+	return m.isSimple && m.controller.Narration().IsAtStop && m.lastPageOf != m.tree().Branch()
 }
 
 // focusPanel makes panel p of the terminal debugger visible, and gives it the keyboard focus.

@@ -16,7 +16,7 @@ import (
 type overlay interface {
 	// handleKey reacts to a key. The overlay closes itself by setting m.overlay to nil.
 	handleKey(m *Model, key tea.KeyPressMsg) tea.Cmd
-	// lines draws the overlay into a box of the given size, beginning with its title.
+	// lines draws the overlay into a box of the given size, beginning with its title. It returns nil if the panels stay visible.
 	lines(m *Model, width, height int) []string
 	// footer returns the last line of the screen while the overlay is open.
 	footer(m *Model) string

@@ -3,6 +3,7 @@ package tui
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -197,6 +198,9 @@ func (m *Model) nodeHeadings(nodes []stepper.SceneNode) []string {
 // `height` lines of text. If they do not fit, it first omits the lines that show details of a
 // node's state, such as "x = A", and then the last nodes.
 func (m *Model) pictureLines(width, height int) []string {
+	if m.showsClusters() {
+		return m.clusterLines(width, height)
+	}
 	s := m.controller.Scene()
 	clients := m.clientLines(s, width)
 	lines := m.nodeLines(s, width, true)
@@ -234,6 +238,9 @@ func (m *Model) nodeLines(s *stepper.Scene, width int, wrapFacts bool) (lines []
 		for j, fact := range n.Facts {
 			facts[j] = m.render(nameAndText(fact.Name, m.render(fact.Value)))
 		}
+		if n.Countdown != nil {
+			facts = slices.Insert(facts, 0, m.countdownBar(n.Countdown, s.Time))
+		}
 		text := " " + strings.Join(facts, "  ")
 		fits := Columns(line+text) <= width || !wrapFacts
 		if fits {
@@ -248,6 +255,13 @@ func (m *Model) nodeLines(s *stepper.Scene, width int, wrapFacts bool) (lines []
 		}
 	}
 	return lines
+}
+
+// countdownBar draws the time that is left of a node's timeout.
+func (m *Model) countdownBar(c *stepper.Countdown, now time.Duration) string {
+	const cells = 6
+	full := min(cells, int((cells*(c.Latest-now)+c.Longest-1)/max(c.Longest, 1)))
+	return m.theme.changed.Render(strings.Repeat("▰", full)+strings.Repeat("▱", cells-full)) + " " + m.render(c.Text)
 }
 
 // clientLines lists the latest operation of each client that has begun one, in at most two lines.
@@ -283,7 +297,7 @@ func (m *Model) pictureLegend(s *stepper.Scene) string {
 	add(isPaxos, "@", i18n.New("terminal.picture.ballot"))
 	add(!isPaxos && slices.ContainsFunc(cells, func(c display.Cell) bool { return c.Term != 0 && !isZxid(c) }), "@", display.Word("term"))
 	add(isPaxos, glyphCommitted, i18n.New("terminal.picture.learned"))
-	add(!isPaxos && len(cells) > 0, glyphCommitted, i18n.New("terminal.picture.committed"))
+	add(!isPaxos && slices.ContainsFunc(cells, func(c display.Cell) bool { return c.Committed }), glyphCommitted, i18n.New("terminal.picture.committed"))
 	isUnknown := slices.ContainsFunc(cells, func(c display.Cell) bool { return c.CommittedElsewhere })
 	add(isUnknown && isPaxos, glyphCommittedElsewhere, i18n.New("terminal.picture.chosen-elsewhere"))
 	add(isUnknown && !isPaxos, glyphCommittedElsewhere, i18n.New("terminal.picture.committed-elsewhere"))

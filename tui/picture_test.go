@@ -57,8 +57,8 @@ func (s *screen) showsAll(want string) {
 func TestDigitsAnswerAQuestion(t *testing.T) {
 	s := showLesson(t, "paxos-second-proposer", 80, 24).toQuestion()
 	s.says(`1–\d <keys.footer.predict>  n <keys.footer.reveal>`)
-	if steps := s.visibleSteps(20); slices.Max(steps) != s.tree().Step() {
-		t.Errorf("at step %d the diagram shows %v", s.tree().Step(), steps)
+	if rows := s.tree().FoldedRows(20); rows[len(rows)-1].Step != s.tree().Step() {
+		t.Errorf("at step %d the diagram shows %v", s.tree().Step(), rows)
 	}
 	stop := s.tree().Branch().Stops()[s.controller.Narration().Number-1]
 	for i, choice := range stop.Choices {
@@ -75,21 +75,21 @@ func TestDigitsAnswerAQuestion(t *testing.T) {
 	}
 }
 
-// TestRoutineStepsAreSkipped checks that l passes over ticks and heartbeats until T shows them.
+// TestRoutineStepsAreSkipped checks that → passes over ticks and heartbeats, except in the debugger.
 func TestRoutineStepsAreSkipped(t *testing.T) {
 	s := showLesson(t, "raft-election", 80, 24)
 	b := s.tree().Branch()
 	walk := func() (steps []int) {
 		for s.press("g"); s.tree().Step() < b.Len(); {
-			steps = append(steps, s.press("l").tree().Step())
+			steps = append(steps, s.press("right").tree().Step())
 		}
 		return steps
 	}
 	if got, want := walk(), b.NotableSteps()[1:]; !slices.Equal(got, want) || len(want) == b.Len() {
-		t.Errorf("of %d steps, l visits %v instead of %v", b.Len(), got, want)
+		t.Errorf("of %d steps, → visits %v instead of %v", b.Len(), got, want)
 	}
-	if s.press("T"); len(walk()) != b.Len() {
-		t.Error("after T, l still skips steps")
+	if s.press("L"); len(walk()) != b.Len() {
+		t.Error("in the debugger, → still skips steps")
 	}
 }
 
@@ -115,7 +115,7 @@ func TestRemovedCellsAreShown(t *testing.T) {
 }
 
 // checkStopsFit visits every stop of every run on a screen of 80 by 24 characters. Each narration,
-// question and reason must be there in full, beside the picture.
+// question and reason must be there in full, at both levels.
 func (s *screen) checkStopsFit() {
 	s.Helper()
 	s.send(tea.WindowSizeMsg{Width: 80, Height: 24})
@@ -127,6 +127,8 @@ func (s *screen) checkStopsFit() {
 				s.run(s.do(stepper.Command{Name: stepper.Predict, Number: j + 1}))
 				s.showsAll(s.render(s.controller.Narration().Explanation))
 			}
+			s.press("m").showsAll(stop.Text)
+			s.press("m")
 		}
 		s.press("R")
 	}

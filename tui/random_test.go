@@ -6,6 +6,8 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 	"pgregory.net/rapid"
+
+	"quorumlab/scenarios/stepper"
 )
 
 // TestAnyKeys presses any keys in any order, at any size: the screen always has its
@@ -13,10 +15,17 @@ import (
 func TestAnyKeys(t *testing.T) {
 	t.Chdir(t.TempDir()) // some keys save a branch
 	keys := slices.DeleteFunc(Keys(), func(key string) bool { return key == "ctrl+c" || key == "q" || key == "e" })
-	keys = append(keys, "enter", "enter", "esc", "j", "k", "y", "2", "5", ":break n1 n2", ":go 77", ":pause n2", "node:n1", "backspace")
+	keys = append(keys, "enter", "enter", "esc", "j", "k", "y", "2", "5", ":break n1 n2", ":go 77", ":pause n2", "node:n1", "w5", "r2", "c1", "d13", "backspace")
 	rapid.Check(t, func(t *rapid.T) {
-		scenario := rapid.SampledFrom([]string{"cap-partition", "quorum-rw", "2pc-coordinator-crash", "paxos-reads"}).Draw(t, "scenario")
-		s := show(t, scenario, 0, 80, 24)
+		s := rapid.SampledFrom([]func() *screen{
+			func() *screen {
+				return showPlayground(t, stepper.DefaultPlayground()).press("p", "4", "enter", "w", "1")
+			},
+			func() *screen { return show(t, "cap-partition", 2, 80, 24).press("L") },
+			func() *screen { return show(t, "quorum-rw", 0, 80, 24) },
+			func() *screen { return show(t, "2pc-coordinator-crash", 0, 80, 24).press("m") },
+			func() *screen { return show(t, "paxos-reads", 0, 80, 24) },
+		}).Draw(t, "screen")()
 		s.press(rapid.SampledFrom([]string{"G", "v", "g", "ctrl+d"}).Draw(t, "from"))
 		for range 15 {
 			if rapid.IntRange(0, 9).Draw(t, "resize") == 0 {

@@ -1,23 +1,20 @@
 package tui
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
 	"quorumlab/scenarios/stepper"
 )
 
-// TestReadmePicture checks that the README's picture of the terminal is what the stepper shows.
+// TestReadmePicture checks that the README's picture of the replay is what the stepper shows.
 func TestReadmePicture(t *testing.T) {
 	const file = "stepper.svg"
-	s := showLesson(t, "raft-log-repair", 80, 24)
-	s.nextUntil(func() bool {
-		return slices.ContainsFunc(s.controller.Scene().Nodes, func(n stepper.SceneNode) bool { return len(n.Removed) > 0 })
-	})
+	s := showPlayground(t, stepper.DefaultPlayground()).press(keysToStaleRead...)
 	picture := drawTerminal(s.Screen(), s.width)
 	if *update {
 		if err := os.WriteFile(file, []byte(picture), 0o666); err != nil {
@@ -41,10 +38,15 @@ func drawTerminal(lines []string, columns int) string {
 		codes := append([]string{""}, colourCodes.FindAllString(line, -1)...)
 		column := 0
 		for i, text := range colourCodes.Split(line, -1) {
+			attributes, background := attributesOf(codes[i])
+			if background != "" {
+				fmt.Fprintf(&svg, `<rect x="%d" y="%d" width="%d" height="%d" fill="%s"/>`, margin+column*columnWidth, margin+row*lineHeight,
+					Columns(text)*columnWidth, lineHeight, background)
+			}
 			for word := range strings.SplitAfterSeq(text, " ") {
 				if trimmed := strings.TrimSpace(word); trimmed != "" {
 					fmt.Fprintf(&svg, `<text x="%d" y="%d" textLength="%d"%s>%s</text>`, margin+column*columnWidth, margin+(row+1)*lineHeight-4,
-						Columns(trimmed)*columnWidth, attributesOf(codes[i]), html.EscapeString(trimmed))
+						Columns(trimmed)*columnWidth, attributes, html.EscapeString(trimmed))
 				}
 				column += Columns(word)
 			}
@@ -54,14 +56,20 @@ func drawTerminal(lines []string, columns int) string {
 	return svg.String() + "</svg>\n"
 }
 
-// attributesOf returns the SVG attributes for a terminal's code that sets the style of text.
-func attributesOf(code string) (attributes string) {
+// attributesOf returns the SVG attributes for a terminal's code that sets the style of text, and the colour behind reversed text.
+func attributesOf(code string) (attributes, background string) {
 	styles, colour, hasColour := strings.Cut(strings.Trim(code, "\x1b[m"), "38;2;")
 	if hasColour {
-		attributes = fmt.Sprintf(` fill="rgb(%s)"`, strings.Join(strings.Split(colour, ";")[:3], ","))
+		colour = fmt.Sprintf("rgb(%s)", strings.Join(strings.Split(colour, ";")[:3], ","))
 	}
 	for style := range strings.SplitSeq(styles, ";") {
 		attributes += map[string]string{"1": ` font-weight="bold"`, "2": ` opacity="0.6"`}[style]
+		if style == "7" {
+			colour, background = "#1b1d21", cmp.Or(colour, "#ddd")
+		}
 	}
-	return attributes
+	if colour != "" {
+		attributes += fmt.Sprintf(` fill="%s"`, colour)
+	}
+	return attributes, background
 }

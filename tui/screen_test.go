@@ -213,7 +213,7 @@ func TestEverySizeFits(t *testing.T) {
 		}
 		s.press("?")
 		s.text()
-		s.press("esc", "P")
+		s.press("esc", "p")
 		s.text()
 		s.press("esc", "+")
 		s.text()

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -18,6 +19,10 @@ type Options struct {
 	// Source is the scenario or trace to open. If Source.Scenario is nil, the debugger starts at
 	// the table of contents of the built-in lessons.
 	Source *stepper.Source
+	// Tree, if not nil, is shown at its position. Source must then be its source, and Run and Step are not used.
+	Tree *stepper.Tree
+	// Level is the level of detail to show first, or "" for that of the run.
+	Level spec.Level
 	// Run is the index of the run to show first.
 	Run int
 	// Step is the number of the step to show first, or stepper.AtViolation for the first violation

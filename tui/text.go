@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -67,8 +68,29 @@ func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string, verbose
 	fmt.Fprintln(out, render.In(lang, i18n.New("terminal.text.totals", "Count", b.Len(), "Time", stepper.FormatTime(b.EndTime()))))
 	if summary := b.Summary(); !summary.IsZero() && b.Run.HasNarration() {
 		fmt.Fprintln(out, render.In(lang, summary))
+		if summary.Equal(i18n.Plain(t.Scenario.Conclusion)) {
+			fmt.Fprint(out, FormatCode(t.Scenario.Code, lang))
+		}
 	}
 	return out.Flush()
+}
+
+// FormatCode returns the lines that follow a lesson's conclusion: a heading in the language lang, and
+// each function after its file. It returns "" if there are no functions.
+func FormatCode(functions []spec.Function, lang string) string {
+	if len(functions) == 0 {
+		return ""
+	}
+	width := 0
+	for _, f := range functions {
+		width = max(width, len(f.File))
+	}
+	var text strings.Builder
+	fmt.Fprintf(&text, "\n%s\n", render.In(lang, i18n.New("terminal.text.code")))
+	for _, f := range functions {
+		fmt.Fprintf(&text, "  %-*s  %s\n", width, f.File, f.Function)
+	}
+	return text.String()
 }
 
 // stopLines formats one piece of a scenario's commentary as plain text. A question is followed by

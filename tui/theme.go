@@ -7,11 +7,10 @@ import (
 	"quorumlab/protocols/support/display"
 )
 
-// The symbols for a property that holds, is violated or is still undecided.
+// The symbols for a property that holds or is violated.
 const (
 	glyphHolds    = verdict.SymbolHolds
 	glyphViolated = verdict.SymbolViolated
-	glyphOpen     = "·"
 )
 
 // theme holds every style of the screen. The hues are from Okabe and Ito's palette, which people

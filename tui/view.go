@@ -1,14 +1,13 @@
 package tui
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/checker/property"
-	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 )
@@ -42,29 +41,33 @@ func (m *Model) Screen() []string {
 	if m.layout.narrationHeight > 0 {
 		lines = append(lines, fill(m.narrationLines(), m.width, m.layout.narrationHeight)...)
 	}
-	lines = append(lines, m.verdictSummaryLine(), m.footer())
+	lines = append(lines, m.verdictLine(), m.footer())
 	return fill(lines, m.width, m.height)
 }
 
-// statusLine returns the first line of the screen. It names the scenario and the run on the left,
-// and gives the step, the time and the hash of the cluster's state on the right.
+// statusLine returns the first line of the screen. It has the titles of the scenario and the run on the left, and the time
+// on the right. The debugger's screen adds the step, and the hash that tells an engineer whether two states are equal.
 func (m *Model) statusLine() string {
 	t := m.tree()
 	b := t.Branch()
-	left := m.theme.strong.Render(t.Scenario.Name)
-	if len(t.Runs()) > 1 {
-		left += "/" + b.Run.Name
+	left, right := m.theme.strong.Render(m.render(t.Title())), " "+stepper.FormatTime(b.Time(t.Step()))
+	if m.showsClusters() {
+		right = " " + m.render(stepper.RoundTime(m.controller.Values().Time))
+		if key := m.controller.Values().Key; key != "" {
+			right = " " + m.theme.faint.Render(m.render(i18n.New("terminal.values.key", "Key", key))) + " " + right
+		}
+	} else if len(t.Runs()) > 1 {
+		left += " – " + cmp.Or(b.Run.Title, b.Run.Name)
+	}
+	if !m.isSimple {
+		hash := "········" // hashLater will compute it shortly.
+		if sum, known := t.CachedHash(); known {
+			hash = fmt.Sprintf("%08x", uint32(sum>>32))
+		}
+		right = fmt.Sprintf(" %d/%d %s  #%s", t.Step(), b.Len(), right, hash)
 	}
 	if b.Parent != nil && !t.IsPlayground() {
-		left += " ↳ " + m.theme.strong.Render(m.render(b.Title()))
-	}
-	hash := "········" // hashLater will compute it shortly.
-	if sum, known := t.CachedHash(); known {
-		hash = fmt.Sprintf("%08x", uint32(sum>>32))
-	}
-	right := fmt.Sprintf(" %d/%d  %s", t.Step(), b.Len(), stepper.FormatTime(b.Time(t.Step())))
-	if !m.isSimple { // The hash tells an engineer whether two runs are equal, and a student nothing.
-		right += "  #" + hash
+		right = " ↳ " + m.render(b.Title()) + " " + right
 	}
 	switch activity := m.controller.Activity(); {
 	case m.playing:
@@ -93,8 +96,10 @@ func (m *Model) scrubberLine() string {
 // bodyLines returns the lines of the main area of the debugger's screen: its panels, or the menu or
 // pop-up that covers them.
 func (m *Model) bodyLines() []string {
-	if _, isPrompt := m.overlay.(*prompt); m.overlay != nil && !isPrompt {
-		return fill(m.overlay.lines(m, m.width, m.layout.bodyHeight), m.width, m.layout.bodyHeight)
+	if m.overlay != nil {
+		if lines := m.overlay.lines(m, m.width, m.layout.bodyHeight); lines != nil {
+			return fill(lines, m.width, m.layout.bodyHeight)
+		}
 	}
 	draw := func(boxes []box) (lines []string) {
 		for _, b := range boxes {
@@ -116,6 +121,8 @@ func (m *Model) panelTitle(p panel) i18n.Message {
 		return i18n.New("terminal.panel.first-page")
 	case p == panelDiagram && m.showsLastPage():
 		return i18n.New("terminal.panel.last-page")
+	case p == panelDiagram && query == "" && m.showsValues():
+		return i18n.New("terminal.panel.actions")
 	case p == panelDiagram && query != "":
 		return i18n.New("terminal.panel.filtered-diagram", "Query", query, "Count", len(steps))
 	case p == panelInbox && m.inboxNode > 0:
@@ -130,6 +137,12 @@ func (m *Model) panelTitle(p panel) i18n.Message {
 // panelBorder draws the line above a panel, with the panel's title and the digit key that focuses
 // it. The line is doubled if the panel has the focus.
 func (m *Model) panelBorder(b box) string {
+	switch {
+	case b.panel == panelNodes && m.layout.isSimple && m.showsClusters():
+		return m.clusterTitles(b.width)
+	case b.panel == panelDiagram && m.showsClusters():
+		return m.titleRule(m.render(m.panelTitle(b.panel)), b.width)
+	}
 	title := fmt.Sprintf(" [%d] %s", b.panel, m.render(m.panelTitle(b.panel)))
 	if b.panel == panelNodes && m.layout.isSimple {
 		title += "   " + m.pictureLegend(m.controller.Scene())
@@ -148,13 +161,11 @@ func (m *Model) panelLines(b box) []string {
 	case panelInbox:
 		return m.inboxLines(b)
 	case panelDiagram:
-		switch {
-		case m.showsFirstPage():
-			return m.firstPageLines(b)
-		case m.showsLastPage():
-			return m.lastPageLines(b)
+		page := m.pageLines(b.width)
+		if b.height -= len(page); page != nil && (m.showsFirstPage() || !m.isSimple || b.height < minDiagramHeight) {
+			return page
 		}
-		return m.diagramLines(b)
+		return append(fill(m.eventLines(b), b.width, b.height), page...)
 	case panelInspector:
 		return m.applyScroll(b, m.inspectorLines(b))
 	case panelChanges:
@@ -171,6 +182,19 @@ func (m *Model) panelLines(b box) []string {
 	}
 }
 
+// eventLines draws what has happened: the requests and faults at the level of values, and otherwise the messages.
+func (m *Model) eventLines(b box) []string {
+	switch {
+	case !m.isSimple || m.isFiltered():
+		return m.diagramLines(b)
+	case m.showsValues():
+		return m.actionLines(b)
+	case m.showsClusters():
+		return m.sideBySide(b.width, "│", func(c *stepper.Cluster, width int) []string { return m.foldedDiagram(c.Tree, width, b.height) })
+	}
+	return m.foldedDiagram(m.tree(), b.width, b.height)
+}
+
 // applyScroll returns the part of a panel's lines that begins at the panel's scroll position. It
 // first clamps that position, so that the user cannot scroll past the end.
 func (m *Model) applyScroll(b box, lines []string) []string {
@@ -183,43 +207,6 @@ func (m *Model) applyScroll(b box, lines []string) []string {
 // the run's properties hold.
 func (m *Model) checkingText() string { return m.render(i18n.New("terminal.verdicts.checking")) }
 
-// verdictSummaryLine returns the line that names the violated properties and counts the others.
-func (m *Model) verdictSummaryLine() string {
-	properties := m.tree().Properties()
-	if properties == nil {
-		return m.theme.faint.Render(glyphOpen + " " + m.checkingText())
-	}
-	counts := map[stepper.PropertyState]int{}
-	var violated, parts []string
-	linearizable := ""
-	for _, p := range properties {
-		counts[p.State]++
-		if p.State == stepper.Holds && p.Property == property.Linearizable {
-			linearizable = "  " + m.render(i18n.New("terminal.verdicts.linearizable"))
-		}
-		if p.State != stepper.Violated {
-			continue
-		}
-		if name := glyphViolated + " " + m.render(verdict.PropertyName(p.Property)); !slices.Contains(violated, name) {
-			violated = append(violated, name)
-		}
-	}
-	if n := counts[stepper.Holds]; n > 0 {
-		parts = append(parts, m.theme.holds.Render(m.render(i18n.New("terminal.verdicts.hold", "Count", n))))
-	}
-	if violated != nil {
-		parts = append(parts, m.theme.violated.Render(m.render(i18n.New("terminal.verdicts.violated", "Properties", strings.Join(violated, "  ")))))
-	}
-	if n := counts[stepper.Open]; n > 0 {
-		parts = append(parts, m.theme.faint.Render(m.render(i18n.New("terminal.verdicts.open", "Count", n))))
-	}
-	text := strings.Join(parts, "  ")
-	if Columns(text+linearizable) > m.width {
-		return text
-	}
-	return text + linearizable
-}
-
 // footer returns the last line of the screen: a prompt, a status message, or the most useful keys.
 func (m *Model) footer() string {
 	switch _, isPrompt := m.overlay.(*prompt); {
@@ -231,37 +218,63 @@ func (m *Model) footer() string {
 	return m.keyHints()
 }
 
-// keyHints lists as many of the keys that are useful in the current situation as fit on one line.
-func (m *Model) keyHints() string {
-	keys := "n N l i X P c v b tab L"
+// keyHint returns a key with a word for what it does.
+func (m *Model) keyHint(key string, word i18n.Message) string {
+	return m.theme.key.Render(key) + " " + m.render(word)
+}
+
+// usefulKeys returns the keys that this moment needs, the most useful first.
+func (m *Model) usefulKeys() []string {
+	t, keys := m.tree(), "n N right i X p c v b tab m"
 	switch {
 	case m.focus == panelInbox:
-		keys = "enter x w l c P z tab"
+		keys = "enter x W right c p z tab"
 	case m.controller.Narration().AwaitsPrediction:
 		keys = "n N i"
 	case m.focus == panelNodes:
 		keys = "s " + keys
-	case m.tree().IsPlayground():
-		keys = "P a H C S c z"
+	case t.IsPlayground() && len(t.Branch().Interventions) == 0:
+		keys = "p w r c d m"
+	case t.IsPlayground() && len(t.Branch().FaultsAt(t.Step()).Cut) > 0:
+		keys = "w r h right d m e p"
+	case t.IsPlayground():
+		keys = "w r p right d m e c"
+	case m.showsValues():
+		keys = "n N m i"
 	case m.isSimple:
-		keys = "n N l a i L T X P c v b"
+		keys = "n N right m i"
 	}
-	if !m.controller.CanPreventFault() {
-		keys = strings.Replace(keys, "X", "", 1)
+	if m.isSimple && !t.IsPlayground() && t.Branch().Parent != nil {
+		keys += " z"
 	}
+	return slices.DeleteFunc(strings.Fields(keys), func(key string) bool {
+		return key == "X" && !m.controller.CanPreventFault() || key == "m" && !t.HasValues()
+	})
+}
+
+// keyHints lists as many of the useful keys as fit on one line.
+func (m *Model) keyHints() string {
 	hint := func(key string) string {
-		if key == "n" && m.controller.Narration().AwaitsPrediction {
-			return m.theme.key.Render(key) + " " + m.render(i18n.New("keys.footer.reveal"))
+		name := bindingOf(key).name
+		switch {
+		case key == "n" && m.controller.Narration().AwaitsPrediction:
+			name = "reveal"
+		case key == "m" && m.showsValues():
+			name = "messages"
+		case key == "p" && m.tree().Branch().Parent != nil: // The shorter word makes room for saving.
+			name = "cut"
+		case key == "right":
+			key = "←→"
 		}
-		return m.theme.key.Render(key) + " " + m.render(i18n.New("keys.footer."+bindingOf(key).name))
+		return m.keyHint(key, i18n.New("keys.footer."+name))
 	}
 	text, always := "", hint("?")+"  "+hint("q")
 	if count := m.choiceCount(); count > 0 {
-		text = m.theme.key.Render(fmt.Sprintf("1–%d", count)) + " " + m.render(i18n.New("keys.footer.predict")) + "  "
+		text = m.keyHint(fmt.Sprintf("1–%d", count), i18n.New("keys.footer.predict")) + "  "
 	} else if m.focus != panelDiagram { // Show the way back to the diagram.
-		always = m.theme.key.Render("2") + " " + m.render(panelDiagram.title()) + "  " + always
+		always = m.keyHint("2", panelDiagram.title()) + "  " + always
 	}
-	for key := range strings.FieldsSeq(keys) {
+	for _, key := range m.usefulKeys() {
 		if Columns(text+hint(key)+"  "+always) > m.width {
 			break
 		}

@@ -53,7 +53,7 @@ func Protocol() protocols.Protocol {
 			Blackboard:          blackboard(),
 			Mutants:             mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
-				ID: "paxos", Title: "Multi-Paxos",
+				ID: "paxos", Title: "Multi-Paxos", CAP: "CP",
 				Description: "Reads are confirmed by a round of heartbeats (read index).",
 			}},
 		},

@@ -76,7 +76,7 @@ func Protocol() protocols.Protocol {
 			Blackboard:          blackboard(),
 			Mutants:             mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
-				ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",
+				ID: "raft", Title: "Raft", CAP: "CP", Description: "Reads are confirmed by a round of heartbeats (read index).",
 			}},
 		},
 	}

@@ -57,7 +57,7 @@ func Protocol() protocols.Protocol {
 			Blackboard:          blackboard(),
 			Mutants:             mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
-				ID: "zab", Title: "Zab",
+				ID: "zab", Title: "Zab", CAP: "CP",
 				Description: "A quorum confirms each read (sync). ZooKeeper's own sync asks no quorum, so a read after it may be stale (ZOOKEEPER-1675).",
 			}, {
 				ID: "zab-local", Title: "Zab, local reads (ZooKeeper)", Parameters: "reads: local",

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"quorumlab/reports/site"
+	"quorumlab/scenarios/course"
 )
 
 // These are the paths of the entry pages, relative to the site's folder.
@@ -28,7 +29,7 @@ const (
 
 const (
 	// Folder is the folder of the generated web site that holds the documentation's HTML pages.
-	Folder = "docs"
+	Folder = site.GuidesFolder
 	// readme is the name of the document that describes a folder.
 	readme = "README.md"
 )
@@ -51,11 +52,15 @@ type publisher struct {
 
 // Pages converts the project's Markdown documents to web pages, and returns the pages by their
 // paths in the web site. source is the root folder of quorumlab's source code. It is an error if a
-// document links to a file that is not in that folder.
-func Pages(source fs.FS) (map[string][]byte, error) {
+// document links to a file that is not in that folder. The files that the lessons in chapters list
+// under `code` get pages too.
+func Pages(source fs.FS, chapters []course.Chapter) (map[string][]byte, error) {
 	p := &publisher{source: source, pages: map[string][]byte{}}
 	if _, err := p.publish(readme); err != nil {
 		return nil, err
+	}
+	for _, f := range listedFunctions(chapters) {
+		_, _ = p.publish(f.File) // CheckCode reports a missing file, with its lesson.
 	}
 	for ; len(p.queue) > 0; p.queue = p.queue[1:] {
 		if err := p.writePage(p.queue[0]); err != nil {
@@ -144,7 +149,7 @@ func (p *publisher) renderBody(name string) (title, body string, err error) {
 	if path.Ext(name) == ".md" {
 		return p.renderMarkdown(name, text)
 	}
-	return name, heading + "<pre><code>" + template.HTMLEscapeString(string(text)) + "</code></pre>\n", nil
+	return name, heading + renderSource(name, string(text)), nil
 }
 
 // renderFolder returns a list of links to the files in a folder. It leaves out subfolders, which

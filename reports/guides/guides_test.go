@@ -16,7 +16,7 @@ import (
 
 // TestLinks publishes the real documents, and follows every link of every page.
 func TestLinks(t *testing.T) {
-	pages, err := guides.Pages(os.DirFS("../.."))
+	pages, err := guides.Pages(os.DirFS("../.."), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestPageContents(t *testing.T) {
 		"README.md": {Data: []byte("# The `a` lab\n\n[a](a)\n\n```diff\n-<a href=\"missing\">\n+new\n```\n")},
 		"a/a.go":    {Data: []byte("// <script>")},
 	}
-	pages, err := guides.Pages(source)
+	pages, err := guides.Pages(source, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestPageContents(t *testing.T) {
 		}
 	}
 	delete(source, "a/a.go")
-	if _, err := guides.Pages(source); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := guides.Pages(source, nil); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a link to a missing folder gives the error %v", err)
 	}
 }

@@ -6,12 +6,16 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
 
 // maxNodesWithLinkActions is the size of the largest cluster in which a node's menu has an entry for each
 // of the node's links.
 const maxNodesWithLinkActions = 7
+
+// maxOfferedClients is how many of the latest clients a node's menu offers to move there.
+const maxOfferedClients = 2
 
 // actions returns the menu of what the user can do to the node request.Node, or to the message
 // whose ID is request.Text. If neither is set, the menu offers to partition or heal the network.
@@ -20,6 +24,7 @@ const maxNodesWithLinkActions = 7
 func (b *viewBuilder) actions(request stepper.Command) []stepper.MenuEntry {
 	var entries []stepper.MenuEntry
 	switch t := b.controller.Tree; {
+	case int(request.Node) > len(t.NodeNames()):
 	case request.Node != 0:
 		entries = b.nodeActions(request.Node)
 	case request.Text != "":
@@ -28,7 +33,7 @@ func (b *viewBuilder) actions(request stepper.Command) []stepper.MenuEntry {
 		entries = append([]stepper.MenuEntry{action("heal-all", stepper.Command{Name: stepper.HealLinks})}, t.PartitionPresets(max(t.Leader(), 1))...)
 	}
 	return slices.DeleteFunc(entries, func(entry stepper.MenuEntry) bool {
-		_, _, refusal := b.controller.Tree.Intervention(entry.Command)
+		_, _, refusal := b.controller.Tree.Translate(entry.Command)
 		return !refusal.IsZero() || !entry.Refusal.IsZero()
 	})
 }
@@ -44,12 +49,27 @@ func action(name string, command stepper.Command, arguments ...any) stepper.Menu
 // the node or cutting a link. It includes actions that are not possible now, such as restarting a
 // running node.
 func (b *viewBuilder) nodeActions(node protocols.NodeID) (entries []stepper.MenuEntry) {
+	t := b.controller.Tree
+	requests := t.RequestMenu()
+	for i := range requests {
+		requests[i].Command.Node = node
+	}
+	common, others := requests[:2], requests[2:] // The first are the write and the read of the main key.
+	entries = slices.Clone(common)
+	clients := t.MovableClients()
+	for _, client := range clients[:min(len(clients), maxOfferedClients)] {
+		for _, entry := range common {
+			if entry.Command.Client = client; t.PlaceOf(client) != node {
+				entries = append(entries, action("move-client", entry.Command, "Client", client, "Request", entry.Label))
+			}
+		}
+	}
+	entries = append(entries, b.sideActions(node)...)
 	for _, name := range []stepper.CommandName{stepper.Crash, stepper.Restart, stepper.Pause, stepper.Resume} {
 		entries = append(entries, action(string(name), stepper.Command{Name: name, Node: node}))
 	}
-	for _, entry := range b.controller.Tree.RequestMenu() {
-		entry.Command.Node = node
-		entries = append(entries, action("request", entry.Command, "Request", entry.Label))
+	if entries = append(entries, others...); b.controller.Level() == spec.Values || t.Beside() != nil { // Timers and single links are seen only in the picture of the messages.
+		return entries
 	}
 	for _, entry := range b.controller.Tree.TimerMenu() {
 		if entry.Command.Node == node {
@@ -58,7 +78,6 @@ func (b *viewBuilder) nodeActions(node protocols.NodeID) (entries []stepper.Menu
 	}
 	scene := b.controller.Scene()
 	var links []stepper.MenuEntry
-	canIsolate := false
 	for _, peer := range scene.Nodes {
 		pairs := []network.Pair{{From: node, To: peer.ID}, {From: peer.ID, To: node}}
 		switch {
@@ -66,16 +85,26 @@ func (b *viewBuilder) nodeActions(node protocols.NodeID) (entries []stepper.Menu
 		case slices.Contains(scene.Cut, pairs[0]) || slices.Contains(scene.Cut, pairs[1]):
 			links = append(links, action("heal", stepper.Command{Name: stepper.HealLinks, Links: pairs}, "Node", peer.Name))
 		default:
-			links, canIsolate = append(links, action("cut", stepper.Command{Name: stepper.CutLinks, Links: pairs}, "Node", peer.Name)), true
+			links = append(links, action("cut", stepper.Command{Name: stepper.CutLinks, Links: pairs}, "Node", peer.Name))
 		}
-	}
-	if canIsolate {
-		entries = append(entries, action("isolate", stepper.Command{Name: stepper.Isolate, Node: node}))
 	}
 	if len(scene.Nodes) <= maxNodesWithLinkActions {
 		entries = append(entries, links...)
 	}
 	return append(entries, action("heal-all", stepper.Command{Name: stepper.HealLinks}))
+}
+
+// sideActions returns the entries that move a node to each other side of a partition, and to a side of its own.
+func (b *viewBuilder) sideActions(node protocols.NodeID) (entries []stepper.MenuEntry) {
+	t := b.controller.Tree
+	sides := t.Sides()
+	for i, side := range sides {
+		if slices.Index(sides, side) == i { // The first node stands for its side.
+			command := stepper.Command{Name: stepper.MoveNode, Node: node, Peer: protocols.NodeID(i + 1)}
+			entries = append(entries, action("join", command, "Node", t.NodeNames()[i]))
+		}
+	}
+	return append(entries, action("isolate", stepper.Command{Name: stepper.MoveNode, Node: node}))
 }
 
 // messageActions returns the menu of what the user can do to the message in flight with the given

@@ -1,12 +1,14 @@
 package site
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -70,7 +72,7 @@ func demoParts(leader protocols.NodeID) []demoPart {
 // not happen.
 func playDemo(lab *scenarios.Lab, lang string) (frames []demoFrame, err error) {
 	s := &Session{lab: lab, views: viewBuilder{lang: lang}}
-	if err := s.openLink(&Link{Playground: stepper.Playground{Protocol: "raft", Nodes: 5}, Seed: demoSeed}); err != nil {
+	if err := s.openLink(&Link{Playground: stepper.Playground{Protocol: "raft", Nodes: 5}, Seed: demoSeed, Level: spec.Messages}); err != nil {
 		return nil, err
 	}
 	play := func(part demoPart) error {
@@ -87,8 +89,8 @@ func playDemo(lab *scenarios.Lab, lang string) (frames []demoFrame, err error) {
 		}
 		return fmt.Errorf("the home page's run does not show this: %s", s.views.render(part.caption))
 	}
-	isIdle := func(*Picture) bool { return s.views.playback.isIdle(s.views.controller.Tree) }
-	if err := play(demoPart{i18n.New("page.demo.election"), stepper.Command{Name: Advance}, isIdle}); err != nil {
+	isElected := func(*Picture) bool { return isIdle(s.views.controller.Tree) }
+	if err := play(demoPart{i18n.New("page.demo.election"), stepper.Command{Name: Advance}, isElected}); err != nil {
 		return nil, err
 	}
 	for _, part := range demoParts(s.views.controller.Tree.Leader()) {
@@ -97,4 +99,18 @@ func playDemo(lab *scenarios.Lab, lang string) (frames []demoFrame, err error) {
 		}
 	}
 	return frames, nil
+}
+
+// demoScript returns a script that passes the page the frames of playDemo, each as its difference from the one before.
+func demoScript(lab *scenarios.Lab, lang string) ([]byte, error) {
+	frames, err := playDemo(lab, lang)
+	if err != nil {
+		return nil, err
+	}
+	var list patchList
+	for _, frame := range frames {
+		list.add(frame)
+	}
+	data, err := json.Marshal(list.patches)
+	return fmt.Appendf(nil, "demo.frames = parseJSON(JSON.stringify(applyPatches(%s)));\n", data), err
 }

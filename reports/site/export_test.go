@@ -81,7 +81,7 @@ func checkPage(t *testing.T, page []byte) {
 	s := newSession(t)
 	mustSend(t, s, openRequest(site.Link{Scenario: "3pc-crash", Seed: 1, Step: 120}))
 	want := mustSend(t, s, request(stepper.Command{Name: site.SetDetail, Number: 2}))
-	if want.Details.Rows = nil; !reflect.DeepEqual(&got, want) {
+	if want.Details.Rows, want.Settings = nil, nil; !reflect.DeepEqual(&got, want) {
 		t.Errorf("the page shows\n%+v\nand the simulator\n%+v", got, want)
 	}
 }

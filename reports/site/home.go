@@ -3,10 +3,12 @@ package site
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"runtime"
 	"strings"
 
 	"quorumlab/protocols/i18n"
@@ -46,13 +48,12 @@ type homeContent struct {
 	BoardTitles map[string]string
 	// Questions lists well-known questions.
 	Questions []exampleEntry
-	// Playgrounds holds a command that opens a playground for each design.
+	// Playgrounds holds, for each design, a command with a playground in which it stands beside one of another kind.
 	Playgrounds []MenuEntry
+	// Playground is the first view of the default playground, which the page shows while the simulator loads.
+	Playground *View
 	// Library lists all built-in scenarios.
 	Library []runner.LibraryEntry
-	// Demo holds the frames (demoFrame) of the animated example run on the home page. Each frame is
-	// stored as its difference from the one before (see makePatch).
-	Demo []any
 }
 
 // Files returns the files of the site for a course, by their names. They lack SimulatorFile, whose size is
@@ -72,7 +73,10 @@ func Files(lab *scenarios.Lab, c *course.Course, simulatorBytes int) (map[string
 			return nil, err
 		}
 		h.Content[lang] = content
-		if files["previews-"+lang+".js"], err = previewScript(lab, content, lang); err != nil {
+		if files["demo/"+lang+".js"], err = demoScript(lab, lang); err != nil {
+			return nil, err
+		}
+		if err = addLessons(files, lab, content.Chapters, lang); err != nil {
 			return nil, err
 		}
 	}
@@ -85,15 +89,19 @@ func Files(lab *scenarios.Lab, c *course.Course, simulatorBytes int) (map[string
 	return files, nil
 }
 
-// newHomeContent returns the content of the site's home page in the language lang: its labels, its
-// lists of lessons, challenges and scenarios, and the pictures of its demonstration of Raft.
+// newHomeContent returns the content of the site's home page in the language lang: its labels, and its
+// lists of lessons, challenges and scenarios.
 func newHomeContent(lab *scenarios.Lab, c *course.Course, lang string) (content *homeContent, err error) {
 	content = &homeContent{Labels: newLabels(lab, lang)}
 	for _, design := range stepper.Designs(lab) {
-		command := stepper.Command{Name: stepper.OpenPlayground, Playground: stepper.DefaultPlayground(lab)}
-		command.Playground.Protocol = design.ID
-		content.Playgrounds = append(content.Playgrounds, MenuEntry{Label: render.In(lang, design.Title), Command: command})
+		command := stepper.Command{Name: stepper.ChangePlayground, Playground: stepper.ContrastingPlayground(design)}
+		content.Playgrounds = append(content.Playgrounds, MenuEntry{Label: render.In(lang, design.Label()), Command: command})
 	}
+	s := &Session{lab: lab, views: viewBuilder{lang: lang}}
+	if err := s.openLink(&Link{Playground: stepper.DefaultPlayground(), Seed: lessonSeed}); err != nil {
+		return nil, err
+	}
+	content.Playground = s.views.view()
 	if content.Title, content.About, err = c.Heading(lang); err != nil {
 		return nil, err
 	}
@@ -115,13 +123,7 @@ func newHomeContent(lab *scenarios.Lab, c *course.Course, lang string) (content 
 			return nil, err
 		}
 	}
-	frames, err := playDemo(lab, lang)
-	var patches patchList
-	for _, frame := range frames {
-		patches.add(frame)
-	}
-	content.Demo = patches.patches
-	return content, err
+	return content, nil
 }
 
 // translateBoards returns homeContent.BoardTitles.
@@ -136,28 +138,21 @@ func translateBoards(boards []blackboard, lang string) map[string]string {
 	return titles
 }
 
-// previewScript returns a script that defines the constant `previews`: the first View of each lesson and playground
-// on the home page, as patches (see makePatch). The page shows it while the simulator loads.
-func previewScript(lab *scenarios.Lab, content *homeContent, lang string) ([]byte, error) {
-	var links []Link
-	for _, entry := range content.Playgrounds {
-		links = append(links, Link{Playground: entry.Command.Playground, Seed: 1})
+// addLessons adds to files the lessonScript of each lesson in the language lang.
+func addLessons(files map[string][]byte, lab *scenarios.Lab, chapters []course.Chapter, lang string) error {
+	var lessons []course.Lesson
+	for _, chapter := range chapters {
+		lessons = append(lessons, chapter.Lessons...)
 	}
-	for _, chapter := range content.Chapters {
-		for _, lesson := range chapter.Lessons {
-			links = append(links, Link{Scenario: lesson.Name, Seed: 1})
-		}
+	scripts := make([][]byte, len(lessons))
+	err := runner.Parallel(context.Background(), runtime.GOMAXPROCS(0), uint64(len(lessons)), func(_ context.Context, i uint64) (err error) {
+		scripts[i], err = lessonScript(lab, chapters, &lessons[i], lang)
+		return err
+	})
+	for i, lesson := range lessons {
+		files["lessons/"+lang+"/"+lesson.Name+".js"] = scripts[i]
 	}
-	s := &Session{lab: lab, course: content.Chapters, views: viewBuilder{lang: lang}}
-	var views patchList
-	for _, link := range links {
-		if err := s.openLink(&link); err != nil {
-			return nil, err
-		}
-		views.add(s.views.view())
-	}
-	data, err := json.Marshal(views.patches)
-	return fmt.Appendf(nil, "const previews = %s;\n", data), err
+	return err
 }
 
 // SimulatorFile is the name under which a site has the result of SimulatorScript.
@@ -166,11 +161,11 @@ const SimulatorFile = "simulator.js"
 // SimulatorScript returns a script that defines the constant `simulator`, which holds the WebAssembly
 // program, compressed and in base64, and the source of its runtime. They are wrapped in a script
 // because a page that is opened from disk may load nothing else.
-func SimulatorScript(program, runtime []byte) []byte {
+func SimulatorScript(program, runtimeSource []byte) []byte {
 	var packed bytes.Buffer
 	packer := gzip.NewWriter(&packed)
 	packer.Write(program) // Writing to memory cannot fail.
 	packer.Close()
-	content, _ := json.Marshal(map[string]string{"program": base64.StdEncoding.EncodeToString(packed.Bytes()), "runtime": string(runtime)})
+	content, _ := json.Marshal(map[string]string{"program": base64.StdEncoding.EncodeToString(packed.Bytes()), "runtime": string(runtimeSource)})
 	return fmt.Appendf(nil, "const simulator = %s;\n", content)
 }

@@ -3,15 +3,21 @@ package site
 import (
 	"bytes"
 	"cmp"
+	"compress/zlib"
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
+	"io"
 	"maps"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
@@ -29,6 +35,14 @@ type Link struct {
 	// Requests is a short form of reads and writes, for links that are written by hand. They follow Branch, and are
 	// separated by dots. For example, "w2-1500000000" is a write at node 2 at 1.5 s.
 	Requests string `json:"requests"`
+	// File is a scenario file that is not built in, packed like Branch, or "". It takes the place of Scenario.
+	File string `json:"file"`
+	// Beside is the name of the run that is shown beside Run, "-" for none, or "" for the scenario's choice.
+	Beside string `json:"beside"`
+	// Level is the level of detail, or "" for that of the run.
+	Level spec.Level `json:"level"`
+	// Time, if it is not "", is the time up to which the run is shown, such as "15s". It takes the place of Step.
+	Time string `json:"time"`
 	// Run is the name of one of the scenario's runs, or "" for the first.
 	Run string `json:"run"`
 	// Seed is the simulator's seed.
@@ -39,8 +53,8 @@ type Link struct {
 	// step can have several. They are numbered from 1 through the run. 0 selects the first one at
 	// Step.
 	Stop int `json:"stop,string"`
-	// Branch holds the user's manual actions in the run, such as crashing a node, as JSON in
-	// URL-safe base64. It is "" if there are none.
+	// Branch holds the user's manual actions in the run, such as crashing a node, as JSON that
+	// is compressed by zlib and then in URL-safe base64. It is "" if there are none.
 	Branch string `json:"branch"`
 	// Challenge is the name of the challenge (a puzzle about breaking a protocol) that is being
 	// played, or "". If it is set, Moves and Hints describe the game, and the fields above are not
@@ -67,6 +81,11 @@ func (l *Link) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &parts); err != nil {
 		return err
 	}
+	return l.setParts(parts)
+}
+
+// setParts sets the fields of l from the URL's parameters.
+func (l *Link) setParts(parts map[string]string) error {
 	type plainLink Link // This type has no UnmarshalJSON method.
 	for _, name := range slices.Sorted(maps.Keys(parts)) {
 		part, _ := json.Marshal(map[string]string{name: parts[name]}) // Encoding strings cannot fail.
@@ -92,74 +111,159 @@ func (s *Session) openLink(link *Link) error {
 	if link.Challenge+link.Moves+link.Hints+link.Student != "" {
 		return s.openChallenge(link)
 	}
-	interventions, err := decodeInterventions(link.Branch)
-	if err != nil {
-		return refusal{i18n.New("page.link.unreadable")}
-	}
-	c, err := s.openScenario(link, interventions)
+	c, err := s.openScenario(link)
 	if err != nil {
 		return err
 	}
-	stepper.RunTasks(c.Do(stepper.Command{Name: stepper.GoToStep, Number: link.Step}))
-	if stops := c.Tree.Branch().Stops(); link.Stop > 0 && link.Stop <= len(stops) && stops[link.Stop-1].Step == link.Step {
-		stepper.RunTasks(c.Do(stepper.Command{Name: stepper.GoToStop, Number: link.Stop}))
-	}
-	if c.Tree.Step() != link.Step {
-		c.Notice = i18n.New("page.link.no-step", "Step", link.Step, "Last", c.Tree.StepCount())
-	}
 	s.views.controller, s.game = c, nil
 	s.views.question, s.views.result = link.Ask, link.Run
+	s.views.file, s.views.fileScenario = link.File, c.Tree.Scenario
 	s.views.playback.showsRoutine = s.views.playback.showsRoutine && link.Protocol != ""
 	return nil
 }
 
-// openScenario returns a new debugger for the scenario or the answer that a link names. It executes the
-// run, and then repeats each of the user's manual actions, such as a crash, so that the reader can undo
-// them one by one.
-func (s *Session) openScenario(link *Link, interventions []trace.Intervention) (*stepper.Controller, error) {
-	source, run, err := s.sourceOf(link)
+// Follow returns a debugger at the moment that an address of the site, or its part from "#" on, refers to. chapters holds the
+// lessons of the site's course, in the language lang. The error says what is wrong with the address.
+func Follow(lab *scenarios.Lab, chapters []course.Chapter, address, lang string) (*stepper.Controller, error) {
+	_, fragment, _ := strings.Cut(address, "#")
+	query, err := url.ParseQuery(strings.TrimSpace(fragment))
+	if err != nil {
+		return nil, refusal{i18n.New("page.link.unreadable")}
+	}
+	parts := map[string]string{}
+	for name := range query {
+		parts[name] = query.Get(name)
+	}
+	var link Link
+	if err := link.setParts(parts); err != nil {
+		return nil, err
+	}
+	if link.Challenge != "" {
+		return nil, malformedLink("challenge", link.Challenge)
+	}
+	return (&Session{lab: lab, course: chapters, views: viewBuilder{lang: lang}}).openScenario(&link)
+}
+
+// maxLinkedSteps limits the runs of a link, which may come from anybody.
+const maxLinkedSteps = 500_000
+
+// openScenario returns a new debugger at the moment of the run that a link names.
+func (s *Session) openScenario(link *Link) (*stepper.Controller, error) {
+	var interventions []trace.Intervention
+	if data, err := unpack(link.Branch); link.Branch != "" && (err != nil || json.Unmarshal(data, &interventions) != nil) {
+		return nil, refusal{i18n.New("page.link.unreadable")}
+	}
+	if link.Level != "" && link.Level != spec.Values && link.Level != spec.Messages {
+		return nil, malformedLink("level", string(link.Level))
+	}
+	source, run, err := s.sourceOf(link, interventions)
 	if err != nil {
 		return nil, err
 	}
-	c, err := s.execute(source, run)
-	if err != nil {
+	source.MaxSteps = maxLinkedSteps
+	c := stepper.NewController(context.Background(), stepper.Config{
+		Source: source, Course: s.course, Language: cmp.Or(s.views.lang, course.English), Render: s.views.render, ChosenLevel: link.Level,
+	})
+	if stepper.RunTasks(c.Open(run, 0)); c.Err != nil && link.Branch != "" && !errors.Is(c.Err, stepper.ErrTooLong) {
+		return nil, refusal{i18n.New("page.link.misfit")}
+	} else if c.Err != nil {
+		return nil, c.Err
+	}
+	if link.Protocol == "" {
+		err = repeatChanges(c, link.Beside, interventions)
+	}
+	if err = cmp.Or(err, sendRequests(c, link.Requests)); err != nil {
 		return nil, err
+	}
+	c.Notice = i18n.Message{}
+	return c, goToMoment(c, link)
+}
+
+// repeatChanges chooses the run beside the open one, and repeats each of the user's manual actions, so that the
+// reader can undo them one by one.
+func repeatChanges(c *stepper.Controller, beside string, interventions []trace.Intervention) error {
+	if beside != "" {
+		stepper.RunTasks(c.Do(stepper.Command{Name: stepper.ShowBeside, Text: strings.TrimPrefix(beside, nothingBeside)}))
+		if !c.Notice.IsZero() {
+			return malformedLink("beside", beside)
+		}
 	}
 	for _, intervention := range interventions {
 		at := stepper.Position{Branch: c.Tree.Branch(), Step: int(min(intervention.After, uint64(c.Tree.StepCount())))}
+		if intervention.At > 0 { // It may share its step with the one before.
+			at.Step = c.Tree.Branch().StepAt(intervention.At + 1)
+		}
 		if stepper.RunTasks(c.Intervene(at, intervention)); c.Err != nil {
-			return nil, refusal{i18n.New("page.link.misfit")}
+			return refusal{i18n.New("page.link.misfit")}
 		}
 	}
-	return c, sendRequests(c, link.Requests)
+	return nil
+}
+
+// goToMoment moves to the time or the step of a link. A playground without either stays where it has opened.
+func goToMoment(c *stepper.Controller, link *Link) error {
+	t := c.Tree
+	if link.Time != "" {
+		until, err := time.ParseDuration(link.Time)
+		if err != nil || until <= 0 || until > t.Branch().EndTime() {
+			return malformedLink("time", link.Time)
+		}
+		t.GoToTime(until)
+		return nil
+	}
+	if link.Step == 0 && t.IsPlayground() {
+		return nil
+	}
+	t.GoToStep(link.Step)
+	if stops := t.Branch().Stops(); link.Stop > 0 && link.Stop <= len(stops) && stops[link.Stop-1].Step == link.Step {
+		stepper.RunTasks(c.Do(stepper.Command{Name: stepper.GoToStop, Number: link.Stop}))
+	}
+	if t.Step() != link.Step {
+		c.Notice = i18n.New("page.link.no-step", "Step", link.Step, "Last", t.StepCount())
+	}
+	return nil
 }
 
 // sourceOf returns the playground, the scenario or the answer that a link names, and the index of the run that it selects.
-func (s *Session) sourceOf(link *Link) (source *stepper.Source, run int, err error) {
+// A playground begins with the given interventions.
+func (s *Session) sourceOf(link *Link, interventions []trace.Intervention) (source *stepper.Source, run int, err error) {
 	if link.Playground != (stepper.Playground{}) {
-		if link.Ask+link.Scenario != "" {
+		if link.Ask+link.Scenario+link.File+link.Beside != "" {
 			return nil, 0, malformedLink("protocol", link.Protocol)
 		}
-		source, reason := link.Source(s.lab, link.Seed)
+		source, reason := link.Source(s.lab, link.Seed, interventions...)
 		return source, 0, refuse(reason)
 	}
 	if link.Ask != "" {
 		source, err = s.answerSource(link)
 		return source, 0, err
 	}
-	scenario, err := s.loadScenario(link.Scenario)
+	scenario, err := s.loadScenario(link)
 	if err != nil {
 		return nil, 0, err
 	}
-	run = slices.IndexFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == link.Run })
+	seed := link.Seed
+	if link.File != "" && scenario.Seed != nil {
+		seed = *scenario.Seed
+	}
+	if link.File != "" && link.Run+link.Branch == "" {
+		if source := stepper.OpenExperiment(s.lab, scenario, seed); source != nil {
+			return source, 0, nil
+		}
+	}
+	run = scenario.RunIndex(link.Run)
 	if run < 0 && link.Run != "" {
 		return nil, 0, refusal{i18n.New("page.link.no-run", "Scenario", scenario.Name, "Run", link.Run)}
 	}
-	return &stepper.Source{Lab: s.lab, Scenario: scenario, Seed: link.Seed}, max(run, 0), nil
+	return &stepper.Source{Lab: s.lab, Scenario: scenario, Seed: seed}, max(run, 0), nil
 }
 
-// loadScenario returns the built-in scenario with the given name, in the reader's language.
-func (s *Session) loadScenario(name string) (*spec.Scenario, error) {
+// loadScenario returns the file in a link, or else the built-in scenario that it names, in the reader's language.
+func (s *Session) loadScenario(link *Link) (*spec.Scenario, error) {
+	if link.File != "" {
+		return s.parseFile(link.File)
+	}
+	name := link.Scenario
 	if lesson, _ := course.FindLesson(s.course, name); lesson != nil {
 		return lesson.Scenario, nil // A lesson may use fewer nodes than the scenario's file.
 	}
@@ -173,44 +277,83 @@ func (s *Session) loadScenario(name string) (*spec.Scenario, error) {
 	return course.Translate(scenario, cmp.Or(s.views.lang, course.English))
 }
 
-// execute simulates one run of a scenario, checks its properties, and returns a new debugger
-// positioned at its start. run is an index into the runs of source.
-func (s *Session) execute(source *stepper.Source, run int) (*stepper.Controller, error) {
-	c := stepper.NewController(context.Background(), stepper.Config{
-		Source: source, Course: s.course, Language: cmp.Or(s.views.lang, course.English), Render: s.views.render,
-	})
-	stepper.RunTasks(c.Open(run, 0))
-	return c, c.Err
+// parseFile returns the scenario in Link.File. A link may come from anybody, so it must not start a program.
+func (s *Session) parseFile(packed string) (*spec.Scenario, error) {
+	text, err := unpack(packed)
+	if err != nil {
+		return nil, refusal{i18n.New("page.link.unreadable")}
+	}
+	scenario, err := s.lab.Parse("the file", bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Program != nil }) {
+		return nil, refusal{i18n.New("page.link.program")}
+	}
+	return scenario, nil
 }
 
-// encodeInterventions encodes the user's manual actions in a run for the page's URL, as JSON in
-// URL-safe base64.
-func encodeInterventions(interventions []trace.Intervention) string {
-	if len(interventions) == 0 {
-		return ""
-	}
-	data, _ := json.Marshal(interventions) // Interventions are plain data, so this cannot fail.
-	return base64.RawURLEncoding.EncodeToString(data)
+// pack encodes data for a URL. The checksum of zlib shows whether a link is damaged.
+func pack(data []byte) string {
+	var packed bytes.Buffer
+	packer := zlib.NewWriter(&packed)
+	packer.Write(data) // Writing to memory cannot fail.
+	packer.Close()
+	return base64.RawURLEncoding.EncodeToString(packed.Bytes())
 }
 
-// decodeInterventions decodes the user's manual actions in a run from the form that they have in
-// the page's URL, which is JSON in URL-safe base64.
-func decodeInterventions(encoded string) (interventions []trace.Intervention, err error) {
-	if encoded == "" {
-		return nil, nil
+// unpack reverses pack.
+func unpack(packed string) ([]byte, error) {
+	const maxBytes = 1 << 20
+	reader, err := zlib.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(packed)))
+	if err != nil {
+		return nil, err
 	}
-	data, err := base64.RawURLEncoding.DecodeString(encoded)
-	if err == nil {
-		err = json.Unmarshal(data, &interventions)
+	data, err := io.ReadAll(io.LimitReader(reader, maxBytes+1))
+	if len(data) > maxBytes {
+		return nil, errors.New("it is too long")
 	}
-	return interventions, err
+	return data, err
 }
 
-// PlaygroundAddress returns the fragment of the site's address, from "#" on, that opens a playground at the step being viewed.
+// nothingBeside is the value of Link.Beside for a run that is shown alone. It cannot begin the name of a run.
+const nothingBeside = "-"
+
+// linkTo returns the Link to the moment of a playground or a scenario that is being viewed.
+func linkTo(t *stepper.Tree) Link {
+	b := t.Branch()
+	link := Link{Seed: t.Seed, Step: t.Step(), Playground: t.Playground()}
+	if len(b.Interventions) > 0 {
+		data, _ := json.Marshal(b.Interventions) // Interventions are plain data, so this cannot fail.
+		link.Branch = pack(data)
+	}
+	if t.Now() > b.Time(t.Step())+time.Nanosecond {
+		link.Time = t.Now().String()
+	}
+	if t.IsPlayground() {
+		return link
+	}
+	link.Scenario, link.Run = t.Scenario.Name, b.Run.Name
+	if other := t.Beside(); other == nil && b.Run.Beside != "" {
+		link.Beside = nothingBeside
+	} else if other != nil && other.Branch().Run.Name != b.Run.Beside {
+		link.Beside = other.Branch().Run.Name
+	}
+	return link
+}
+
+// PlaygroundAddress returns the fragment of the site's address, from "#" on, that opens a playground at the moment being viewed.
 func PlaygroundAddress(t *stepper.Tree) string {
-	p := t.Playground()
-	return "#" + url.Values{
-		"protocol": {p.Protocol}, "nodes": {strconv.Itoa(p.Nodes)}, "settings": {p.Settings},
-		"seed": {strconv.FormatUint(t.Seed, 10)}, "step": {strconv.Itoa(t.Step())}, "branch": {encodeInterventions(t.Branch().Interventions)},
-	}.Encode()
+	link := linkTo(t)
+	var parts []string
+	for pair := range slices.Chunk([]string{
+		"nodes", strconv.Itoa(link.Nodes), "protocol", link.Protocol, "settings", link.Settings,
+		"versus", link.Versus, "versus-settings", link.VersusSettings, "time", link.Time,
+		"seed", strconv.FormatUint(link.Seed, 10), "step", strconv.Itoa(link.Step), "branch", link.Branch,
+	}, 2) {
+		if pair[1] != "" {
+			parts = append(parts, pair[0]+"="+url.QueryEscape(pair[1]))
+		}
+	}
+	return "#" + strings.Join(parts, "&")
 }

@@ -18,8 +18,7 @@ import (
 type Picture struct {
 	// Step is the step that the picture shows.
 	Step int
-	// Time is the virtual time of the step in milliseconds. It is set only in the playground, the
-	// page for free experiments.
+	// Time is the virtual time of the step in milliseconds. It is set only if a node has a Countdown.
 	Time int64 `json:",omitempty"`
 	// Nodes lists the nodes in the order of their IDs. It is empty if the run comes from an
 	// abstract specification, which has only variables.
@@ -84,6 +83,20 @@ type Node struct {
 	Facts []string
 	// Countdown says when the node's election timer expires. It is nil if the picture shows no such timer.
 	Countdown *Countdown `json:",omitempty"`
+}
+
+// Countdown is stepper.Countdown in the reader's language. All times are virtual, in milliseconds.
+type Countdown struct {
+	// Set is the time at which the node set the timer.
+	Set int64
+	// Earliest is the earliest time at which the timer can expire.
+	Earliest int64
+	// Latest is the latest time at which the timer can expire.
+	Latest int64
+	// Longest is the duration for which a full bar stands.
+	Longest int64
+	// Text gives the time that is left.
+	Text string
 }
 
 // Cell is one entry of a node's log in the web page's picture.
@@ -170,6 +183,9 @@ func (b *viewBuilder) picture(scene *stepper.Scene, withArrivals bool) Picture {
 	p := Picture{Step: scene.Step, Cut: scene.Cut, Legend: b.logLegend(), Room: b.room()}
 	for _, node := range b.startedNodes(scene) {
 		p.Nodes = append(p.Nodes, b.node(&node))
+		if node.Countdown != nil {
+			p.Time = scene.Time.Milliseconds()
+		}
 	}
 	for _, c := range scene.Clients {
 		if t.IsSimulated() && c.IsIdle {
@@ -237,7 +253,7 @@ func (b *viewBuilder) room() [2][]string {
 const maxRingNodes = 9
 
 // startedNodes returns the nodes to draw for scene, which are normally scene.Nodes. However, a
-// simulated run begins with steps that only start its nodes. For these steps, startedNodes returns
+// simulated run begins with steps that only start its cluster. For these steps, startedNodes returns
 // the nodes as they are once all have started, so that the picture already has their roles and
 // values.
 func (b *viewBuilder) startedNodes(scene *stepper.Scene) []stepper.SceneNode {
@@ -267,6 +283,9 @@ func (b *viewBuilder) node(n *stepper.SceneNode) Node {
 	}
 	if slices.Contains([]stepper.NodeStatus{stepper.NodeDown, stepper.NodePaused}, n.Status) {
 		node.Status, node.StatusText = n.Status, b.render(n.Status.Describe())
+	}
+	if c := n.Countdown; c != nil {
+		node.Countdown = &Countdown{c.Set.Milliseconds(), c.Earliest.Milliseconds(), c.Latest.Milliseconds(), max(1, c.Longest.Milliseconds()), b.render(c.Text)}
 	}
 	if n.Term != 0 {
 		node.Colour = display.Colour(n.Term)

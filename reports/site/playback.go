@@ -163,18 +163,3 @@ func endOfRound(b *stepper.Branch, start int, ahead []int) int {
 	}
 	return end
 }
-
-// stepsAhead returns the steps after the current one that automatic play would show. It is meant
-// for a run without commentary, such as that of the playground, the page for free experiments. The
-// run's last step is left out if it is routine, because the next action extends the run.
-func (p *playback) stepsAhead(t *stepper.Tree) []int {
-	last := t.StepCount()
-	if t.Branch().IsRoutine(last) {
-		last--
-	}
-	return p.stepsBetween(t.Branch(), t.Step()+1, last)
-}
-
-// isIdle reports whether the web page has no more steps to animate after the one that the user is
-// viewing. It is meant for runs whose scenario has no explanatory text for the reader.
-func (p *playback) isIdle(t *stepper.Tree) bool { return len(p.stepsAhead(t)) == 0 }

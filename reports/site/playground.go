@@ -2,6 +2,7 @@ package site
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -9,63 +10,25 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// Setting is a menu in the playground's toolbar; see stepper.Setting.
+// Setting is a menu above a playground's cluster; see stepper.Setting.
 type Setting struct {
 	// Name identifies the setting.
 	Name string
+	// Cluster is the position of the cluster, from 1, or 0 if the setting is for both.
+	Cluster int
 	// Label names it in the reader's language.
 	Label string
 	// Choices lists its values.
 	Choices []MenuEntry
 }
 
-// Action is a request or a fault of the reader; see stepper.Action.
-type Action struct {
-	// Text says what the reader did.
-	Text string
-	// Answers holds the answer of the open design and, in a Comparison, that of the other one.
-	Answers []Response
-}
-
-// Response is the result of a request; see stepper.Answer.
-type Response struct {
-	// Outcome classifies the result. It is "" for a fault.
-	Outcome stepper.Outcome
-	// Text describes it.
-	Text string
-}
-
-// Comparison is the table with the answers of two designs; see stepper.Comparison.
-type Comparison struct {
-	// Designs holds the headings of the two columns.
-	Designs []string
-	// Actions holds the rows.
-	Actions []Action
-	// Notes is the text below the table.
-	Notes string
-}
-
-// addExperiment adds to v the playground's settings, what the reader has done, and a comparison that was just made.
-func (b *viewBuilder) addExperiment(v *View) {
-	for _, action := range b.controller.Tree.Actions() {
-		v.Actions = append(v.Actions, Action{b.render(action.Text), []Response{b.answer(action.Answer)}})
-	}
-	if !b.isPlayground() {
-		return
-	}
+// settings returns View.Settings.
+func (b *viewBuilder) settings() (settings []Setting) {
 	for _, setting := range b.controller.Settings() {
-		v.Settings = append(v.Settings, Setting{setting.Name, b.render(setting.Label), b.menu(setting.Choices)})
+		settings = append(settings, Setting{setting.Name, setting.Cluster, b.render(setting.Label), b.menu(setting.Choices)})
 	}
-	if c := b.controller.Comparison; c != nil {
-		v.Comparison = &Comparison{Designs: b.renderAll(c.Designs[:]), Notes: b.render(c.Notes)}
-		for i, action := range c.Actions {
-			answers := []Response{b.answer(action.Answer), b.answer(c.Others[i])}
-			v.Comparison.Actions = append(v.Comparison.Actions, Action{b.render(action.Text), answers})
-		}
-	}
+	return settings
 }
-
-func (b *viewBuilder) answer(a stepper.Answer) Response { return Response{a.Outcome, b.render(a.Text)} }
 
 // isPlayground reports whether the page shows a playground. An exported one is a run like any other.
 func (b *viewBuilder) isPlayground() bool { return !b.isExport && b.controller.Tree.IsPlayground() }
@@ -81,35 +44,41 @@ func sendRequests(c *stepper.Controller, requests string) error {
 		if _, err := fmt.Sscanf(text, format, &kind, &node, &at); err != nil || fmt.Sprintf(format, kind, node, at) != text {
 			return malformedLink("requests", text)
 		}
-		c.Tree.GoToStep(max(c.Tree.Step(), c.Tree.Branch().StepAt(at)))
-		position, intervention, reason := c.Tree.Intervention(stepper.Command{Name: names[kind], Node: node})
+		c.Tree.GoToStep(c.Tree.Branch().StepAt(at))
+		position, interventions, reason := c.Tree.Translate(stepper.Command{Name: names[kind], Node: node})
 		if !reason.IsZero() || at <= position.Branch.Time(position.Step) {
 			return malformedLink("requests", text)
 		}
-		intervention.At = at
-		if stepper.RunTasks(c.Intervene(position, intervention)); c.Err != nil {
+		interventions[0].At = at
+		if stepper.RunTasks(c.Intervene(position, interventions...)); c.Err != nil {
 			return malformedLink("requests", text)
 		}
 	}
 	return nil
 }
 
-// resolveInPlayground is like resolve for a playground. That has no commentary to jump to, so Next and
-// Previous move between the steps that automatic play would show.
+// resolveInPlayground is like resolve for a playground, whose stops are the moments at which it has come to rest.
+// Two clusters advance step by step, because they are shown as lists and not as animations.
 func (p *playback) resolveInPlayground(c *stepper.Controller, request stepper.Command) stepper.Command {
-	t, step := c.Tree, c.Tree.Step()
-	switch request.Name {
-	case Advance, stepper.Next:
-		if ahead := p.stepsAhead(t); len(ahead) > 0 {
-			step = endOfRound(t.Branch(), step, ahead)
-		}
-		if violation := c.Target(stepper.NextViolation); violation > t.Step() {
-			step = min(step, violation)
-		}
-		return stepper.Command{Name: stepper.GoToStep, Number: step}
-	case stepper.Previous:
-		behind := append([]int{0}, p.stepsBetween(t.Branch(), 1, step-1)...)
-		return stepper.Command{Name: stepper.GoToStep, Number: behind[len(behind)-1]}
+	if request.Name != Advance {
+		return request
 	}
-	return request
+	t, stop := c.Tree, c.Target(stepper.Next)
+	moments := t.Moments()
+	next, _ := slices.BinarySearch(moments, t.Now()+1)
+	if other := t.Beside(); other != nil {
+		isBusy := func(t *stepper.Tree) bool {
+			steps, _ := slices.BinarySearch(t.Branch().NotableSteps(), t.Step()+1)
+			return steps < len(t.Branch().NotableSteps()) && t.Branch().Time(t.Branch().NotableSteps()[steps]) < moments[next]
+		}
+		if next < len(moments) && (isBusy(t) || isBusy(other)) {
+			return stepper.Command{Name: stepper.MoveShown, Number: 1}
+		}
+	} else if ahead := p.stepsBetween(t.Branch(), t.Step()+1, min(stop, t.StepCount()-1)); len(ahead) > 0 {
+		return stepper.Command{Name: stepper.GoToStep, Number: endOfRound(t.Branch(), t.Step(), ahead)}
+	}
+	return stepper.Command{Name: stepper.Next}
 }
+
+// isIdle reports whether a playground has reacted to the reader's last action.
+func isIdle(t *stepper.Tree) bool { return t.Now() >= slices.Max(t.Moments()) }

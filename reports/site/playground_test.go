@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,12 +13,14 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render/rendertest"
 )
 
-// playground returns the link to a new playground.
+// playground returns the link to a new playground with one cluster, whose messages are shown.
 func playground(protocol string, nodes int) site.Link {
-	return site.Link{Playground: stepper.Playground{Protocol: protocol, Nodes: nodes}, Seed: 1}
+	return site.Link{Playground: stepper.Playground{Protocol: protocol, Nodes: nodes}, Seed: 1, Level: spec.Messages}
 }
 
 // playUntil advances from the view v until a view satisfies isReached, and returns that view.
@@ -140,7 +143,7 @@ func TestLinkFromTheTerminalOpensTheExperiment(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := stepper.NewController(t.Context(), stepper.Config{Source: &stepper.Source{Lab: lab, Seed: 3}, SkipsReactions: true})
-	stepper.RunTasks(c.OpenPlayground(stepper.Playground{Protocol: "zab", Nodes: 5, Settings: "reads=local"}))
+	stepper.RunTasks(c.OpenPlayground(stepper.Playground{Protocol: "zab", Nodes: 5, Settings: "reads=local", Versus: "strict-quorum", VersusSettings: "r=1 w=2"}))
 	for _, command := range []stepper.Command{{Name: stepper.Isolate, Node: 1}, {Name: stepper.Write, Node: 2}} {
 		stepper.RunTasks(c.Do(command))
 	}
@@ -160,5 +163,50 @@ func TestLinkFromTheTerminalOpensTheExperiment(t *testing.T) {
 	v := mustSend(t, newSession(t), openRequest(link))
 	if v.Link.Playground != c.Tree.Playground() || v.Link.Step != c.Tree.Step() || v.StepCount != c.Tree.StepCount() {
 		t.Errorf("step %d of %d opens as %+v, of %d", c.Tree.Step(), c.Tree.StepCount(), v.Link, v.StepCount)
+	}
+}
+
+// TestDamagedLinks cuts a link short, and changes each of its characters. It must then be refused, or have its actions still.
+func TestDamagedLinks(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := stepper.NewController(t.Context(), stepper.Config{Source: &stepper.Source{Lab: lab, Seed: 1}})
+	stepper.RunTasks(c.OpenPlayground(stepper.Playground{Protocol: "sloppy-quorum", Nodes: 3}))
+	stepper.RunTasks(c.Do(stepper.Command{Name: stepper.Write, Node: 2}))
+	address := site.PlaygroundAddress(c.Tree)
+	for i := strings.Index(address, "branch=") + len("branch=") + 1; i < len(address); i++ {
+		for _, damaged := range []string{address[:i], address[:i] + "A" + address[i+1:]} {
+			opened, err := site.Follow(lab, nil, damaged, "")
+			if err == nil && !reflect.DeepEqual(opened.Tree.Branch().Interventions, c.Tree.Branch().Interventions) {
+				t.Errorf("%s opens with other actions", damaged)
+			} else if err != nil && !rendertest.Says(err.Error(), "<page.link.unreadable>") {
+				t.Errorf("%s: %v", damaged, err)
+			}
+		}
+	}
+}
+
+// TestFileInALink checks that a file keeps its seed, and can neither run for ever nor start a program.
+func TestFileInALink(t *testing.T) {
+	open := func(file string) (*site.View, string) {
+		return send(t, newSession(t), request(stepper.Command{Name: site.OpenFile, Text: file}))
+	}
+	s, link := newSession(t), playground("raft", 3)
+	link.Seed = 4
+	mustSend(t, s, openRequest(link))
+	var file string
+	if err := json.Unmarshal(s.Handle([]byte(`{"do":"experiment"}`)), &file); err != nil {
+		t.Fatal(err)
+	}
+	if v, problem := open(file); problem != "" || v.Link.Seed != 4 || v.Link.Playground != link.Playground {
+		t.Errorf("%s\nopens as %+v: %s", file, v, problem)
+	}
+	if _, problem := open("{name: x, protocol: raft, cluster: {nodes: 2, tick: 1ns}}"); problem != stepper.ErrTooLong.Error() {
+		t.Errorf("an endless run gives %q", problem)
+	}
+	if _, problem := open("{name: x, protocol: {program: ./x, workload: lin-kv}}"); !rendertest.Says(problem, "<page.link.program>") {
+		t.Errorf("a program gives %q", problem)
 	}
 }

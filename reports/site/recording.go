@@ -3,20 +3,23 @@ package site
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"iter"
 	"maps"
 	"reflect"
 	"slices"
 	"strconv"
 
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 )
 
-// recording is the part of a run that is exported as a self-contained web page. That page has no
-// simulator, so the recording holds every screen (view) precomputed, and the view to which each
-// navigation command leads.
+// recording is a run that plays without the simulator: in an exported page, or as a lesson of the site. It holds every
+// screen (view) precomputed, and the view to which each navigation command leads.
 type recording struct {
-	// Labels holds the fixed texts of the page.
-	Labels Labels
+	// Labels holds the fixed texts of an exported page. It is nil for a lesson, as are Rows.
+	Labels *Labels `json:",omitempty"`
 	// At is the step at which the page opens.
 	At int
 	// Rows holds all rows of the space-time diagram.
@@ -42,29 +45,39 @@ func (e *excerpt) record() *recording {
 	c := stepper.NewController(context.Background(), stepper.Config{Source: e.tree.Source, Render: e.render})
 	c.OpenTree(e.tree)
 	views := viewBuilder{controller: c, lang: e.Lang, detail: withFullState, isExport: true}
-	r := &recording{Labels: newLabels(e.tree.Lab, e.Lang), At: e.At, Rows: views.rows(e.From, e.To), Answers: map[string][]Narration{}}
-	var steps []int                                // steps[i] is the step of view i.
-	targetSteps := map[stepper.CommandName][]int{} // targetSteps is like r.Targets, but holds steps.
-	var patches patchList
-	for _, command := range e.commandsToVisit() {
-		stepper.RunTasks(c.Do(command))
-		view := views.view()
-		views.previous, steps = view, append(steps, view.Link.Step)
+	r := views.record(slices.Values(e.commandsToVisit()), func(view *View) {
 		if view.Link.Step == e.At && !e.Reason.IsZero() {
 			view.Violations = []string{e.render(e.Reason)}
 		}
+	})
+	r.Labels, r.At, r.Rows = new(newLabels(e.tree.Lab, e.Lang)), e.At, views.rows(e.From, e.To)
+	return r
+}
+
+// record executes the commands, and returns the view after each. adjust may change a view before it is stored.
+func (b *viewBuilder) record(commands iter.Seq[stepper.Command], adjust func(*View)) *recording {
+	c, r := b.controller, &recording{Answers: map[string][]Narration{}, Targets: map[stepper.CommandName][]int{}}
+	var steps []int                                // steps[i] is the step of view i.
+	targetSteps := map[stepper.CommandName][]int{} // targetSteps is like r.Targets, but holds steps.
+	var patches patchList
+	for command := range commands {
+		stepper.RunTasks(c.Do(command))
+		view := b.view()
+		b.previous, steps = view, append(steps, view.Link.Step)
+		adjust(view)
 		patches.add(view)
-		for _, name := range recordedCommands {
-			targetSteps[name] = append(targetSteps[name], views.playback.target(c, name))
-		}
-		if view.Narration.IsQuestion && view.Narration.IsAtStop && r.Answers[view.Narration.Text] == nil {
+		if view.Narration.AwaitsPrediction {
+			r.Answers[view.Narration.Text] = nil
 			for choice := range len(view.Narration.Choices) + 1 {
 				stepper.RunTasks(c.Do(stepper.Command{Name: stepper.Predict, Number: choice}))
-				r.Answers[view.Narration.Text] = append(r.Answers[view.Narration.Text], views.narration())
+				r.Answers[view.Narration.Text] = append(r.Answers[view.Narration.Text], b.narration())
 			}
 		}
+		for _, name := range recordedCommands {
+			targetSteps[name] = append(targetSteps[name], b.playback.target(c, name))
+		}
 	}
-	r.Patches, r.Targets = patches.patches, map[stepper.CommandName][]int{}
+	r.Patches = patches.patches
 	for name, targets := range targetSteps {
 		for from, step := range targets {
 			r.Targets[name] = append(r.Targets[name], targetView(steps, from, name, step))
@@ -72,6 +85,31 @@ func (e *excerpt) record() *recording {
 	}
 	return r
 }
+
+// lessonScript returns a script that passes the page a recording of each run of a lesson, with the views that playback shows.
+func lessonScript(lab *scenarios.Lab, chapters []course.Chapter, lesson *course.Lesson, lang string) ([]byte, error) {
+	var runs []*recording
+	for _, run := range lesson.Scenario.Runs {
+		s := &Session{lab: lab, course: chapters, views: viewBuilder{lang: lang}}
+		if err := s.openLink(&Link{Scenario: lesson.Name, Run: run.Name, Seed: lessonSeed}); err != nil {
+			return nil, err
+		}
+		c := s.views.controller
+		runs = append(runs, s.views.record(func(yield func(stepper.Command) bool) {
+			for command := (stepper.Command{Name: stepper.GoToStep}); yield(command); {
+				if n := c.Narration(); c.Tree.Step() == c.Tree.StepCount() && (!n.IsAtStop || n.Number == n.Count) {
+					return
+				}
+				command = s.views.playback.resolve(c, stepper.Command{Name: Advance})
+			}
+		}, func(*View) {}))
+	}
+	data, err := json.Marshal(runs)
+	return fmt.Appendf(nil, "lessonRecordings.set(%q, %s);\n", lesson.Name, data), err
+}
+
+// lessonSeed is the seed of the links to the lessons.
+const lessonSeed = 1
 
 // commandsToVisit returns the debugger commands that visit, in order, everything that a static
 // export of the steps e.From to e.To must show. There is one command for each step, or, if a step

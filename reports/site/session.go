@@ -10,6 +10,7 @@ import (
 	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/question"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -33,8 +34,8 @@ const (
 	// GetActions is answered with a list of MenuEntry: what the user can do to Node, or else to the
 	// message with the ID Text, or else to the network.
 	GetActions stepper.CommandName = "actions"
-	// GetComparisons is answered with a list of MenuEntry: the designs on which the playground's run can be replayed.
-	GetComparisons stepper.CommandName = "comparisons"
+	// OpenFile opens the scenario file whose content is Text.
+	OpenFile stepper.CommandName = "open-file"
 	// GetExperiment is answered with a string: the playground's run as a scenario file.
 	GetExperiment stepper.CommandName = "experiment"
 )
@@ -48,6 +49,8 @@ type Request struct {
 	// Link holds what the page's URL selects, such as the scenario. Only the requests OpenLink and
 	// SetLanguage use it.
 	Link Link `json:"link"`
+	// Level is the level of detail that the reader has chosen, or "" for that of the run. If it is nil, the choice stays.
+	Level *spec.Level `json:"level"`
 	// Course is the lecturer's course that the page carries, or nil. Only SetLanguage uses it.
 	Course *course.Course `json:"course"`
 }
@@ -119,11 +122,17 @@ func (s *Session) setCourse(c *course.Course, lang string) (err error) {
 // respond executes a decoded request from the debugger's web page, and returns the value to encode
 // as the response.
 func (s *Session) respond(request *Request) (response any, err error) {
-	switch c := s.views.controller; {
+	c := s.views.controller
+	if c != nil && request.Level != nil {
+		c.ChosenLevel = *request.Level
+	}
+	switch {
 	case request.Name == SetLanguage:
 		return struct{}{}, s.setCourse(cmp.Or(request.Course, course.Builtin()), request.Link.Lang)
 	case request.Name == OpenLink:
 		err = s.openLink(&request.Link)
+	case request.Name == OpenFile:
+		err = s.openLink(&Link{File: pack([]byte(request.Text)), Seed: 1, Lang: request.Link.Lang})
 	case request.Name == Ask:
 		return s.ask(request.Text)
 	case request.Name == Classify:
@@ -138,9 +147,6 @@ func (s *Session) respond(request *Request) (response any, err error) {
 		s.views.detail = min(max(request.Number, noDetails), withFullState)
 	case request.Name == ShowRoutine:
 		s.views.playback.showsRoutine = request.Number != 0
-	case request.Name == GetComparisons:
-		entries, reason := c.ComparisonMenu()
-		return s.views.menu(entries), refuse(reason)
 	case request.Name == GetExperiment:
 		file, reason := c.Tree.Experiment()
 		return file, refuse(reason)

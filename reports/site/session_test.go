@@ -1,6 +1,8 @@
 package site_test
 
 import (
+	"bytes"
+	"compress/zlib"
 	"encoding/base64"
 	"encoding/json"
 	"reflect"
@@ -190,7 +192,11 @@ func TestMalformedLinks(t *testing.T) {
 }
 
 func branch(interventions string) string {
-	return base64.RawURLEncoding.EncodeToString([]byte(interventions))
+	var packed bytes.Buffer
+	packer := zlib.NewWriter(&packed)
+	packer.Write([]byte(interventions))
+	packer.Close()
+	return base64.RawURLEncoding.EncodeToString(packed.Bytes())
 }
 
 // FuzzBranch opens links with arbitrary interventions, since a link may come from anyone. If a link

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -63,12 +64,15 @@ type View struct {
 	// IsFinished is true at the end of the scenario's last run.
 	IsFinished bool
 
-	// Settings lists what the reader can choose in the playground.
+	// Code lists, at the end of a lesson, the functions that it has shown.
+	Code []CodeLink
+
+	// Settings lists what the reader can choose about the clusters.
 	Settings []Setting
-	// Actions lists the reader's requests with their answers and, in the playground, the faults.
-	Actions []Action
-	// Comparison is nil except in the response to the command Compare.
-	Comparison *Comparison `json:",omitempty"`
+	// Level is the level of detail that the page shows unless the reader has chosen one.
+	Level spec.Level
+	// Values is the level of values. It is nil if the run has no nodes.
+	Values *Values `json:",omitempty"`
 
 	// Picture is the drawing of the cluster.
 	Picture Picture
@@ -98,6 +102,16 @@ type MenuEntry struct {
 	IsCurrent bool
 }
 
+// CodeLink leads to a function of the source.
+type CodeLink struct {
+	// Text is the function's name.
+	Text string
+	// File is the path of its file.
+	File string
+	// URL is relative to the site's folder.
+	URL string
+}
+
 // Symbol is a glyph with its meaning, on the run's progress bar or in the diagram's legend.
 type Symbol struct {
 	// Step is the step that the symbol marks on the progress bar, or 0 in the legend.
@@ -116,6 +130,9 @@ type viewBuilder struct {
 	playback   playback
 	// question is "" unless the run answers one. It is then Link.Ask, and result is Link.Run.
 	question, result string
+	// file is Link.File for fileScenario.
+	file         string
+	fileScenario *spec.Scenario
 	// factRoom is Picture.Room for the run roomOf and its branches.
 	factRoom [2][]string
 	roomOf   *stepper.Branch
@@ -152,29 +169,38 @@ func (b *viewBuilder) view() *View {
 		Violations: b.renderAll(c.NewViolations()), Narration: b.narration(),
 		Summary: b.render(summary), Suggestions: b.menu(suggestions), IsFinished: t.IsFinished(),
 	}
-	if t.RunIndex() == 0 {
+	if t.IsPlayground() {
+		v.RunTitle = ""
+	} else if t.RunIndex() == 0 {
 		v.About = t.Scenario.About
 	}
 	v.IsStop = slices.Contains(v.Stops, step)
 	v.StopsPlayback = v.Narration.AwaitsPrediction || v.Violations != nil || step == v.StepCount && v.Narration.Number == v.Narration.Count
 	if b.isPlayground() {
-		v.IsStop, v.IsIdle = true, b.playback.isIdle(t)
-		v.StopsPlayback = v.StopsPlayback || v.IsIdle
+		v.Stops, v.Violations = nil, nil // The answers say it in plainer words.
+		for _, moment := range t.Moments() {
+			v.Stops = append(v.Stops, branch.StepAt(moment))
+		}
+		v.IsIdle = isIdle(t)
+		v.IsStop = v.IsIdle || slices.Contains(t.Moments(), t.Now())
+		v.StopsPlayback = v.IsIdle
 	}
 	v.Picture = b.picture(c.Scene(), v.Narration.IsAtStop || v.Violations != nil)
-	if b.isPlayground() {
-		b.addCountdowns(&v.Picture)
+	if v.Level = spec.Messages; t.HasValues() {
+		values := c.Values()
+		v.Level, v.Values, v.Time = cmp.Or(branch.Run.Level, spec.Messages), b.values(values), stepper.FormatTime(values.Time)
 	}
-	b.addExperiment(v)
+	if !b.isExport { // Such a page has no simulator, and no pages of the source beside it.
+		v.Settings = b.settings()
+		for _, f := range c.Code() {
+			v.Code = append(v.Code, CodeLink{f.Function, f.File, CodeURL(f)})
+		}
+	}
 	if b.detail >= withDetails {
 		v.Details = b.details()
 	}
-	for i := range v.Branches {
-		if i < len(t.Runs()) {
-			v.Branches[i].Label = cmp.Or(t.Scenario.Runs[i].Title, v.Branches[i].Label)
-		} else {
-			v.Branches[i].Label = "↳ " + v.Branches[i].Label
-		}
+	for i := len(t.Runs()); i < len(v.Branches); i++ {
+		v.Branches[i].Label = "↳ " + v.Branches[i].Label
 	}
 	for _, landmark := range t.Landmarks() {
 		v.Landmarks = append(v.Landmarks, Symbol{landmark.Step, string(landmark.Glyph), b.render(landmark.Meaning)})
@@ -209,18 +235,19 @@ func (b *viewBuilder) event() i18n.Message {
 
 // explainedTimers lists the timers for which the web page has a specific sentence to show when they
 // fire.
-var explainedTimers = []string{electionTimer, "heartbeat", "tick", "notification", "finalize", "sessions"}
+var explainedTimers = []string{"election", "heartbeat", "tick", "notification", "finalize", "sessions"}
 
 // link returns the Link to the run and step being viewed.
 func (b *viewBuilder) link() Link {
 	t := b.controller.Tree
-	link := Link{Seed: t.Seed, Step: t.Step(), Branch: encodeInterventions(t.Branch().Interventions), Lang: b.lang}
-	if b.question != "" && t.Model != nil {
-		link.Ask, link.Run = b.question, b.result
-	} else if b.isPlayground() {
-		link.Playground = t.Playground()
-	} else {
-		link.Scenario, link.Run = t.Scenario.Name, t.Branch().Run.Name
+	link := linkTo(t)
+	if t.Scenario == b.fileScenario && !t.IsPlayground() { // A playground's link says it more briefly.
+		link.File = b.file
+	}
+	if link.Lang = b.lang; b.question != "" && t.Model != nil {
+		link.Scenario, link.Ask, link.Run = "", b.question, b.result
+	} else if b.isExport {
+		link.Playground, link.Scenario, link.Run = stepper.Playground{}, t.Scenario.Name, t.Branch().Run.Name
 	}
 	if narration := b.controller.Narration(); narration.IsAtStop {
 		link.Stop = narration.Number

@@ -33,8 +33,9 @@ const (
 type Base map[string][]byte
 
 // Compile makes a Base from the checkout in the folder source. It needs the go command.
-func Compile(ctx context.Context, source string) (Base, error) {
-	files, err := guides.Pages(os.DirFS(source))
+// The Base has the source files to which the lessons in chapters lead.
+func Compile(ctx context.Context, source string, chapters []course.Chapter) (Base, error) {
+	files, err := guides.Pages(os.DirFS(source), chapters)
 	if err != nil {
 		return nil, err
 	}

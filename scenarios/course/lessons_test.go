@@ -1,6 +1,7 @@
 package course
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,11 +38,17 @@ func TestLessons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	track := ""
 	for _, chapter := range chapters {
+		track = cmp.Or(chapter.Track, track)
 		for _, lesson := range chapter.Lessons {
 			t.Run(lesson.Name, func(t *testing.T) {
 				runs := lesson.Scenario.Runs
 				checkSize(t, lesson)
+				// Package guides checks that the functions exist.
+				if n := len(lesson.Scenario.Code); track == chapters[0].Track && (n < 2 || n > 4) {
+					t.Errorf("lists %d functions under `code`, want 2 to 4", n)
+				}
 				checkReferences(t, lesson.Scenario)
 				for _, run := range runs {
 					checkAnchors(t, &run)

@@ -98,7 +98,7 @@ func TestTranslate(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A line that the user has changed has no translation.
-	scenario, err := lab.LoadBuiltin("cap-partition", "timeline.0.say=Mine.")
+	scenario, err := lab.LoadBuiltin("cap-partition", "runs.no-fault.timeline.0.say=Mine.")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,11 @@ about: |
 conclusion: >-
   One no is enough to abort, and the coordinator need not remember an abort.
 source: Mohan, Lindsay and Obermarck, Transaction Management in the R* Distributed Database Management System (TODS 1986), section 3
+code:
+  - protocols/commit/twopc/participant.go Node.voteNo
+  - protocols/commit/twopc/coordinator.go Node.onVote
+  - protocols/commit/twopc/participant.go Node.onDecide
+  - protocols/commit/twopc/presumption.go Settings.presumedDecision
 
 protocol: twopc
 # n2 owns the keys from h, and n3 those from p.

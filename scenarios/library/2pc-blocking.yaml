@@ -7,6 +7,11 @@ conclusion: >-
   A participant that has voted yes cannot decide alone. If nobody else knows the outcome,
   it waits for the coordinator.
 source: Gray, Notes on Data Base Operating Systems (1978); Skeen, Nonblocking commit protocols (SIGMOD 1981)
+code:
+  - protocols/commit/twopc/termination.go Node.onDoubtTimeout
+  - protocols/commit/twopc/termination.go Node.answerPeerInquiry
+  - protocols/commit/twopc/termination.go Node.onInquire
+  - protocols/commit/twopc/recovery.go Node.recoverCoordinator
 
 protocol: twopc
 # n2 owns the keys from h, and n3 those from p.

@@ -8,6 +8,11 @@ conclusion: >-
   Two-phase commit first collects every participant's promise, and then announces one
   decision.
 source: Gray, Notes on Data Base Operating Systems (1978), section 5.8.3.3
+code:
+  - protocols/commit/twopc/participant.go Node.onPrepare
+  - protocols/commit/twopc/coordinator.go Node.decide
+  - protocols/commit/twopc/participant.go Node.onDecide
+  - protocols/commit/twopc/coordinator.go Node.onAck
 topics:
   XA: "XA, today Seata's XA mode: as long as nothing fails, a transfer that spans databases costs milliseconds."
   2PC: "All participants vote YES, the coordinator logs its decision, and all commit."

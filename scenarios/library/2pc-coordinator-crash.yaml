@@ -47,7 +47,7 @@ timeline:
   - {at: 9s, say: "Why: North has promised to follow Head's decision. If it decided alone, it might contradict Head."}
   - {at: 16s, say: "Head is back. It finds no decision on its disk, so it answers every inquiry with: aborted."}
   - {at: 16s, restart: Head}
-  - {at: 21s, say: "Try in `step`: restart Head (r) soon after its crash. How long are the accounts locked now?"}
+  - {at: 21s, say: "Try in `step`: restart Head (c) soon after its crash. How long are the accounts locked now?"}
 
 runs:
   no-crash:
@@ -77,7 +77,7 @@ runs:
       - {at: 16s, say: "Head is back, finds its decision, and repeats it until both have acknowledged it."}
       - {at: 16s, restart: Head}
       - {at: 17s, say: "Why: the decision survived the crash on disk. Only the message was missing, and the two had to wait for it."}
-      - {at: 21s, say: "Try in `step`: restart Head (r) sooner. Does that change the decision, or only the wait?"}
+      - {at: 21s, say: "Try in `step`: restart Head (c) sooner. Does that change the decision, or only the wait?"}
 
   never-back:
     title: Head does not come back, and the accounts stay locked
@@ -89,7 +89,7 @@ runs:
         ask: "Could North and South agree to abort, now that they have waited so long?"
         answer: "Not safely. Head may have decided to commit, and told the clerk, before it crashed."
       - {at: 16s, say: "Why: only Head knows what it decided. North and South have been up all the time, yet they can do nothing."}
-      - {at: 21s, say: "Try in `step`: restart Head (r) now. Nothing else releases the accounts: that is what blocking means."}
+      - {at: 21s, say: "Try in `step`: restart Head (c) now. Nothing else releases the accounts: that is what blocking means."}
 
   heuristic:
     title: the branches give up waiting and abort, but Head had committed
@@ -104,7 +104,7 @@ runs:
         answer: "Head had decided to commit. When it is back and says so, it learns that neither branch did: heuristic damage, which people must repair."
       - {at: 16s, restart: Head}
       - {at: 17s, say: "Why: a branch that decides on its own is free again, but the transfer is no longer all or nothing."}
-      - {at: 21s, say: "Try in `step`: restart Head (r) before the branches give up waiting. Is there any damage then?"}
+      - {at: 21s, say: "Try in `step`: restart Head (c) before the branches give up waiting. Is there any damage then?"}
 
   takes-part:
     title: Head takes part itself, and crashes after deciding but before applying the decision

@@ -8,10 +8,15 @@ conclusion: >-
   The extra phase lets the survivors decide without the coordinator, provided that a
   silent node really is dead.
 source: Skeen, Nonblocking commit protocols (SIGMOD 1981)
+code:
+  - protocols/commit/threepc/coordinator.go Node.onVote
+  - protocols/commit/threepc/participant.go Node.onPreCommit
+  - protocols/commit/threepc/termination.go Node.takeOver
+  - protocols/commit/threepc/termination.go Node.terminateSimple
 
 protocol: threepc
 # n2 owns the keys from h, and n3 those from p.
-parameters: {ranges: "h,p", timeout: 2}
+parameters: {ranges: "h,p"}
 cluster: {nodes: 3, tick: 100ms, disk: {latency: {constant: 1ms}}}
 links: {delay: 10ms, client-delay: 1ms}
 initial: {kim: 100, zoe: 100}
@@ -20,13 +25,14 @@ workload:
   script:
     - {at: 100ms, client: teller, transfer: {from: kim, to: zoe, amount: 30}}
     - {at: 1400ms, client: zoe, read: zoe}
-until: 1500ms
+until: 3s
 # Only crashes: here a silent node really is dead.
 swarm: {faults: [crash], from: 50ms, until: 500ms, every: [20ms, 200ms], last: [20ms, 200ms]}
 
 runs:
   late:
-    title: "n1 crashes during the extra phase"
+    title: "3PC: n1 crashes during the extra phase"
+    parameters: {timeout: 2}
     timeline:
       - on: {send: Vote, with: {Vote: "yes"}, count: 2}
         say: "Phase 1 is as in 2PC. n1 has sent CanCommit, 3PC's name for Prepare, and both participants vote YES."
@@ -51,7 +57,8 @@ runs:
         shows: [{receive: Ack, from: n3}, {receive: DoCommit, node: n3}, {note: decided, node: n2, text: commit}]
         state: {n1: {status: down}, n2: {data: {kim: 70}}, n3: {data: {zoe: 130}}}
   early:
-    title: "n1 crashes before the extra phase"
+    title: "3PC: n1 crashes after the votes"
+    parameters: {timeout: 2}
     topics:
       3PC: "The coordinator crashes, and the others decide without it."
     timeline:
@@ -69,12 +76,30 @@ runs:
           - text: "It commits, since both voted YES"
             why: "n1 may have timed out on a vote, and aborted."
       - on: {note: decided, node: n3, text: abort}
-        say: "n2 has sent DoAbort, and both abort. In this very position 2PC blocks. The extra phase ensures that nobody commits while a live node is still unsure of the votes."
+        say: "n2 has sent DoAbort, and both abort. The extra phase ensures that nobody commits while a live node is still unsure of the votes."
         shows: [{receive: DoAbort, node: n3}, {note: decided, node: n2, text: abort}]
+  two-phase:
+    title: "2PC: n1 crashes after the votes"
+    beside: early
+    level: values
+    protocol: twopc
+    timeline:
+      - {on: {send: Vote, with: {Vote: "yes"}, count: 2}, crash: n1, keep: all}
+      - at: 2900ms
+        say: "The same crash with both protocols. 3PC has aborted, and zoe can read her account. In 2PC, n1 may have committed, so n2 and n3 stay in doubt, and zoe waits."
+        never: [{note: decided}, {return: zoe, outcome: ok}]
+        state: {n2: {log: [prepared]}, n3: {log: [prepared]}}
       - say: "There are limits. 3PC costs a third round trip. If all nodes crash, the others must wait until the one that crashed last is back. And 3PC assumes that a silent node is dead."
         explains: true
 
 expect:
   all:
     linearizable: holds
-    happens: [{fault: crash}, {note: decided, node: n2, during: crash}, {operation: read, outcome: ok}]
+    happens: [{fault: crash}]
+  late:
+    happens: [{note: decided, node: n2, during: crash}, {operation: read, outcome: ok}]
+  early:
+    happens: [{note: decided, node: n2, during: crash}, {operation: read, outcome: ok}]
+  two-phase:
+    linearizable: any # No request is answered.
+    happens: [{note: decided, count: 0}]

@@ -53,7 +53,7 @@ timeline:
   - {at: 10s, say: "Why: a silent node may be dead or only cut off. If a decision takes a quorum, at most one side can decide."}
   - {at: 15s, say: "The partition is healed."}
   - {at: 15s, heal: all}
-  - {at: 21s, say: "Try in `step`: compare the runs (R); or cut n3 off (P) before anybody has precommitted. How does it end?"}
+  - {at: 21s, say: "Try in `step`: compare the runs (R); or cut n3 off (p) before anybody has precommitted. How does it end?"}
 
 runs:
   simple:
@@ -71,7 +71,7 @@ runs:
       - {at: 10s, say: "Why: a silent node may be dead or only cut off. Where each side may decide alone, both do."}
       - {at: 15s, say: "The partition is healed."}
       - {at: 15s, heal: all}
-      - {at: 21s, say: "Try in `step`: compare the runs (R); or cut n3 off (P) before anybody has precommitted. How does it end?"}
+      - {at: 21s, say: "Try in `step`: compare the runs (R); or cut n3 off (p) before anybody has precommitted. How does it end?"}
   quorum:
     title: quorums, and no node ever changes sides
     parameters: {termination: quorum}

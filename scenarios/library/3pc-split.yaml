@@ -8,6 +8,10 @@ conclusion: >-
   In a partition, three-phase commit either decides differently on the two sides, or
   blocks one of them.
 source: Skeen, Nonblocking commit protocols (SIGMOD 1981); Skeen, A quorum-based commit protocol (1982)
+code:
+  - protocols/commit/threepc/termination.go Node.onPredecideTimeout
+  - protocols/commit/threepc/termination.go Node.terminateSimple
+  - protocols/commit/threepc/quorums.go Node.terminateByQuorum
 
 protocol: threepc
 cluster: {nodes: 3, tick: 100ms, disk: {latency: {constant: 1ms}}}
@@ -53,20 +57,26 @@ runs:
         say: "n3 takes the others for dead. It has not precommitted, so it aborts. kim has paid 30 that zoe never gets: one transaction has ended in two ways."
         never: [{receive: Poll}]
         state: {n2: {log: [prepared, precommit, commit], data: {kim: 70}}, n3: {log: [prepared, abort], data: {zoe: 100}}}
+      - {at: 2s, heal: all}
   quorum:
     title: "3PC with quorums"
+    beside: simple
+    level: values
     topics:
       3PC: "With quorums nobody is wrong, but the smaller side waits, as in 2PC."
     parameters: {ranges: "h,p", timeout: 2, termination: quorum}
     timeline:
       - {on: {send: PreCommit, count: 2}, partition: {isolate: n3}}
       - on: {note: decided, node: n2, text: commit}
-        say: "The same partition, with a new rule: a decision needs a quorum, here two of the three nodes. n1 and n2 have precommitted, so they commit."
+        say: "The same partition, with a new rule on the right: a decision needs a quorum, here two of the three nodes. n1 and n2 have precommitted, so they commit."
         shows: [{note: precommit, count: 2}, {note: decided, node: n1, text: commit}]
       - on: {note: stuck, node: n3}
         say: "n3 has polled in vain. Alone it is no quorum, so it decides nothing, and keeps zoe's account locked."
         shows: [{lose: Poll, from: n3}]
         state: {n3: {log: [prepared], facts: {locks: zoe}}}
+      - at: 1900ms
+        say: "On the left, n3 has given up waiting and aborted: 30 have vanished. On the right it is still in doubt."
+        state: {n3: {log: [prepared]}}
       - {at: 2s, heal: all}
       - on: {note: decided, node: n3, text: commit}
         say: "The partition heals, and n3 learns of the commit. The outcome is the same everywhere, but n3 was blocked, as in 2PC. No commit protocol can guarantee that both sides of a partition decide, and decide alike."

@@ -8,7 +8,13 @@ about: |
 conclusion: >-
   Only a side with a majority may go on, so 2f + 1 nodes can do without f.
 source: Thomas, A Majority Consensus Approach to Concurrency Control (1979); the Alipay outage of 27 May 2015
+code:
+  - protocols/zab/broadcast.go Node.commit
+  - protocols/zab/membership.go QuorumVerifier.containsQuorum
+  - protocols/zab/role.go Node.leaderOnTick
+  - protocols/zab/election.go Node.tallyVotes
 
+level: values
 protocol: zab
 parameters: {finalizeWait: 20ms}
 cluster: {tick: 200ms, disk: {latency: {constant: 1ms}}}

@@ -8,7 +8,12 @@ conclusion: >-
   CAP's availability asks every node to answer. An operator's asks only that users are
   served, which a CP system can nearly always do.
 source: Kleppmann, A Critique of the CAP Theorem (2015); Brewer, Spanner, TrueTime and the CAP Theorem (2017)
+code:
+  - protocols/zab/broadcast.go Node.commit
+  - protocols/zab/role.go Node.followerOnTick
+  - protocols/zab/client.go Node.onRequested
 
+level: values
 protocol: zab
 parameters: {finalizeWait: 20ms}
 cluster: {nodes: 3, tick: 500ms, disk: {latency: {constant: 1ms}}}
@@ -61,7 +66,7 @@ runs:
           - text: "For neither"
             why: "n2 and n3 are a majority, and answer quickly."
       - on: {return: ann, outcome: ok}
-        say: "n1 has refused, and n2 has served ann in time. She has noticed nothing, yet for the theorem this system is not available."
+        say: "n1 could not serve ann, so she has turned to n2, which has answered in time. She has noticed nothing, yet for the theorem this system is not available."
         shows: [{send: Request, from: n2}]
         state: {n1: {log: []}, n2: {log: [A]}}
       - say: "So a CP system can be highly available. Google's Spanner is CP and offers 99.999%: partitions in its network are rare, and most users still reach a majority."

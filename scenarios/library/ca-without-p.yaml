@@ -8,7 +8,13 @@ conclusion: >-
   Partitions cannot be ruled out, so a system that is called CA still gives up C or A when
   one comes.
 source: Brewer, CAP Twelve Years Later (2012)
+code:
+  - protocols/primarybackup/replication.go Node.advanceCommit
+  - protocols/primarybackup/takeover.go Node.onPrimarySilent
+  - protocols/primarybackup/takeover.go Node.onBackupSilent
+  - protocols/primarybackup/replication.go Sync.handle
 
+level: values
 protocol: primarybackup
 parameters: {replication: sync, reads: confirmed, takeover_after: 5}
 cluster: {nodes: [A, B]}
@@ -32,16 +38,16 @@ runs:
       CA without P: "CA is what every system offers as long as its network works."
     parameters: {wait: all}
     timeline:
-      - on: {return: anna, outcome: ok}
+      - at: 3400ms
         say: "anna books with a compare-and-set (cas): \"if the seat is free, make it mine\". The primary, A, confirms once B has stored the booking."
-        shows: [{receive: Ack, node: A}]
-        state: {A: {data: {seat: anna}}, B: {log: [anna]}}
+        shows: [{receive: Ack, node: A}, {return: anna, outcome: ok}]
+        state: {A: {data: {seat: anna}}, B: {data: {seat: anna}}}
       - on: {return: ben}
         say: "B forwards ben's request to A, and ben learns that the seat is taken. So far the pair is consistent and available."
         shows: [{send: Forward, from: B}]
         state: {A: {data: {seat: anna}}}
   stalls:
-    title: the link is cut
+    title: the link is cut, and both wait
     topics:
       CA without P: "The link is cut, and a pair that insists on both copies stops."
     parameters: {wait: all}
@@ -62,14 +68,15 @@ runs:
         never: [{return: any, outcome: ok}]
       - {at: 5s, heal: all}
   diverges:
-    title: the link is cut, and failover is automatic
+    title: each goes on alone
+    beside: stalls
     topics:
       CA without P: "Or each side assumes that the other is dead, and the seat is sold twice. The choice cannot be avoided."
     parameters: {wait: alive, takeover: timeout}
     check: {idle: 3}
     timeline:
       - {at: 1s, partition: [[A], [B]]}
-      - ask: "To survive a crash, each database now goes on alone if the other is silent for about a second. The link is cut again. Who gets a confirmation?"
+      - ask: "To survive a crash, each database on the right goes on alone if the other is silent for about a second. The link is cut again. Who gets a confirmation there?"
         choices:
           - text: "Only anna, who is first"
             why: "B never hears of her booking."
@@ -82,7 +89,7 @@ runs:
         say: "B takes A for dead, and becomes primary. A is still primary, too. This is called split brain."
         state: {A: {role: primary}, B: {role: primary}}
       - on: {return: ben, outcome: ok}
-        say: "A confirms the seat to anna, and B to ben. The pair has given up consistency."
+        say: "On the right, A confirms the seat to anna, and B to ben. That pair has given up consistency, and the other availability."
         shows: [{return: anna, outcome: ok}]
         state: {A: {data: {seat: anna}}, B: {data: {seat: ben}}}
       - {at: 5s, heal: all}

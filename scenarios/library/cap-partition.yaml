@@ -8,7 +8,13 @@ conclusion: >-
   During a partition, a node either answers and may be wrong, or waits. It cannot be both
   consistent and available.
 source: Gilbert and Lynch, Brewer's Conjecture and the Feasibility of Consistent, Available, Partition-Tolerant Web Services (2002)
+code:
+  - protocols/primarybackup/replication.go Node.shipEntries
+  - protocols/primarybackup/replication.go Append.handle
+  - protocols/primarybackup/client.go Node.onRequested
+  - protocols/primarybackup/client.go Node.submitRead
 
+level: values
 protocol: primarybackup
 parameters: {replication: async, takeover: off}
 
@@ -36,12 +42,10 @@ workload:
     - {at: 7s, client: A, read: V}
     - {at: 15s, client: B, read: V}
 timeline:
-  - at: 0s
-    say: "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2."
   - {at: 5s, partition: [[N1], [N2]]}
   - at: 7s
     on: {send: ReadIndexRequest, from: N2}
-    ask: "Again the link is cut, A has written V1, and B reads. This time N2 asks N1 before it answers. How long will B wait?"
+    ask: "Again the link is cut, A has written V1, and B reads. On the right, N2 asks N1 before it answers. How long will B wait there?"
     shows: [{return: A, operation: write, outcome: ok}, {invoke: B}]
     choices:
       - text: "One round trip"
@@ -49,9 +53,12 @@ timeline:
       - text: "Until the link is healed"
         correct: true
         why: "That may take arbitrarily long."
+  - at: 9s
+    say: "On the left, B has an answer, and it is wrong. On the right, B is still waiting."
+    never: [{return: B}]
   - {at: 12s, heal: all}
   - on: {return: B, value: V1}
-    say: "The link is healed, M arrives, and B gets V1 after five seconds. N2 was consistent, but not available during the partition."
+    say: "The link is healed, M arrives, and on the right B gets V1 after five seconds. N2 was consistent, but not available during the partition."
     shows: [{receive: Append, node: N2}]
     never: [{return: B, value: V0}]
   - say: "This is the CAP theorem: during a partition, a system must give up consistency or availability. A system that keeps C is called CP, and one that keeps A is called AP."
@@ -74,14 +81,14 @@ runs:
       - at: 0s
         say: "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2."
       - on: {send: Append, from: N1}
-        say: "A writes V1. N1 changes its copy, and sends V1 to N2 in an Append message. Call this message M."
+        say: "A writes V1. N1 changes its copy, and sends V1 to N2. Call this message M."
         state: {N1: {data: {V: V1}}, N2: {data: {V: V0}}}
       - on: {return: B, value: V1}
         say: "M has arrived, and B reads V1 at N2. While the network works, the system is both consistent and available."
         shows: [{receive: Append, node: N2}]
 
   stale-answer:
-    title: the link is cut, and N2 answers from its own copy
+    title: N2 answers from its own copy
     topics:
       CAP proof, stale answer: "N2 answers with the old value from its own copy: available, not consistent."
       at most two of three: "A node that answers without M may be wrong. `quorumlab check cap-strategies` tries every way to answer."
@@ -95,7 +102,7 @@ runs:
       - {at: 5s, partition: [[N1], [N2]]}
       - say: "The link between N1 and N2 is cut, both ways. Neither node can tell."
       - on: {return: A, operation: write, outcome: ok}
-        say: "A writes V1, and N1 answers ok. Its Append message, M, is held up by the cut."
+        say: "A writes V1, and N1 answers ok. Its message M is held up by the cut."
         shows: [{send: Append, from: N1}]
         state: {N1: {data: {V: V1}}, N2: {data: {V: V0}}}
       - at: 6900ms
@@ -120,7 +127,8 @@ runs:
         shows: [{receive: Append, node: N2}]
 
   no-answer:
-    title: the link is cut, and N2 asks N1 first
+    title: N2 asks N1 first
+    beside: stale-answer
     topics:
       CAP proof, no answer: "N2 waits until the cut is healed: consistent, not available."
       at most two of three: "A node that waits for M is not available. There is no third way."

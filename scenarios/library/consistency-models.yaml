@@ -8,7 +8,12 @@ conclusion: >-
   Linearizability asks for one order that respects real time, and sequential consistency for
   one order. Causal consistency asks only that no client sees an effect without its cause.
 source: Herlihy and Wing (TOPLAS 1990); Lamport (IEEE Transactions on Computers 1979); Ahamad et al., Causal Memory (1995)
+code:
+  - protocols/quorumstore/coordinator.go Node.storeAll
+  - protocols/quorumstore/coordinator.go Node.onStoreReply
+  - protocols/quorumstore/coordinator.go Node.onFetchReply
 
+level: values
 protocol: quorumstore
 parameters: {n: 3, r: 1, w: 1, conflicts: lww, read_repair: off, writeback: off, sync_every: 0}
 # The run ends before any message is sent again.

@@ -47,7 +47,7 @@ runs:
       - {at: 11s, say: "Watch the ballots that the others promise: n5 goes higher with each attempt."}
       - {at: 20s, say: "A majority of the nodes can reach each other, and yet there is no leader."}
       - {at: 25s, say: "Why: an acceptor promises any higher ballot. It cannot see that n5 hears nothing."}
-      - {at: 30s, say: "Try in `step`: heal the link (H), or crash n5 (c). How soon do the others have a leader?"}
+      - {at: 30s, say: "Try in `step`: heal the link (h), or crash n5 (c). How soon do the others have a leader?"}
   with-prevote:
     title: n5 first asks whether a quorum has lost its leader
     parameters: {prevote: on}

@@ -8,7 +8,12 @@ conclusion: >-
   Clocks that disagree can make an earlier write win. A logical clock orders writes
   without them.
 source: Kingsbury, The Trouble with Timestamps (2013); Lamport, Time, Clocks, and the Ordering of Events (1978)
+code:
+  - protocols/quorumstore/coordinator.go Node.startWrite
+  - protocols/quorumstore/version.go Version.supersedes
+  - protocols/quorumstore/coordinator.go Node.startOperation
 
+level: values
 protocol: quorumstore
 parameters: {n: 3, r: 2, w: 2, sync_every: 0}
 cluster:
@@ -35,7 +40,7 @@ runs:
         shows: [{send: Store, from: n1, with: {Versions: "12001000000"}}]
         state: {n1: {data: {x: A}}, n2: {data: {x: A}}, n3: {data: {x: A}}}
       - on: {send: Store, from: n2, with: {Versions: "5001000000"}}
-        ask: "Three seconds later bob writes x=B through n2, whose clock says 5 s. n2 sends Store with B and that timestamp. What happens to the write?"
+        ask: "Three seconds later bob writes x=B through n2, whose clock says 5 s. n2 sends B to the replicas with that timestamp. What happens to the write?"
         choices:
           - text: "It replaces A"
             why: "Replicas compare timestamps, not the order of arrival."
@@ -52,15 +57,16 @@ runs:
         say: "bob reads A. His write is lost without any crash or partition. This rule, \"last writer wins\", is only as good as the clocks."
   counter:
     title: timestamps from a counter
+    beside: clock
     parameters: {conflicts: logical, writeback: on}
     timeline:
       - on: {send: Fetch, from: n2}
-        say: "Now the timestamp is a counter, and A has number 1. Before it writes B, n2 sends Fetch to learn the highest number in a quorum."
+        say: "On the right, the timestamp is a counter, and A has number 1. Before it writes B, n2 asks a quorum for the highest number."
         shows: [{send: Store, from: n1, with: {Versions: "Time: 1"}}]
       - on: {send: Store, from: n2, with: {Versions: "Time: 2"}}
-        say: "n2 adds one, and sends Store with B and number 2. Quorums overlap, so this is higher than the number of every completed write."
+        say: "n2 adds one, and sends B with number 2. Quorums overlap, so this is higher than the number of every completed write."
       - on: {return: bob, operation: read, value: B}
-        say: "bob reads B. Such a counter is called a logical clock. It costs a round trip for each write, and needs no real clock."
+        say: "On the right, bob reads B. Such a counter is called a logical clock. It costs a round trip for each write, and needs no real clock."
 
 expect:
   clock:

@@ -8,7 +8,13 @@ conclusion: >-
   The stronger the consistency, the longer a request waits for messages between the
   copies.
 source: Vogels, Eventually Consistent (2008); Herlihy and Wing, Linearizability (1990); MySQL Reference Manual, Replication
+code:
+  - protocols/primarybackup/replication.go Node.shipEntries
+  - protocols/primarybackup/replication.go Append.handle
+  - protocols/primarybackup/replication.go Node.advanceCommit
+  - protocols/primarybackup/client.go Node.submitRead
 
+level: values
 protocol: primarybackup
 parameters: {takeover: off}
 
@@ -63,7 +69,7 @@ runs:
         - {at: 25s, client: reader, read: x}
     timeline:
       - on: {return: writer, outcome: ok}
-        ask: "A answers ok at once, and sends x=2 to B in an Append message, which takes two seconds. What does B answer half a second from now?"
+        ask: "A answers ok at once, and sends x=2 to B. That message takes two seconds. What does B answer half a second from now?"
         shows: [{send: Append, from: A}]
         choices:
           - text: "The new value, 2"
@@ -71,13 +77,13 @@ runs:
           - text: "The old value, 1"
             correct: true
             why: "B answers from its own copy."
-          - text: "Nothing until Append arrives"
+          - text: "Nothing until the message arrives"
             why: "B does not know that one is coming."
       - on: {return: reader, value: "1"}
-        say: "B answers 1, another stale read. Append is still on its way."
+        say: "B answers 1, another stale read. The new value is still on its way."
         never: [{receive: Append}]
       - on: {return: reader, value: "2"}
-        say: "Append has arrived, and B answers 2. This is eventual consistency: if writes stop, all copies become equal in the end."
+        say: "The message has arrived, and B answers 2. This is eventual consistency: if writes stop, all copies become equal in the end."
         shows: [{receive: Append, node: B}]
 
   fast:
@@ -96,7 +102,7 @@ runs:
         - {at: 11s, client: reader, read: x}
     timeline:
       - on: {send: Ack, from: B, with: {Last.Index: "1"}}
-        say: "Now the link is fast, and A waits for B. B writes x=2 to its log and answers Ack. It will apply the write when A reports it committed, that is, final."
+        say: "Now the link is fast, and A waits for B. B has saved x=2 on its disk and told A so. It will show the new value when A reports the write committed, that is, final."
         never: [{return: writer}]
         state: {B: {log: [x=2], committed: 0}}
       - on: {return: writer, outcome: ok}
@@ -107,7 +113,7 @@ runs:
             correct: true
             why: "B has not yet heard of the commit."
           - text: "No"
-            why: "B has logged the write, but not applied it."
+            why: "B has saved the write, but does not show it yet."
       - on: {return: reader, value: "1"}
         say: "B answers 1. A fast link shortens the time in which reads are stale, but never to zero."
         state: {B: {committed: 0}}
@@ -120,10 +126,10 @@ runs:
     timeline:
       - at: 15s
         on: {send: ReadIndexRequest, from: B}
-        say: "The link is slow again, and the write is complete. B does not answer this read yet. It sends ReadIndexRequest, which asks A how far the log is committed."
+        say: "The link is slow again, and the write is complete. B does not answer this read yet. It first asks A which writes are committed."
         shows: [{return: writer, outcome: ok}]
       - on: {return: reader, value: "2"}
-        say: "A has replied, B has applied its log that far, and it answers 2. The read took a round trip: four seconds."
+        say: "A has replied, B has all those writes, and it answers 2. The read took a round trip: four seconds."
         shows: [{receive: ReadIndexReply, node: B}]
       - say: "This is strong consistency, or linearizability: the system behaves like a single copy. Each read sees every write that completed before the read began. The price is waiting for messages."
         explains: true

@@ -7,7 +7,13 @@ about: |
 conclusion: >-
   Replication hides the crash of a server, but the copies must then be made to agree.
 source: Schneider, Implementing Fault-Tolerant Services Using the State Machine Approach (1990)
+code:
+  - protocols/zab/broadcast.go Node.broadcast
+  - protocols/zab/broadcast.go Node.deliver
+  - protocols/zab/recovery.go Node.onRecovered
+  - protocols/zab/election.go Node.tallyVotes
 
+level: values
 protocol: zab
 parameters: {finalizeWait: 20ms}
 links: {delay: 10ms, client-delay: 1ms}

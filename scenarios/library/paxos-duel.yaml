@@ -8,6 +8,10 @@ conclusion: >-
   Paxos is always safe, but it makes progress only when one proposer is left alone for
   long enough.
 source: Lamport, Paxos Made Simple (2001), section 2.4; Fischer, Lynch and Paterson (JACM 1985)
+code:
+  - protocols/paxos/prepare.go Node.rejectIfStale
+  - protocols/paxos/election.go Reject.handle
+  - protocols/paxos/election.go Node.retryElection
 
 protocol: paxos
 parameters: {slots: 1, proposers: all}

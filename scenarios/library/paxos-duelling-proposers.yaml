@@ -53,7 +53,7 @@ runs:
         answer: "Almost certainly, though nobody can say when: sooner or later one of them waits longer than the two round trips that the other needs."
       - {at: 8s, say: "All values are chosen, one after the other."}
       - {at: 9s, say: "Why: chance makes the waits differ, and longer waits soon leave room for two round trips."}
-      - {at: 10s, say: "Try in `step`: go back and delay a message of the winner (w). Does the duel start again?"}
+      - {at: 10s, say: "Try in `step`: go back and delay a message of the winner (W). Does the duel start again?"}
   one-leader:
     title: the others forward their requests to the leader
     parameters: {proposers: leader}

@@ -8,6 +8,11 @@ conclusion: >-
   A lease saves a round trip on every read, but the reads are then only as correct as the
   clocks.
 source: Gray and Cheriton, Leases (SOSP 1989); Chandra, Griesemer and Redstone, Paxos Made Live (PODC 2007), section 5.2
+code:
+  - protocols/paxos/read.go Node.onRead
+  - protocols/paxos/lease.go Node.holdsLease
+  - protocols/paxos/lease.go Node.leaseForbids
+  - protocols/paxos/read.go Node.confirmReads
 
 protocol: paxos
 # A node tries to lead only when a client asks it, because the election timeout is so long.

@@ -7,6 +7,11 @@ about: |
 conclusion: >-
   Multi-Paxos runs phase 1 once for each leader, and phase 2 once for each command.
 source: Lamport, Paxos Made Simple (2001), section 3
+code:
+  - protocols/paxos/accept.go Node.propose
+  - protocols/paxos/accept.go Node.advanceChosen
+  - protocols/paxos/prepare.go Node.prepare
+  - protocols/paxos/accept.go Node.takeBatch
 
 protocol: paxos
 parameters: {proposers: all}

@@ -9,6 +9,11 @@ conclusion: >-
   A value is chosen once a majority has accepted it in one ballot. That takes two round
   trips.
 source: Lamport, Paxos Made Simple (2001), section 2.2
+code:
+  - protocols/paxos/prepare.go Node.prepare
+  - protocols/paxos/prepare.go Prepare.handle
+  - protocols/paxos/accept.go Accept.handle
+  - protocols/paxos/accept.go Accepted.handle
 
 protocol: paxos
 parameters: {slots: 1, proposers: all}

@@ -7,6 +7,10 @@ conclusion: >-
   A proposer adopts the reported value with the highest ballot, so a chosen value is never
   replaced.
 source: Lamport, Paxos Made Simple (2001), section 2.2
+code:
+  - protocols/paxos/prepare.go Prepare.handle
+  - protocols/paxos/prepare.go Promise.handle
+  - protocols/paxos/prepare.go Node.inheritVote
 
 protocol: paxos
 parameters: {slots: 1, proposers: all}

@@ -9,6 +9,11 @@ conclusion: >-
   Paxos Commit stores each vote at a majority, so another node can finish what the
   coordinator began.
 source: Gray and Lamport, Consensus on Transaction Commit (TODS 2006)
+code:
+  - protocols/commit/paxoscommit/acceptor.go Node.onProposePrepared
+  - protocols/commit/paxoscommit/leader.go Node.startBallot
+  - protocols/commit/paxoscommit/leader.go Node.onPhase1b
+  - protocols/commit/paxoscommit/coordinator.go Node.onPhase2b
 
 protocol: paxoscommit
 # kim's account is on n2, and zoe's on n3.

@@ -8,7 +8,13 @@ conclusion: >-
   A confirmed write survives a failover only if the backup had it before the client was
   told.
 source: Alsberg and Day, A Principle for Resilient Sharing of Distributed Resources (1976)
+code:
+  - protocols/primarybackup/replication.go Node.advanceCommit
+  - protocols/primarybackup/takeover.go Node.onPrimarySilent
+  - protocols/primarybackup/takeover.go Node.adoptTerm
+  - protocols/primarybackup/replication.go Sync.handle
 
+level: values
 protocol: primarybackup
 parameters: {takeover: timeout, takeover_after: 5, reads: confirmed, snapshot_every: 2}
 
@@ -42,7 +48,7 @@ runs:
     timeline:
       - {at: 5s, partition: {isolate: n1}}
       - on: {return: writer, outcome: ok, value: "200"}
-        say: "n1 has just lost its network. It stores 200, sends it to the backups in Append, and answers ok without waiting for them. Redis and MySQL do so by default."
+        say: "n1 has just lost its network. It stores 200, sends it to the backups, and answers ok without waiting for them. Redis and MySQL do so by default."
         shows: [{send: Append, from: n1, with: {Entries: "200"}}]
       - {at: 5100ms, crash: n1, keep: all}
       - on: {note: leading}
@@ -55,30 +61,31 @@ runs:
             why: "The new primary cannot know that something is missing."
           - text: "The old value, 100"
             correct: true
-            why: "Append never arrived."
+            why: "The write never reached a backup."
       - on: {return: reader, value: "100"}
         say: "The reader gets 100. An acknowledged write is lost, and nobody is told."
 
   sync:
     title: synchronous replication
+    beside: async
     topics:
       BASE, soft state: "When the source waits for its replica, nothing is soft: what was acknowledged is on both."
     parameters: {replication: sync, wait: all}
     timeline:
       - {at: 5s, partition: {isolate: n1}}
       - on: {send: Append, from: n1, with: {Entries: "200"}}
-        say: "The same failure, but now n1 answers only when both backups have the write on disk. It sends Append and waits."
+        say: "The same failure, side by side. On the right, n1 answers only when both backups have the write on disk. It sends them 200 and waits."
       - {at: 5100ms, crash: n1, keep: all}
       - on: {return: writer, outcome: info}
-        ask: "n1 crashes, and the writer gets no answer. What can the writer conclude about its write?"
+        ask: "n1 crashes. On the right, the writer gets no answer. What can it conclude about its write?"
         choices:
           - text: "It failed"
-            why: "Had Append arrived just before the crash, the writer would have seen the same."
+            why: "Had the write reached the backups just before the crash, the writer would have seen the same."
           - text: "Nothing"
             correct: true
             why: "The write may or may not have reached the backups."
       - on: {return: reader, value: "100"}
-        say: "The reader gets 100 again, but no promise is broken: the writer was never told ok. That safety costs a round trip for every write."
+        say: "Both readers get 100, but on the right no promise is broken: the writer was never told ok. That safety costs a round trip for every write."
         never: [{return: writer, outcome: ok}]
 
   cut-off:

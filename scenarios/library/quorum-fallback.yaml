@@ -8,10 +8,16 @@ conclusion: >-
   Sloppy quorums keep both sides of a partition writable. The price is conflicting
   versions that a reader must reconcile.
 source: "DeCandia et al., Dynamo (2007), sections 4.4 to 4.6; Pritchett, BASE: An Acid Alternative (2008)"
+code:
+  - protocols/quorumstore/replica.go Node.sendHints
+  - protocols/quorumstore/coordinator.go Node.hasWriteQuorum
+  - protocols/quorumstore/replica.go Node.onHandoffTimer
+  - protocols/quorumstore/version.go mergeVersions
 topics:
   AP without C: "Dynamo: both sides accept writes, and once healed a reader is shown both."
   BASE, eventual consistency: "When the partition is healed, the replicas exchange their writes and converge."
 
+level: values
 protocol: quorumstore
 parameters: {n: 3, r: 2, w: 2, sloppy: on, conflicts: siblings, writeback: off, handoff_after: 1, handoff_every: 2, sync_every: 0}
 cluster: {nodes: 5, tick: 1s, disk: {latency: {constant: 1ms}}}

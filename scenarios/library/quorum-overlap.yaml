@@ -8,7 +8,12 @@ conclusion: >-
   Overlapping quorums let a read find the latest completed write. To be linearizable, the
   read must also write back what it returns.
 source: Attiya, Bar-Noy and Dolev, Sharing Memory Robustly in Message-Passing Systems (1995); DeCandia et al., Dynamo (2007)
+code:
+  - protocols/quorumstore/coordinator.go Node.onStoreReply
+  - protocols/quorumstore/coordinator.go Node.onFetchReply
+  - protocols/quorumstore/coordinator.go Node.continueRead
 
+level: values
 protocol: quorumstore
 parameters: {n: 3, r: 2, w: 2, conflicts: logical, read_repair: off, writeback: off, sync_every: 0}
 # The run ends before any message is sent again.
@@ -33,7 +38,7 @@ runs:
     timeline:
       - {at: 50ms, links: {delay: 500ms}, between: [n1 -> n2, n1 -> n3]}
       - on: {return: ann, outcome: ok}
-        say: "ann writes x=new. With W = 1, the write is complete as soon as n1 has it. The Store messages that carry it to n2 and n3 are slow."
+        say: "ann writes x=new. With W = 1, the write is complete as soon as n1 has it. The messages that carry it to n2 and n3 are slow."
         shows: [{send: Store, from: n1, count: 2}]
         state: {n1: {data: {x: new}}, n2: {data: {x: old}}, n3: {data: {x: old}}}
       - on: {return: cho, value: old}
@@ -43,12 +48,12 @@ runs:
     timeline:
       - {on: {receive: Fetch, count: 2}, links: {delay: 500ms}, between: [n1 -> n2, n1 -> n3]}
       - on: {fsync: n1}
-        say: "Now R + W > N, so every read quorum shares a replica with every write quorum. ann's write is not complete yet: only n1 has it, and its Store messages are slow."
+        say: "Now R + W > N, so every read quorum shares a replica with every write quorum. ann's write is not complete yet: only n1 has it, and its messages are slow."
         shows: [{send: Store, from: n1, count: 2}]
         state: {n1: {data: {x: new}}, n2: {data: {x: old}}, n3: {data: {x: old}}}
       - {links: {delay: 20ms}, between: [n1 -> n2, n1 -> n3]}
       - on: {return: bob, value: new}
-        ask: "bob has read at n1, which sent Fetch to the others. Its quorum held new and old, so bob got new. Next cho reads at n3. Can she get old?"
+        ask: "bob has read at n1, which asked the others. Its quorum held new and old, so bob got new. Next cho reads at n3. Can she get old?"
         shows: [{receive: FetchReply, node: n1, with: {Versions: old}}]
         choices:
           - text: "No, because R + W > N"
@@ -76,7 +81,7 @@ runs:
           - text: "Wait for all three replicas"
             why: "That changes no copy, and one crash would block reads."
       - on: {return: bob, value: new}
-        say: "n1 sends Store again, and answers bob only when a second replica has new. This is called write-back."
+        say: "n1 sends new to the others again, and answers bob only when a second replica has it. This is called write-back."
         shows: [{send: Store, from: n1}, {receive: StoreReply, node: n1}]
       - on: {return: cho, value: new}
         say: "cho gets new, too. Overlapping quorums and write-back together make reads and writes linearizable."

@@ -8,6 +8,11 @@ conclusion: >-
   A node votes once in a term, and only for a log that is at least as up to date as its own.
   So a term has at most one leader, and that leader has every committed entry.
 source: Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), sections 5.2 and 5.4.1
+code:
+  - protocols/raft/election.go Node.campaign
+  - protocols/raft/election.go Node.onRequestVote
+  - protocols/raft/election.go Node.becomeLeader
+  - protocols/raft/election.go Node.isUpToDate
 
 protocol: raft
 parameters: {prevote: off}

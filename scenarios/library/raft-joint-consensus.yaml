@@ -8,6 +8,10 @@ conclusion: >-
   A joint configuration needs a majority of the old voters and one of the new, so the two
   groups can never decide separately.
 source: Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), section 6
+code:
+  - protocols/raft/membership.go Node.proposeConfiguration
+  - protocols/raft/membership.go Node.hasQuorum
+  - protocols/raft/membership.go Node.advanceMembership
 
 protocol: raft
 parameters: {prevote: off}

@@ -8,6 +8,10 @@ conclusion: >-
   A leader finds the last entry on which a follower agrees with it, and overwrites the
   rest. Only entries that were never committed are lost.
 source: Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), section 5.3
+code:
+  - protocols/raft/replication.go Node.onAppendEntries
+  - protocols/raft/replication.go Node.onAppendReply
+  - protocols/raft/log.go Log.findConflictByTerm
 
 protocol: raft
 parameters: {prevote: off}

@@ -9,6 +9,10 @@ conclusion: >-
   An entry of an earlier term is not safe just because a majority stores it. It is
   committed together with an entry of the leader's own term.
 source: Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), section 5.4.2 and figure 8
+code:
+  - protocols/raft/election.go Node.becomeLeader
+  - protocols/raft/replication.go Node.advanceCommit
+  - protocols/raft/election.go Node.isUpToDate
 
 protocol: raft
 parameters: {prevote: off, batch: 1, pipeline: 1}

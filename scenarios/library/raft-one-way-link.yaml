@@ -7,6 +7,10 @@ conclusion: >-
   A node that cannot receive can depose a healthy leader again and again. With pre-vote it
   harms only itself.
 source: Lianza and Snook, A Byzantine failure in the real world (Cloudflare, November 2020); Ongaro's thesis (2014), section 9.6
+code:
+  - protocols/raft/node.go Node.checkTerm
+  - protocols/raft/election.go Node.onElectionTimeout
+  - protocols/raft/election.go Node.onPreVote
 
 protocol: raft
 # The lesson is over before the first tick, so no timer fires by itself unless the reader intervenes.

@@ -8,6 +8,11 @@ conclusion: >-
   A snapshot stands for a committed prefix of the log. A follower that needs entries which
   the leader has dropped gets the snapshot instead.
 source: Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), section 7
+code:
+  - protocols/raft/snapshot.go Node.compactLog
+  - protocols/raft/snapshot.go Node.sendSnapshot
+  - protocols/raft/snapshot.go Node.onInstallSnapshot
+  - protocols/raft/snapshot.go Node.installSnapshot
 
 protocol: raft
 parameters: {prevote: off, snapshot: 4, retain: 1}

@@ -8,6 +8,11 @@ conclusion: >-
   The leader commits a write once a majority has logged it, so some voter of every later
   leader has it.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV, phase 3
+code:
+  - protocols/zab/broadcast.go Node.broadcast
+  - protocols/zab/broadcast.go Propose.handleAtLearner
+  - protocols/zab/broadcast.go Node.commit
+  - protocols/zab/broadcast.go Node.deliver
 topics:
   Zab: "The leader proposes a write, a majority logs it, and the leader commits it."
 

@@ -8,6 +8,11 @@ conclusion: >-
   A node that has lost part of its log must not vote as if it had never held that part. It
   has to recover it from the others.
 source: Alagappan et al., Protocol-aware recovery for consensus-based storage (FAST 2018)
+code:
+  - protocols/zab/recovery.go Node.readableRecords
+  - protocols/zab/election.go Node.initialVote
+  - protocols/zab/election.go Node.canSupport
+  - protocols/zab/repair.go Node.clearDamageIfRepaired
 
 protocol: zab
 parameters: {finalizeWait: 20ms}

@@ -7,6 +7,11 @@ about: |
 conclusion: >-
   A follower that is only a little behind gets just the writes that it has missed.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV, phase 2; Apache ZooKeeper, LearnerHandler.syncFollower
+code:
+  - protocols/zab/synchronization.go Node.synchronize
+  - protocols/zab/synchronization.go Diff.handleAtLearner
+  - protocols/zab/synchronization.go NewLeader.handleAtLearner
+  - protocols/zab/synchronization.go UpToDate.handleAtLearner
 
 protocol: zab
 parameters: {finalizeWait: 20ms}

@@ -8,6 +8,11 @@ conclusion: >-
   The node with the newest history wins the election, so committed writes survive a
   leader's crash.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV, phase 1; Medeiros, ZooKeeper's atomic broadcast protocol (2012), section 4
+code:
+  - protocols/zab/election.go Vote.isBetterThan
+  - protocols/zab/discovery.go Node.chooseEpoch
+  - protocols/zab/discovery.go LeaderInfo.handle
+  - protocols/zab/discovery.go AckEpoch.handleAtLeader
 topics:
   Zab: "ZooKeeper's leader crashes, and nothing acknowledged is lost: the newest history wins the election."
 

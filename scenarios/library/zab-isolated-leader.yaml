@@ -8,6 +8,11 @@ conclusion: >-
   A leader that has been replaced cannot commit a write, but it can still answer a read
   with an old value.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV; Hunt et al., ZooKeeper (USENIX ATC 2010), section 4.4; ZOOKEEPER-1675
+code:
+  - protocols/zab/broadcast.go Node.commit
+  - protocols/zab/role.go Node.leaderOnTick
+  - protocols/zab/synchronization.go Trunc.handleAtLearner
+  - protocols/zab/read.go Node.onRead
 
 protocol: zab
 cluster: {nodes: 3, tick: 200ms, disk: {latency: {constant: 1ms}}}

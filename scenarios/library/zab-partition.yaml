@@ -43,7 +43,7 @@ runs:
       - {at: 13s, say: "Why: at most one side has a quorum, and its epoch is higher. Nobody there follows the old leader any more."}
       - {at: 18s, say: "The partition is healed. The old leader joins as a follower and is brought up to date."}
       - {at: 18s, heal: all}
-      - {at: 22s, say: "Try in `step`: go back to 8.1 s and heal the link (H) at once. Is there a second leader then?"}
+      - {at: 22s, say: "Try in `step`: go back to 8.1 s and heal the link (h) at once. Is there a second leader then?"}
 
   five-nodes:
     title: "five nodes: the leader and one follower are the minority"
@@ -66,7 +66,7 @@ runs:
       - {at: 13s, say: "Why: at most one side has a quorum, and its epoch is higher. Nobody there follows the old leader any more."}
       - {at: 18s, say: "The partition is healed. The two catch up: a snapshot from the leader replaces their logs."}
       - {at: 18s, heal: all}
-      - {at: 22s, say: "Try in `step`: cut off one more node of the majority (P). Who serves now?"}
+      - {at: 22s, say: "Try in `step`: cut off one more node of the majority (p). Who serves now?"}
 
 expect:
   all:

@@ -8,6 +8,10 @@ conclusion: >-
   Zab applies a primary's changes in order and without gaps. Multi-Paxos alone does not
   promise that.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), sections I and III
+code:
+  - protocols/paxos/accept.go Node.takeBatch
+  - protocols/zab/broadcast.go Propose.handleAtLearner
+  - protocols/zab/synchronization.go Node.establishEpochIfQuorum
 topics:
   Zab: "Paxos may commit a leader's second change without its first. Zab's primary order forbids that."
 

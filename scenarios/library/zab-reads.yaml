@@ -8,6 +8,11 @@ conclusion: >-
   A follower answers reads from its own copy, which may be old. A sync makes it catch up
   with its leader first.
 source: Hunt, Konar, Junqueira and Reed, ZooKeeper (USENIX ATC 2010), section 4.4; ZOOKEEPER-1675
+code:
+  - protocols/zab/read.go Node.onRead
+  - protocols/zab/read.go Node.requestReadIndex
+  - protocols/zab/read.go ReadIndexReply.handleAtLearner
+  - protocols/zab/read.go Node.confirmRound
 
 protocol: zab
 parameters: {finalizeWait: 20ms}

@@ -8,6 +8,11 @@ conclusion: >-
   A follower that is behind the start of the leader's log gets a snapshot instead of
   single writes.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV, phase 2; Apache ZooKeeper, LearnerHandler.syncFollower
+code:
+  - protocols/zab/history.go Node.trimHistory
+  - protocols/zab/synchronization.go Node.synchronize
+  - protocols/zab/synchronization.go Node.sendSnapshot
+  - protocols/zab/history.go Node.installSnapshot
 
 protocol: zab
 parameters: {finalizeWait: 20ms, snapCount: 4, commitLogCount: 1}

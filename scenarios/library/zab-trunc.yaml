@@ -8,6 +8,10 @@ conclusion: >-
   A write that the new leader lacks is removed. A client that got no answer cannot know
   whether its write took effect.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV, phase 2; Apache ZooKeeper, LearnerHandler.syncFollower
+code:
+  - protocols/zab/synchronization.go Node.synchronize
+  - protocols/zab/synchronization.go Trunc.handleAtLearner
+  - protocols/zab/synchronization.go Node.sendHistory
 topics:
   Zab: "A write that only the crashed leader had is truncated. No client was told that it was done."
 

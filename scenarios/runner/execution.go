@@ -132,7 +132,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.Watch(x.trace)
 	}
 	if len(options.Interventions) > 0 && run.HasNarration() {
-		x.changes = &changeMeter{last: lastRequestDeadline(options.Interventions)}
+		x.changes = &changeMeter{last: lastDeadline(options.Interventions)}
 		x.Watch(x.changes)
 	}
 	return x, x.startNemesis(options)

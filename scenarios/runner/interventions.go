@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -49,15 +50,7 @@ func planInterventions(run *spec.Run, interventions []trace.Intervention) error 
 
 // addRequest adds a request to the script of run. It copies the slices, which belong to the scenario.
 func addRequest(run *spec.Run, at time.Duration, r *trace.Request) {
-	index := slices.IndexFunc(run.Clients, func(c spec.Client) bool { return c.Name == r.Client })
-	if index < 0 {
-		index = len(run.Clients)
-		run.Clients = append(slices.Clip(run.Clients), spec.Client{
-			ID: protocols.ClientID(index + 1), Name: r.Client, Nodes: []protocols.NodeID{r.Node},
-			Side: run.Cluster.Nodes[r.Node-1].Name, Timeout: RequestTimeout,
-		})
-	}
-	operation := spec.Operation{At: at, Client: run.Clients[index].ID, Kind: spec.Read, Key: r.Key, Value: r.Value, To: r.To}
+	operation := spec.Operation{At: at, Client: clientAt(run, r.Client, r.Node), Kind: spec.Read, Key: r.Key, Value: r.Value, To: r.To}
 	switch {
 	case r.Value != "":
 		operation.Kind = spec.Write
@@ -69,10 +62,27 @@ func addRequest(run *spec.Run, at time.Duration, r *trace.Request) {
 	run.Script = slices.Insert(slices.Clone(run.Script), position, operation)
 }
 
-// lastRequestDeadline returns the time at which the user's last request times out, or 0 if there is none.
-func lastRequestDeadline(interventions []trace.Intervention) (deadline time.Duration) {
+// clientAt returns the client of run that has the given name and is at the node, and adds it if there is none.
+func clientAt(run *spec.Run, name string, node protocols.NodeID) protocols.ClientID {
+	place := run.Cluster.Nodes[node-1].Name
+	added := spec.Client{ID: protocols.ClientID(len(run.Clients) + 1), Name: name, Nodes: []protocols.NodeID{node}, Side: place, Timeout: RequestTimeout}
+	for _, c := range run.Clients {
+		if cmp.Or(c.SameAs, c.Name) != name {
+			continue
+		}
+		if c.Nodes[0] == node {
+			return c.ID
+		}
+		added.Name, added.SameAs = name+"-"+place, name
+	}
+	run.Clients = append(slices.Clip(run.Clients), added)
+	return added.ID
+}
+
+// lastDeadline returns the time at which a request would time out that is sent with the last intervention that has a time, or 0.
+func lastDeadline(interventions []trace.Intervention) (deadline time.Duration) {
 	for _, intervention := range interventions {
-		if intervention.Request != nil {
+		if intervention.At > 0 {
 			deadline = intervention.At + RequestTimeout
 		}
 	}

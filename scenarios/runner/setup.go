@@ -52,6 +52,9 @@ func newClients(run *spec.Run) []sim.Client {
 	all := make([]sim.Client, 0, len(run.Clients))
 	for _, c := range run.Clients {
 		client := sim.Client{ID: c.ID, Name: c.Name, Side: c.Side, Place: run.PlaceOf(&c), Contacts: c.Nodes, Timeout: c.Timeout}
+		if c.SameAs != "" {
+			client.SameAs = protocols.ClientID(1 + slices.IndexFunc(run.Clients, func(other spec.Client) bool { return other.Name == c.SameAs }))
+		}
 		if c.IsFinalReader {
 			client.IsFinalReader = true
 			client.Rounds = 1 + int((FinalReadLimit(run)+c.Timeout-1)/c.Timeout) // The last begins when the time is up.

@@ -29,6 +29,9 @@ type Client struct {
 	Side string `yaml:"side"`
 	// Timeout is how long the client waits for one node's reply. Default 2s.
 	Timeout time.Duration `yaml:"timeout" above0:"a timeout"`
+	// SameAs names an earlier client that this one is, after a move to another node. Histories have both as one
+	// session, so that read-your-writes and monotonic reads span the move.
+	SameAs string `yaml:"same-as,omitempty" as:"name"`
 	// IsFinalReader marks a client that the lab has added to read all keys at the end; see the property final-reads. It repeats
 	// each read until the time for recovery is up, and the run waits for it. Default false.
 	IsFinalReader bool `yaml:"final-reader,omitempty"`
@@ -75,10 +78,22 @@ func (d *decoder) clients(t *tree) []Client {
 			if slices.ContainsFunc(clients, func(other Client) bool { return other.Name == next.Name }) {
 				d.fail(item.at("name"), "a second client "+quote(next.Name), "each name once", "`name` names a client")
 			}
+			d.validateSameAs(&next, clients, item)
 			clients = append(clients, next)
 		}
 	}
 	return clients
+}
+
+// validateSameAs checks that c.SameAs, if it is set, names one of the earlier clients that has no SameAs itself.
+func (d *decoder) validateSameAs(c *Client, earlier []Client, t *tree) {
+	if c.SameAs == "" {
+		return
+	}
+	originals := slices.DeleteFunc(slices.Clone(earlier), func(other Client) bool { return other.SameAs != "" })
+	if names := namesOf(originals, func(other Client) string { return other.Name }); !slices.Contains(names, c.SameAs) {
+		d.failUnknown(t.at("same-as"), "earlier client", c.SameAs, names)
+	}
 }
 
 // completeClient fills in c.Name, c.Nodes (the nodes that the client may contact) and c.Side (its

@@ -10,6 +10,7 @@
 //
 //	name: minority-waits
 //	title: An isolated leader commits nothing while the others continue
+//	code: [protocols/zab/broadcast.go Node.commit] # optional: the functions that a lesson shows
 //	protocol: zab                      # and its parameters: quorumlab list --json
 //	cluster: {nodes: 3}                # n1, n2, n3
 //	links: {delay: {uniform: [1ms, 5ms]}}

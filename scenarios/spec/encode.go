@@ -66,7 +66,10 @@ func (s *Scenario) toTree() *tree {
 	root := encoder{}.encodeStructs(&s.Heading)
 	runs, expected := newMapping(), newMapping()
 	for i := range s.Runs {
-		run := &s.Runs[i]
+		run := new(s.Runs[i])
+		if s.RunIndex(run.Beside) < 0 { // The run has been taken out of its scenario.
+			run.Beside = ""
+		}
 		e := encoder{run}
 		runs.put(run.Name, e.encodeStructs(run))
 		expected.put(run.Name, run.Expect.encode(e))

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -152,6 +153,22 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	}
 	for i := range s.Runs {
 		s.Runs[i].Scenario = s.Name
+		s.Runs[i].resolveBeside(d, root, runs)
+	}
+}
+
+// resolveBeside checks that Beside names another of the runs. With `failures`, that run gets the same failure.
+func (r *Run) resolveBeside(d *decoder, root *tree, runs []*entry) {
+	if r.Beside == "" {
+		return
+	}
+	own := runs[max(0, slices.IndexFunc(runs, func(e *entry) bool { return e.key == cmp.Or(r.Design, r.Name) }))]
+	others := slices.DeleteFunc(namesOf(runs, func(e *entry) string { return e.key }), func(name string) bool { return name == own.key })
+	if !slices.Contains(others, r.Beside) {
+		d.failUnknown(merge(root, own.value, true).at("beside"), "other run", r.Beside, others)
+	}
+	if r.Failure != "" {
+		r.Beside = strings.TrimPrefix(r.Beside+"-"+r.Failure, MainRun+"-")
 	}
 }
 

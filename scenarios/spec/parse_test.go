@@ -117,6 +117,7 @@ about: |
   Two
   lines.
 source: nowhere
+code: [protocols/zab/broadcast.go Node.commit, "main.go  main"]
 protocol: gossip
 cluster:
   nodes: [a, b, c, d, e]
@@ -226,6 +227,9 @@ expect:
 
 func TestEverything(t *testing.T) {
 	s := parse(t, everything)
+	if want := []Function{{"protocols/zab/broadcast.go", "Node.commit"}, {"main.go", "main"}}; !reflect.DeepEqual(s.Code, want) {
+		t.Errorf("code: %+v", s.Code)
+	}
 	calm, wild := &s.Runs[0], &s.Runs[1]
 	if calm.Title != "nothing happens" || len(calm.Timeline) != 0 || calm.Links.Default.Loss != 0 || calm.Links.Default.Corrupt != 100 {
 		t.Errorf("calm: %+v", calm)

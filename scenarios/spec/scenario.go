@@ -44,6 +44,11 @@ type Heading struct {
 	Conclusion string `yaml:"conclusion,omitempty"`
 	// Source cites the paper, book or incident that the scenario is based on.
 	Source string `yaml:"source,omitempty"`
+	// Code lists the functions whose work a lesson has shown, such as "protocols/raft/election.go Node.campaign":
+	// a path from the root of quorumlab's source, and a name. The reader sees them after the conclusion.
+	Code []Function `yaml:"code,omitempty"`
+	// Seed is the seed for a command that takes one, such as `run` or `step`, if its flag is not given. Default 1.
+	Seed *uint64 `yaml:"seed,omitempty"`
 }
 
 // document is the top level of a scenario file as it is written: the scenario's name, the defaults
@@ -132,6 +137,11 @@ type Run struct {
 	// crashes: 1}, and may override protocol parameters for the exploration. `quorumlab check
 	// SCENARIO` prints all bounds.
 	Check map[string]string `yaml:"check"`
+	// Level is the level of detail at which the stepper opens the run: `values` shows each node's value and the
+	// requests, and `messages` adds the protocol. Default: messages.
+	Level Level `yaml:"level,omitempty"`
+	// Beside names another run, which the stepper shows beside this one on the same timeline.
+	Beside string `yaml:"beside,omitempty"`
 	// Topics says what the run teaches about systems and claims of the course, by topic name;
 	// `quorumlab list rows` lists the names.
 	Topics Topics `yaml:"topics,omitempty"`
@@ -159,6 +169,22 @@ type Run struct {
 	Episodic bool
 	// Foreign is nil unless real servers that are not quorumlab's replace the nodes. It cannot be set in a scenario file.
 	Foreign *Foreign
+}
+
+// Level is a level of detail of the stepper.
+type Level string
+
+// These are the levels of detail.
+const (
+	Values   Level = "values"
+	Messages Level = "messages"
+)
+
+func (Level) choices() []string { return toStrings(Values, Messages) }
+
+// RunIndex returns the index of the run with the given name, or -1.
+func (s *Scenario) RunIndex(name string) int {
+	return slices.IndexFunc(s.Runs, func(r Run) bool { return r.Name == name })
 }
 
 // Foreign says what the lab knows of a server that it tests from outside.

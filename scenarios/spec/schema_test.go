@@ -154,6 +154,8 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 		return &jsonschema.Schema{Type: "object", Required: []string{"type"}}
 	case network.Distribution:
 		return anyOf(time, m.ref(distributionForm{}))
+	case Function:
+		return &jsonschema.Schema{Type: "string", Pattern: functionPattern().String()}
 	case Span:
 		return anyOf(time, arrayOf(time))
 	case expect.Bound:

@@ -1,6 +1,7 @@
 package stepper
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -10,12 +11,10 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
-	"quorumlab/sim/narrate"
 	"quorumlab/sim/trace"
 )
 
-// Outcome says what has become of a request that the user has sent.
+// Outcome says what has become of a request.
 type Outcome string
 
 // These are the outcomes of a request.
@@ -28,64 +27,19 @@ const (
 	Lost       Outcome = "lost"       // A write was acknowledged, and then thrown away; see checker.GroundTruth.
 )
 
-// Answer is the result of a request. It is the zero value for a fault.
+// Answer is what one cluster has made of a request or a fault.
 type Answer struct {
-	// Outcome classifies the result.
+	// Outcome classifies the result of a request. It is "" for a fault, and for a request that the cluster has not got.
 	Outcome Outcome
-	// Text gives the outcome with its symbol, and the value or the reason.
+	// Text gives the outcome with its symbol, and the value or the reason. For a fault it names a new leader.
 	Text i18n.Message
-}
-
-// Action is a request or a fault of the user.
-type Action struct {
-	// Text says what the user did, and when.
-	Text i18n.Message
-	// Answer is the result, as far as it is known.
-	Answer Answer
-}
-
-// Actions returns what the user has done up to the step being viewed. Outside a playground it has only the requests.
-func (t *Tree) Actions() []Action { return t.actionsUpTo(t.Step()) }
-
-func (t *Tree) actionsUpTo(last int) (actions []Action) {
-	b := t.Branch()
-	for _, intervention := range b.Interventions {
-		step := b.stepOf(&intervention)
-		if step == 0 || step > last {
-			continue
-		}
-		var action Action
-		switch r := intervention.Request; {
-		case r != nil:
-			action.Text = i18n.New("playground.request", "Node", t.NodeNames()[r.Node-1], "Request", describeRequest(r))
-			action.Answer = b.outcomes[b.operationID(&intervention)].answerAt(last)
-		case t.IsPlayground():
-			action.Text = t.describeAction(step)
-		default:
-			continue
-		}
-		action.Text = i18n.New("playground.action", "Seconds", strconv.FormatFloat(b.Time(step).Seconds(), 'f', 1, 64), "Action", action.Text)
-		actions = append(actions, action)
-	}
-	return actions
-}
-
-// describeAction describes in a few words the step in which the user has injected a fault or chosen an event.
-func (t *Tree) describeAction(step int) i18n.Message {
-	record := t.Branch().steps.at(step)
-	if sides := t.describeSides(record.fault); !sides.IsZero() {
-		return i18n.New("playground.partition", "Sides", sides)
-	}
-	if record.choice.Kind == sim.Fire {
-		return i18n.New("stepper.fire-timer", "Node", t.NodeNames()[record.node-1], "Timer", TimerName(t.Branch().timerAt(step)))
-	}
-	return t.Row(step).Label
 }
 
 // operationID returns the ID that the history gives to the user's request.
 func (b *Branch) operationID(intervention *trace.Intervention) int {
 	return 1 + slices.IndexFunc(b.Run.Script, func(o spec.Operation) bool {
-		return o.At == intervention.At && b.Run.Clients[o.Client-1].Name == intervention.Request.Client
+		client := &b.Run.Clients[o.Client-1]
+		return o.At == intervention.At && cmp.Or(client.SameAs, client.Name) == intervention.Request.Client
 	})
 }
 
@@ -95,26 +49,46 @@ type finalOutcome struct {
 	invokeStep int
 	returnStep int
 	lostStep   int
-	isStale    bool
+	// appliedStep is the step in which a replica first takes the value of a write.
+	appliedStep int
+	isStale     bool
+	// deadline is the time after which an answer is late.
+	deadline time.Duration
 }
 
-// answerAt returns what is known after the given step. f is nil until the run has been checked.
-func (f *finalOutcome) answerAt(step int) Answer {
-	if f == nil || f.returnStep == 0 || step < f.returnStep {
-		return Answer{Pending, i18n.New("playground.answer.pending")}
-	}
-	op := f.operation
+// isLate reports whether the client has waited beyond the run's deadline by the given time.
+func (f *finalOutcome) isLate(now time.Duration) bool {
+	return time.Duration(min(int64(now), f.operation.Return)-f.operation.Invoke) > f.deadline
+}
+
+// outcomeAt returns what is known after the given step.
+func (f *finalOutcome) outcomeAt(step int) Outcome {
 	switch {
-	case op.Outcome == history.Fail:
-		return Answer{Refused, i18n.New("playground.answer.refused", "Reason", narrate.Reason(op.Error))}
-	case op.Outcome == history.Info:
-		return Answer{Unanswered, i18n.New("playground.answer.unanswered")}
+	case f.returnStep == 0 || step < f.returnStep:
+		return Pending
+	case f.operation.Outcome == history.Fail:
+		return Refused
+	case f.operation.Outcome == history.Info:
+		return Unanswered
 	case f.isStale:
-		return Answer{Stale, i18n.New("playground.answer.stale", "Value", op.DescribeResponse())}
+		return Stale
 	case f.lostStep > 0 && step >= f.lostStep:
-		return Answer{Lost, i18n.New("playground.answer.lost")}
+		return Lost
 	}
-	return Answer{Answered, i18n.New("playground.answer.answered", "Value", op.DescribeResponse())}
+	return Answered
+}
+
+// answerAt is like outcomeAt, with words.
+func (f *finalOutcome) answerAt(step int) Answer {
+	op, outcome := f.operation, f.outcomeAt(step)
+	if outcome == Answered && f.isLate(time.Duration(op.Return)) {
+		wait := time.Duration(op.Return - op.Invoke).Round(100 * time.Millisecond)
+		return Answer{outcome, i18n.New("playground.answer.late", "Value", op.DescribeResponse(), "Wait", wait)}
+	}
+	if outcome == Unanswered && f.appliedStep > 0 && step >= f.appliedStep {
+		return Answer{outcome, i18n.New("playground.answer.applied")}
+	}
+	return Answer{outcome, i18n.New("playground.answer."+string(outcome), "Value", op.DescribeResponse())}
 }
 
 // requestIDs returns the IDs in the history of the user's requests.
@@ -127,25 +101,44 @@ func (b *Branch) requestIDs() (ids []int) {
 	return ids
 }
 
-// findOutcomes returns the outcomes of the operations of a checked run that have the given IDs.
-func (b *Branch) findOutcomes(ids []int) map[int]*finalOutcome {
-	if len(ids) == 0 {
-		return nil
+// outcomeOf returns the outcome of the operation with the given ID, or nil if it has not begun or the run has not been checked.
+func (b *Branch) outcomeOf(id int) *finalOutcome {
+	if b.outcomes == nil && b.result != nil {
+		b.outcomes = b.findOutcomes()
 	}
-	outcomes := map[int]*finalOutcome{}
-	for i := range b.result.History {
-		if op, steps := &b.result.History[i], b.result.OperationSteps[i]; slices.Contains(ids, op.ID) {
-			outcomes[op.ID] = &finalOutcome{operation: op, invokeStep: int(steps.Invoke), returnStep: int(steps.Return), isStale: b.missesTransfer(op)}
+	return b.outcomes[id]
+}
+
+// findOutcomes returns the outcomes of the operations of a checked run.
+func (b *Branch) findOutcomes() map[int]*finalOutcome {
+	outcomes, ops := map[int]*finalOutcome{}, b.result.History
+	for i, steps := range b.result.OperationSteps {
+		outcomes[ops[i].ID] = &finalOutcome{
+			operation: &ops[i], invokeStep: int(steps.Invoke), returnStep: int(steps.Return), deadline: cmp.Or(b.Run.Deadline, time.Second),
+			isStale: len(ops) <= maxLinearizedOperations && b.missesTransfer(&ops[i]),
 		}
 	}
-	for _, read := range measure.Staleness(append(checker.InitialWrites(b.Run.Initial), b.result.History...)) {
+	for _, read := range measure.Staleness(append(checker.InitialWrites(b.Run.Initial), ops...)) {
 		if f := outcomes[read.ID]; f != nil {
 			f.isStale = read.K > 0
 		}
 	}
-	for _, id := range b.result.GroundTruth.Lost {
-		if f := outcomes[id]; f != nil {
-			f.lostStep = b.findLoss(f)
+	if truth := b.result.GroundTruth; truth != nil {
+		for _, f := range outcomes {
+			isApplied := func(v measure.ReplicaValue) bool {
+				return v.Key == f.operation.Key && v.At >= f.operation.Invoke && v.Value == f.operation.In
+			}
+			if f.operation.Outcome != history.Info || !f.operation.MayWrite() {
+				continue
+			}
+			if at := slices.IndexFunc(truth.ReplicaValues, isApplied); at >= 0 {
+				f.appliedStep = b.StepAt(time.Duration(truth.ReplicaValues[at].At + 1))
+			}
+		}
+		for _, id := range truth.Lost {
+			if f := outcomes[id]; f != nil {
+				f.lostStep = cmp.Or(b.findLoss(f), b.findMissingRead(f, outcomes))
+			}
 		}
 	}
 	return outcomes
@@ -180,8 +173,19 @@ func (b *Branch) missesTransfer(read *history.Operation) bool {
 	return balance < lowest || balance > highest
 }
 
+// findMissingRead returns the step of the first read that misses a write which only a node that stays down has. It
+// returns 0 in a playground, where the user may yet restart that node.
+func (b *Branch) findMissingRead(write *finalOutcome, outcomes map[int]*finalOutcome) (step int) {
+	for _, read := range outcomes {
+		if read.isStale && read.operation.Key == write.operation.Key && read.invokeStep > write.returnStep && !b.source.IsPlayground() {
+			step = min(read.returnStep, cmp.Or(step, read.returnStep))
+		}
+	}
+	return step
+}
+
 // findLoss returns the step in which the last node drops a lost write, or a later one that is lost with it. It returns 0 if
-// a node that is down still has it, since the user may yet restart that node.
+// a node that is down still has it.
 func (b *Branch) findLoss(f *finalOutcome) int {
 	truth, write := b.result.GroundTruth, f.operation
 	if at, isUndone := truth.UndoneAt[write.ID]; isUndone {
@@ -206,4 +210,9 @@ func (b *Branch) findLoss(f *finalOutcome) int {
 		return 0
 	}
 	return b.StepAt(time.Duration(droppedAt + 1))
+}
+
+// Gravity orders outcomes from the best to the worst.
+func (o Outcome) Gravity() int {
+	return slices.Index([]Outcome{Answered, Pending, Unanswered, Refused, Stale, Lost}, o)
 }

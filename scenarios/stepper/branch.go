@@ -39,7 +39,9 @@ type Branch struct {
 	// generated.
 	Run *spec.Run
 
-	source   *Source
+	source *Source
+	// beside is the run that is shown beside this one, with the same interventions, or nil.
+	beside   *Branch
 	runIndex int // the index of the run in the scenario
 	number   int // N while the branch has its default name "branch N", and otherwise 0
 	// replaced is true if the user intervened again right after this branch's intervention. The
@@ -67,6 +69,12 @@ type Branch struct {
 	// noteSteps lists the steps in which a node reports an outcome; see isOutcome.
 	noteSteps []int
 
+	// openingStep is the step at which the nodes have started and, in a lesson, have also chosen their leader.
+	openingStep int
+	// lastElectionStep is the last step in which one of the electionTimers fires, or 0.
+	lastElectionStep int
+	// added is the number of Interventions that Parent lacks.
+	added int
 	// resumeStep is the step that the debugger shows first for this run: the one just after the
 	// user's last intervention.
 	resumeStep     int
@@ -80,8 +88,12 @@ type Branch struct {
 	execution *runner.Execution
 	// result holds the verdicts on the run's properties. It is nil until they have been checked.
 	result              *runner.Result
-	linearizationPoints map[int]int64         // the linearization point of each operation, by its ID
-	outcomes            map[int]*finalOutcome // what becomes of each of the user's requests, by its ID
+	linearizationPoints map[int]int64 // the linearization point of each operation, by its ID
+
+	// The following are computed when they are first needed after the check.
+	outcomes map[int]*finalOutcome // what becomes of each operation, by its ID
+	actions  []*action
+	notable  []int
 }
 
 // Title returns the name under which this run is shown to the user. A default name such as "branch
@@ -91,6 +103,14 @@ func (b *Branch) Title() i18n.Message {
 		return i18n.New("stepper.branch.default-name", "Number", b.number)
 	}
 	return i18n.Plain(b.Name)
+}
+
+// Heading is like Title, but gives the title of one of the scenario's runs in place of its name.
+func (b *Branch) Heading() i18n.Message {
+	if b.Name == b.Run.Name && b.Run.Title != "" {
+		return i18n.Plain(b.Run.Title)
+	}
+	return b.Title()
 }
 
 // Len returns the number of steps in this run.
@@ -139,7 +159,7 @@ func (b *Branch) prepareCheck() func(context.Context) (record func(), err error)
 		}
 		return func() {
 			b.result, b.playback, b.linearizationPoints, b.execution = result, result.Playback, points, nil
-			b.outcomes = b.findOutcomes(b.requestIDs())
+			b.notable = nil
 		}, err
 	}
 }
@@ -164,7 +184,9 @@ type branchRecorder struct {
 	// owesReply holds the one-way links whose sender still has to answer a message that was more
 	// than a heartbeat. The next response on such a link must be shown to the user, even if it
 	// looks like the reply to a heartbeat.
-	owesReply map[network.Pair]bool
+	owesReply   map[network.Pair]bool
+	repetitions repetitionFinder
+	cancel      context.CancelCauseFunc // cancel ends a run that exceeds Source.MaxSteps.
 }
 
 // Observe stores a step of the run in compact form. It also records any change to the active faults
@@ -174,6 +196,9 @@ func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 		r.owesReply, b.routinePackets, b.answerSteps = map[network.Pair]bool{}, map[uint64]bool{}, map[uint64]int{}
 		b.operationEnds = map[protocols.ClientID][]sim.ClientStep{}
 		b.commitSteps = map[entryID]int{}
+	}
+	if b := r.branch; r.cancel != nil && b.source.MaxSteps > 0 && b.Len() >= b.source.MaxSteps {
+		r.cancel(ErrTooLong)
 	}
 	e := stepRecord{
 		choice: step.Choice, at: step.Time, node: cmp.Or(step.Stopped, step.Node),
@@ -196,9 +221,13 @@ func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 			r.recordNote(&effect)
 		}
 	}
+	if fired, ok := step.Event.(protocols.TimerFired); ok && slices.Contains(electionTimers, fired.Timer.Name) {
+		r.branch.lastElectionStep = len(r.branch.steps) + 1
+	}
 	e.leader = r.leaders.Leader()
 	e.lost = step.Lost > 0 && step.Event == nil
 	e.routine = r.recordRoutine(step)
+	e.repeats = r.repetitions.observe(w, step, e.routine)
 	r.recordClients(w, step)
 	r.branch.steps = append(r.branch.steps, e)
 	r.recordFaults(w, step)
@@ -294,6 +323,7 @@ type stepRecord struct {
 	// routine is true if the step is uninteresting to a viewer, so that diagrams and animations
 	// skip it; see Branch.IsRoutine.
 	routine bool
+	repeats bool // repeats is true if the step repeats an earlier one; see repetitionFinder.
 	lost    bool // lost is true if the message, request or response of the step did not arrive.
 }
 

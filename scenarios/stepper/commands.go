@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
 )
 
 // CommandName identifies a kind of user command in the interactive debugger, such as moving to a
@@ -26,6 +27,8 @@ const (
 	GoToStop CommandName = "stop" // GoToStop moves to the narration or question with position Number, from 1.
 	// Move moves by Number steps, counting only those that match the user's filter.
 	Move CommandName = "move"
+	// MoveShown moves by Number of the steps that the level of messages shows, in both runs if there are two.
+	MoveShown CommandName = "move-shown"
 	// Next reveals the answer to an open question, or else moves to the next stop, key step, run or
 	// lesson.
 	Next              CommandName = "next"
@@ -46,6 +49,8 @@ const (
 	// Predict picks the answer with position Number, from 1, to the question that the scenario is
 	// asking. With Number 0 it only reveals the right answer.
 	Predict CommandName = "predict"
+	// SetLevel selects the spec.Level in Text.
+	SetLevel CommandName = "level"
 	// SetMark bookmarks the step that the user is viewing, under the name Text.
 	SetMark CommandName = "mark"
 	// RenameBranch gives the name Text to the current variation of the run (a branch).
@@ -74,6 +79,8 @@ const (
 	Isolate      CommandName = "isolate"    // Isolate cuts all links of Node.
 	Disconnect   CommandName = "disconnect" // Disconnect breaks the connection between Node and Peer.
 	CutLinks     CommandName = "cut"        // CutLinks cuts Links.
+	Partition    CommandName = "partition"  // Partition replaces all cuts by those between Sides.
+	MoveNode     CommandName = "move-node"  // MoveNode moves Node to the side of Peer, or to a side of its own if Peer is 0.
 	HealLinks    CommandName = "heal"       // HealLinks heals Links, or all links if Links is empty, and releases held messages.
 	FireTimer    CommandName = "fire"       // FireTimer fires the timer named Text of Node.
 	Write        CommandName = "write"      // Write sends a new value to Node, or to the leader if Node is 0.
@@ -81,11 +88,10 @@ const (
 	Transfer     CommandName = "transfer"   // Transfer sends a transfer between two accounts to Node or the leader.
 )
 
-// The commands for experiments. Playground refers to the field of Command.
+// The commands that choose the designs. They keep the user's requests and faults. Playground and Text refer to the fields of Command.
 const (
-	OpenPlayground CommandName = "playground" // OpenPlayground replaces the open run with a new Playground.
-	Compare        CommandName = "compare"    // Compare replays the user's requests and faults in Playground.
-	Wait           CommandName = "wait"       // Wait moves on until the cluster has reacted to the user's last action.
+	ChangePlayground CommandName = "playground" // ChangePlayground plays the experiment in Playground. Another size starts a new one.
+	ShowBeside       CommandName = "beside"     // ShowBeside shows the run named Text beside the current one, or none if Text is "".
 )
 
 // Command is a request from the user to the interactive debugger, such as moving to a step of a run
@@ -108,7 +114,11 @@ type Command struct {
 	Peer protocols.NodeID `json:"peer,omitempty"`
 	// Links lists directed links.
 	Links []network.Pair `json:"links,omitempty"`
-	// Playground selects a design and its settings.
+	// Sides holds a number for each node. Nodes with the same number are on one side of a partition.
+	Sides []int `json:"sides,omitempty"`
+	// Client is one of Tree.MovableClients, which moves to Node for a request, or "" for the client that is there.
+	Client string `json:"client,omitempty"`
+	// Playground selects the designs and their settings.
 	Playground Playground `json:"playground,omitzero"`
 }
 
@@ -117,7 +127,6 @@ type Command struct {
 // changes nothing and gives the reason in c.Notice. A run must be open.
 func (c *Controller) Do(command Command) []Task {
 	c.Notice, c.Err = i18n.Message{}, nil
-	c.Comparison = nil
 	defer c.recordProgress()
 	t := c.Tree
 	if _, number := c.currentStop(); number != c.selectedStop.number || !c.Narration().IsAtStop {
@@ -125,11 +134,15 @@ func (c *Controller) Do(command Command) []Task {
 	}
 	switch command.Name {
 	case GoToStep:
-		t.GoToStep(command.Number)
+		if t.GoToStep(command.Number); t.IsPlayground() && c.Level() == spec.Values && t.Now() < t.Moments()[0] {
+			t.GoToTime(t.Moments()[0]) // Before that, the first leader is still being elected.
+		}
 	case GoToTime:
-		t.GoToStep(t.Branch().StepAt(command.Time))
+		t.GoToTime(command.Time)
 	case Move:
 		c.move(command.Number)
+	case MoveShown:
+		t.moveAmongShown(command.Number)
 	case Next:
 		return c.next()
 	case Previous:
@@ -145,14 +158,23 @@ func (c *Controller) Do(command Command) []Task {
 	case ShowBranch, JumpToMark, Undo, Redo:
 		c.Notice = c.switchBranch(command)
 		return c.applyFilter()
-	case OpenPlayground:
-		return c.OpenPlayground(command.Playground)
-	case Compare:
-		return c.compare(command.Playground)
-	case Wait:
-		t.wait()
+	case ChangePlayground:
+		return c.changePlayground(command.Playground)
+	case ShowBeside:
+		return c.showBeside(command.Text)
+	default:
+		return c.adjustOrIntervene(command)
+	}
+	return nil
+}
+
+// adjustOrIntervene executes a command that changes what is shown of the current step, or else the run.
+func (c *Controller) adjustOrIntervene(command Command) []Task {
+	switch t := c.Tree; command.Name {
 	case Predict:
 		c.predict(command.Number)
+	case SetLevel:
+		c.ChosenLevel = spec.Level(command.Text)
 	case SetMark:
 		if command.Text != "" {
 			t.Marks[command.Text], c.Notice = t.Position(), i18n.New("stepper.notice.marked", "Mark", command.Text)
@@ -174,9 +196,9 @@ func (c *Controller) Do(command Command) []Task {
 			c.Notice = i18n.New("stepper.notice.cancelled")
 		}
 	default:
-		at, intervention, refusal := t.Intervention(command)
+		at, interventions, refusal := t.Translate(command)
 		if refusal.IsZero() {
-			return c.Intervene(at, intervention)
+			return c.Intervene(at, interventions...)
 		}
 		c.Refuse(refusal)
 	}
@@ -196,6 +218,10 @@ func (c *Controller) Target(command CommandName) int {
 	switch {
 	case command == Next && c.stopOnSameStep(1) > 0, command == Previous && c.stopOnSameStep(-1) > 0:
 		return t.Step()
+	case command == Next && c.nextMoment() > 0:
+		return t.Branch().StepAt(c.nextMoment())
+	case command == Previous && c.followsMoments():
+		return t.Branch().StepAt(c.previousMoment())
 	case command == Next:
 		return firstAbove(t.Branch().KeySteps(), t.Step(), t.StepCount())
 	case command == Previous:
@@ -257,6 +283,10 @@ func (c *Controller) next() []Task {
 		c.predict(0)
 	case c.stopOnSameStep(1) > 0:
 		c.goToStop(c.stopOnSameStep(1))
+	case c.nextMoment() > 0:
+		t.GoToTime(c.nextMoment())
+	case t.IsPlayground():
+		c.Notice = i18n.New("stepper.notice.your-turn")
 	case t.Step() < t.StepCount():
 		t.GoToStep(c.Target(Next))
 	case t.RunIndex()+1 < len(t.Runs()):
@@ -275,6 +305,10 @@ func (c *Controller) next() []Task {
 func (c *Controller) previous() {
 	if number := c.stopOnSameStep(-1); number > 0 {
 		c.goToStop(number)
+		return
+	}
+	if c.followsMoments() {
+		c.Tree.GoToTime(c.previousMoment())
 		return
 	}
 	from := c.Tree.Step()
@@ -320,7 +354,7 @@ func (c *Controller) goToViolation(command CommandName) {
 // first if necessary.
 func (c *Controller) showRun(run int) []Task {
 	t := c.Tree
-	if run < 0 || run >= len(t.Runs()) {
+	if run < 0 || run >= len(t.Runs()) || t.IsPlayground() {
 		c.Notice = i18n.New("stepper.notice.no-such-branch")
 		return nil
 	}

@@ -1,9 +1,11 @@
 package stepper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
@@ -30,8 +32,10 @@ type Config struct {
 	// Render translates a message into the user's language. When the user searches for steps, the
 	// query is matched against the translated text.
 	Render func(i18n.Message) string
+	// ChosenLevel is the level of detail that the user has chosen, or "" for that of the run. Another scenario resets it.
+	ChosenLevel spec.Level
 	// SkipsReactions is for a front end without animation. In a playground, the controller then moves past the
-	// cluster's start, and past its reaction to each action.
+	// cluster's start and its reaction to each action at the level of messages too.
 	SkipsReactions bool
 }
 
@@ -51,12 +55,15 @@ type Controller struct {
 	Notice i18n.Message
 	// Err is the error of the last task that opened a scenario or executed a run, or nil.
 	Err error
-	// Comparison is the result of the last command if that was Compare, and otherwise nil.
-	Comparison *Comparison
 
 	ctx        context.Context
 	activity   i18n.Message // activity describes the cancellable task in progress, if there is one.
 	cancelTask context.CancelFunc
+
+	// saved is the run whose interventions the user has last saved or opened.
+	saved *Branch
+
+	ownView, otherView *Tree // These keep the cached states for Values.
 
 	openAtViolation bool // Move to the first violation once it is known.
 	// predictions holds the number of the user's answer to each quiz question, or 0 if the user
@@ -69,6 +76,7 @@ type Controller struct {
 	baseline      string // the name of the bookmark or run to compare with, or "" for the previous step
 
 	settings cached[*Source, []Setting]
+	values   cached[valuesKey, *Values]
 	inbox    cached[Position, []InboxItem]
 	scene    cached[Position, *Scene]
 	summary  cached[Position, []SummaryRow]
@@ -139,15 +147,22 @@ const AtViolation = -1
 func (c *Controller) Open(runIndex, step int) []Task {
 	source := c.Source
 	c.Close()
-	execute := func(ctx context.Context) (*Tree, error) { return NewTree(ctx, source, runIndex) }
+	execute := func(ctx context.Context) (*Tree, error) {
+		if source.IsPlayground() {
+			return NewCheckedTree(ctx, source, runIndex)
+		}
+		return NewTree(ctx, source, runIndex)
+	}
 	return StartTask(c, i18n.New("stepper.activity.executing", "Name", source.Scenario.Name), execute, func(t *Tree, err error) []Task {
 		if c.setError(err) {
 			return nil
 		}
 		c.Tree, c.openAtViolation = t, step == AtViolation
 		t.GoToStep(step)
-		if step == 0 {
-			c.skipReaction()
+		c.MarkSaved()
+		if step == 0 && t.IsPlayground() {
+			t.GoToTime(t.Branch().lastActionTime() + time.Nanosecond)
+			c.settle()
 		}
 		return c.checkBranch(t.Branch())
 	})
@@ -158,6 +173,7 @@ func (c *Controller) Open(runIndex, step int) []Task {
 func (c *Controller) OpenTree(t *Tree) {
 	c.Close()
 	c.Tree, c.Source = t, t.Source
+	c.MarkSaved()
 }
 
 // OpenScenario switches the debugger to the start of another scenario. It keeps the random seed,
@@ -166,8 +182,8 @@ func (c *Controller) OpenTree(t *Tree) {
 func (c *Controller) OpenScenario(scenario *spec.Scenario) []Task {
 	source := *c.Source
 	source.Scenario, source.Interventions = scenario, nil
-	source.cluster, source.title = nil, i18n.Message{}
-	c.Source = &source
+	source.experiment, source.title = nil, i18n.Message{}
+	c.Source, c.ChosenLevel = &source, ""
 	return c.Open(0, 0)
 }
 
@@ -215,11 +231,25 @@ func (c *Controller) setError(err error) bool {
 	return err != nil
 }
 
-// Intervene applies a user's manual change, such as a crash, to the run at.Branch after step
+// Intervene applies a user's manual changes, such as a crash, to the run at.Branch after step
 // at.Step. It returns the background tasks that execute the changed run and then show it. If they
 // fail, c.Err is set and the debugger stays where it was.
-func (c *Controller) Intervene(at Position, intervention trace.Intervention) []Task {
-	return StartTask(c, i18n.New("stepper.activity.branching"), c.Tree.NewBranch(at, intervention).Execute, c.enterBranch)
+func (c *Controller) Intervene(at Position, interventions ...trace.Intervention) []Task {
+	return StartTask(c, i18n.New("stepper.activity.branching"), c.executor(c.Tree.NewBranch(at, interventions...)), c.enterBranch)
+}
+
+// executor returns the work that executes b. Where the user is to see answers at once, it also checks b.
+func (c *Controller) executor(b *Branch) func(context.Context) (*Branch, error) {
+	if !c.showsResultsAtOnce() && !b.source.IsPlayground() {
+		return b.Execute
+	}
+	return func(ctx context.Context) (*Branch, error) {
+		executed, err := b.Execute(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return executed, executed.Check(ctx)
+	}
 }
 
 // enterBranch makes the debugger show b, a run that a background task has just executed. If err is
@@ -230,18 +260,35 @@ func (c *Controller) enterBranch(b *Branch, err error) []Task {
 		return nil
 	}
 	c.Tree.Enter(b)
-	c.skipReaction()
-	if b.Parent != nil && !c.Tree.IsPlayground() { // A playground lists the user's actions instead.
-		c.Notice = i18n.New("stepper.notice.branched", "Branch", b.Title(), "Parent", b.Parent.Title(), "Step", i18n.Step(b.Fork))
+	if b.Parent == nil {
+		return append(c.checkBranch(b), c.applyFilter()...)
+	}
+	c.settle()
+	switch {
+	case b.Parent.beside != nil && b.beside == nil:
+		c.Notice = i18n.New("stepper.notice.alone")
+	case c.Tree.IsPlayground() && b.Parent.lastActionTime() > b.lastActionTime():
+		c.Notice = i18n.New("stepper.notice.later-actions")
+	case !c.Tree.IsPlayground() && c.Level() == spec.Messages: // The other level lists the user's actions instead.
+		c.Notice = i18n.New("stepper.notice.branched", "Branch", b.Title())
 	}
 	return append(c.checkBranch(b), c.applyFilter()...)
 }
 
-// skipReaction implements Config.SkipsReactions.
-func (c *Controller) skipReaction() {
-	if c.SkipsReactions && c.Tree.IsPlayground() {
-		c.Tree.wait()
+// Level returns the level of detail to show.
+func (c *Controller) Level() spec.Level {
+	if cmp.Or(c.ChosenLevel, c.Tree.Branch().Run.Level) == spec.Values && c.Tree.HasValues() {
+		return spec.Values
 	}
+	return spec.Messages
+}
+
+// MarkSaved records that the user has a file or a link with the experiment as it is now.
+func (c *Controller) MarkSaved() { c.saved = c.Tree.Branch() }
+
+// HasUnsavedWork reports whether a playground has requests or faults that closing it would discard.
+func (c *Controller) HasUnsavedWork() bool {
+	return c.Tree != nil && c.Tree.IsPlayground() && len(c.Tree.Branch().Interventions) > 0 && c.Tree.Branch() != c.saved
 }
 
 // checkBranch returns the background task that checks properties, such as linearizability, of the
@@ -276,7 +323,7 @@ func (c *Controller) onChecked(b *Branch) {
 		c.openAtViolation = false
 		c.Tree.GoToStep(0)
 		c.goToViolation(NextViolation)
-	case !c.Tree.IsPlayground():
+	case !c.Tree.IsPlayground() && (c.Level() == spec.Messages || len(b.Violations()) == 0): // The verdict names a violation.
 		c.Notice = i18n.First(b.describeConsequence(), c.Notice)
 	}
 }

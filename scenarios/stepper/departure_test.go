@@ -69,8 +69,8 @@ func TestBranchEndsWithItsState(t *testing.T) {
 	} {
 		tree := openChanged(t, test.lesson, "")
 		tree.GoToStep(tree.Branch().Stops()[test.stop-1].Step)
-		at, intervention, _ := tree.Intervention(test.command)
-		branch, err := tree.NewBranch(at, intervention).Execute(t.Context())
+		at, interventions, _ := tree.Translate(test.command)
+		branch, err := tree.NewBranch(at, interventions...).Execute(t.Context())
 		if err != nil || branch.Check(t.Context()) != nil {
 			t.Fatal(err)
 		}

@@ -12,9 +12,13 @@
 // [Task] values, and provides the view model. All text in the view model consists of messages
 // (package protocols/i18n), which the front ends put into the user's language.
 //
-// A request that the user sends is an intervention like a crash, in any run. A [Playground] is a run
-// in which nothing else is planned. [Tree.Experiment] turns it into a scenario file, and the command
-// [Compare] executes that file with another design.
+// A request that the user sends is an intervention like a crash, in any run. A branch may have another run beside it,
+// which gets the same requests and faults at the same times, and is viewed at the same time ([Tree.Beside]). A
+// [Playground] is a scenario with one or two runs in which nothing else is planned. [Tree.Experiment] turns it into a
+// file, and [OpenExperiment] turns the file back.
+//
+// There are two levels of detail. [Controller.Values] has each node's value, the requests with their answers, and why
+// two designs differ. [Controller.Scene] and [Tree.FoldedRows] add the protocol's messages.
 //
 // # Speed and memory
 //

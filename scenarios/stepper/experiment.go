@@ -1,8 +1,9 @@
 package stepper
 
 import (
-	"context"
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -10,234 +11,236 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
 
-// Experiment returns a scenario file with the playground's cluster and the user's requests and faults, or
-// the reason why there is none. With the same seed it gives the same answers.
-func (t *Tree) Experiment() (file string, refusal i18n.Message) { return t.experimentOn(t.cluster, 0) }
+// This file turns a playground with the user's requests and faults into a scenario file, and back.
 
-// experimentOn is like Experiment for any cluster of the same size, with all actions later by delay.
-func (t *Tree) experimentOn(c *cluster, delay time.Duration) (file string, refusal i18n.Message) {
+// Experiment returns a scenario file with a run for each of the playground's designs, and the user's requests and faults,
+// or the reason why there is none. It gives the same answers.
+func (t *Tree) Experiment() (file string, refusal i18n.Message) {
 	if !t.IsPlayground() {
 		return "", i18n.New("stepper.refusal.no-playground")
 	}
-	b := t.Branch()
-	var script, timeline []spec.Mapping
-	for _, intervention := range b.Interventions {
-		step := b.stepOf(&intervention)
-		entry := spec.Mapping{"at", b.Time(step) + delay}
-		switch fault := intervention.InjectFault; {
-		case intervention.Request != nil:
-			script = append(script, append(entry, scriptEntry(intervention.Request)...))
-		case fault != nil && fault.Kind == sim.ResumeNode: // The entry of the pause has its length.
-		default:
-			action := t.timelineEntry(&intervention, step)
+	file, ok := t.experiment.write(t.Branch().Interventions, t.Seed)
+	if !ok {
+		refusal = i18n.New("stepper.refusal.single-message")
+	}
+	return file, refusal
+}
+
+// write returns the scenario file. ok is false if the scenario language has no words for one of the interventions.
+func (e *experiment) write(interventions []trace.Intervention, seed uint64) (file string, ok bool) {
+	var moved, script, timeline []spec.Mapping
+	var names []string
+	until := 2 * restTime
+	for i, in := range interventions {
+		entry := spec.Mapping{"at", in.At}
+		until = max(until, in.At+2*restTime)
+		switch r := in.Request; {
+		case !waitsForTime(&in):
+			return "", false
+		case r != nil:
+			client := r.Client
+			if client != clientNames[r.Node-1] {
+				client += "-" + nodeName(r.Node)
+			}
+			if client != r.Client && !slices.Contains(names, client) {
+				names = append(names, client)
+				moved = append(moved, spec.Mapping{"name", client, "at", nodeName(r.Node), "timeout", runner.RequestTimeout, "same-as", r.Client})
+			}
+			script = append(script, slices.Concat(entry, spec.Mapping{"client", client}, describeOperation(r)))
+		case in.InjectFault.Kind != sim.ResumeNode: // The entry of the pause has its length.
+			action := e.describeFault(interventions[i:])
 			if action == nil {
-				return "", i18n.New("stepper.refusal.single-message")
+				return "", false
 			}
 			timeline = append(timeline, append(entry, action...))
 		}
 	}
-	heading := spec.Mapping{"name", "experiment", "title", fmt.Sprintf("An experiment from the playground, made with seed %d", t.Seed)}
-	plan := spec.Mapping{"workload", spec.Mapping{"script", script}, "timeline", timeline, "until", b.Run.Until + delay}
-	return slices.Concat(heading, c.document(), plan).YAML(), refusal
+	heading := spec.Mapping{"name", "experiment", "title", "An experiment from the playground", "seed", seed}
+	plan := spec.Mapping{"workload", spec.Mapping{"script", script}, "timeline", timeline, "until", until, "runs", e.describeRuns()}
+	return slices.Concat(heading, e.describeClusters(moved), plan).YAML(), true
 }
 
-// scriptEntry returns a request in the scenario language.
-func scriptEntry(r *trace.Request) spec.Mapping {
+func nodeName(node protocols.NodeID) string { return fmt.Sprint("n", int(node)) }
+
+// describeClusters returns the part of a scenario file that both designs share. The accounts a and z are at
+// the ends of the alphabet, so that a transfer spans two shards.
+func (e *experiment) describeClusters(movedClients []spec.Mapping) spec.Mapping {
+	var clients []spec.Mapping
+	for i, name := range clientNames[:e.Nodes] {
+		clients = append(clients, spec.Mapping{"name", name, "at", nodeName(protocols.NodeID(i + 1)), "timeout", runner.RequestTimeout})
+	}
+	cluster := spec.Mapping{"nodes", e.Nodes, "tick", 100 * time.Millisecond}
+	links := spec.Mapping{"delay", spec.Mapping{"uniform", []time.Duration{8 * time.Millisecond, 12 * time.Millisecond}}}
+	initial := spec.Mapping{playgroundKey, "old", "a", 100, "z", 100}
+	return spec.Mapping{"level", string(spec.Values), "cluster", cluster, "links", links, "clients", append(clients, movedClients...), "initial", initial}
+}
+
+// secondRunSuffix tells the runs of one design apart.
+const secondRunSuffix = "-2"
+
+// describeRuns returns the section `runs`, in which each design has its own name.
+func (e *experiment) describeRuns() (runs spec.Mapping) {
+	names := []string{e.Protocol, e.Versus}
+	if e.Versus == e.Protocol {
+		names[1] += secondRunSuffix
+	}
+	for i, d := range e.designs {
+		var parameters spec.Mapping
+		for _, name := range slices.Sorted(maps.Keys(d.parameters)) {
+			parameters = append(parameters, name, d.parameters[name])
+		}
+		title := d.Title
+		if d.changed != nil {
+			title = d.protocol.Name + " with " + d.changedSettings(d.parameters)
+		}
+		run := spec.Mapping{"title", title, "protocol", d.protocol.Name, "parameters", parameters}
+		if i == 0 && e.Versus != "" {
+			run = append(run, "beside", names[1])
+		}
+		runs = append(runs, names[i], run)
+	}
+	return runs
+}
+
+// changedSettings returns the changed ones of the given parameters in the form of Playground.Settings.
+func (d *chosenDesign) changedSettings(parameters map[string]string) string {
+	var settings []string
+	for _, name := range d.changed {
+		settings = append(settings, name+"="+parameters[name])
+	}
+	return strings.Join(settings, " ")
+}
+
+// describeOperation returns a request in the scenario language.
+func describeOperation(r *trace.Request) spec.Mapping {
 	switch {
 	case r.Value != "":
-		return spec.Mapping{"client", r.Client, "write", r.Key, "value", r.Value}
+		return spec.Mapping{"write", r.Key, "value", r.Value}
 	case r.To != "":
-		return spec.Mapping{"client", r.Client, "transfer", spec.Mapping{"from", r.Key, "to", r.To, "amount", 1}}
+		return spec.Mapping{"transfer", spec.Mapping{"from", r.Key, "to", r.To, "amount", 1}}
 	}
-	return spec.Mapping{"client", r.Client, "read", r.Key}
+	return spec.Mapping{"read", r.Key}
 }
 
-// timelineEntry returns the intervention of the given step in the scenario language, or nil if that has no words for it.
-func (t *Tree) timelineEntry(intervention *trace.Intervention, step int) spec.Mapping {
-	b, fault, name := t.Branch(), intervention.InjectFault, t.World().Setup().Name
-	switch {
-	case step == 0:
-		return nil
-	case b.steps.at(step).choice.Kind == sim.Fire:
-		return spec.Mapping{"fire", name(b.steps.at(step).node), "timer", b.timerAt(step).Name}
-	case fault == nil:
-		return nil
+// describeFault returns the fault of interventions[0] in the scenario language, or nil if that has no words for it.
+func (e *experiment) describeFault(interventions []trace.Intervention) spec.Mapping {
+	fault := interventions[0].InjectFault
+	var links []string
+	for _, link := range fault.Pairs {
+		links = append(links, nodeName(link.From)+" -> "+nodeName(link.To))
 	}
 	switch fault.Kind {
 	case sim.CrashNode:
-		return spec.Mapping{"crash", name(fault.Node), "keep", "none"}
+		return spec.Mapping{"crash", nodeName(fault.Node), "keep", "none"}
 	case sim.RestartNode:
-		return spec.Mapping{"restart", name(fault.Node)}
+		return spec.Mapping{"restart", nodeName(fault.Node)}
 	case sim.PauseNode:
-		for _, state := range b.faultStates {
-			if state.Step > step && !slices.Contains(state.Paused, fault.Node) {
-				return spec.Mapping{"pause", name(fault.Node), "for", b.Time(state.Step) - b.Time(step)}
+		at := 1 + slices.IndexFunc(interventions[1:], func(i trace.Intervention) bool { return i.InjectFault != nil && i.InjectFault.Node == fault.Node })
+		if interventions[at].InjectFault.Kind == sim.ResumeNode {
+			return spec.Mapping{"pause", nodeName(fault.Node), "for", interventions[at].At - interventions[0].At}
+		}
+		return spec.Mapping{"pause", nodeName(fault.Node)}
+	case sim.CutLinks:
+		sides := groupBySide(numberSides(e.Nodes, fault.Pairs))
+		if !slices.Equal(network.Split(sides...), fault.Pairs) {
+			return spec.Mapping{"partition", spec.Mapping{"cut", links}}
+		}
+		names := make([][]string, len(sides))
+		for i, side := range sides {
+			for _, node := range side {
+				names[i] = append(names[i], nodeName(node))
 			}
 		}
-		return spec.Mapping{"pause", name(fault.Node)}
-	case sim.CutLinks:
-		if sides := t.sidesOf(fault.Pairs); sides != nil {
-			return spec.Mapping{"partition", sides}
-		}
-		return spec.Mapping{"partition", spec.Mapping{"cut", t.linkNames(fault.Pairs)}}
+		return spec.Mapping{"partition", names}
 	case sim.HealLinks:
-		if len(fault.Pairs) == 0 {
+		if len(links) == 0 {
 			return spec.Mapping{"heal", "all"}
 		}
-		return spec.Mapping{"heal", t.linkNames(fault.Pairs)}
+		return spec.Mapping{"heal", links}
 	}
 	return nil
 }
 
-// timerAt returns the timer that fires in the given step.
-func (b *Branch) timerAt(step int) protocols.Timer {
-	var result sim.Step
-	b.replayStep(b.worldAt(step-1), step, &result)
-	fired, _ := result.Event.(protocols.TimerFired)
-	return fired.Timer
-}
-
-func (t *Tree) linkNames(links []network.Pair) (names []string) {
-	for _, link := range links {
-		names = append(names, t.NodeNames()[link.From-1]+" -> "+t.NodeNames()[link.To-1])
+// OpenExperiment returns the playground from which a scenario was saved, with its requests and faults. It returns nil
+// unless saving that playground would give the same runs, so an experiment that was edited beyond what a playground can
+// do is opened as any other scenario.
+func OpenExperiment(lab *scenarios.Lab, scenario *spec.Scenario, seed uint64) *Source {
+	first := &scenario.Runs[0]
+	if len(scenario.Runs) > 2 || first.Level != spec.Values || first.HasNarration() || len(first.Cluster.Nodes) > maxPlaygroundNodes {
+		return nil
 	}
-	return names
-}
-
-// sidesOf returns the names of the nodes on each side of a cut, or nil if it does not split them into groups.
-func (t *Tree) sidesOf(cut []network.Pair) (names [][]string) {
-	var sides [][]protocols.NodeID
-	for i, name := range t.NodeNames() {
-		node := protocols.NodeID(i + 1)
-		at := slices.IndexFunc(sides, func(side []protocols.NodeID) bool {
-			return !slices.Contains(cut, network.Pair{From: side[0], To: node})
-		})
-		if at < 0 {
-			at = len(sides)
-			sides, names = append(sides, nil), append(names, nil)
+	var choices []choice
+	for _, run := range scenario.Runs {
+		c := choice{id: strings.TrimSuffix(run.Name, secondRunSuffix)}
+		for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
+			c.settings += name + "=" + run.Parameters[name] + " "
 		}
-		sides[at], names[at] = append(sides[at], node), append(names[at], name)
+		d, _ := c.resolve(lab, len(first.Cluster.Nodes)) // Source gives the reason.
+		choices = append(choices, choice{c.id, d.changedSettings(run.Parameters)})
 	}
-	if !slices.Equal(network.Split(sides...), cut) {
+	interventions := readInterventions(first)
+	source, refusal := Playground{Nodes: len(first.Cluster.Nodes)}.withChoices(choices...).Source(lab, seed, interventions...)
+	if !refusal.IsZero() {
 		return nil
 	}
-	return names
-}
-
-// Comparison holds the answers of two designs to the same requests and faults.
-type Comparison struct {
-	// Designs names the user's design and the other one.
-	Designs [2]i18n.Message
-	// Actions lists the requests and faults, with the final answers of the user's design.
-	Actions []Action
-	// Others holds the other design's answer to each action.
-	Others []Answer
-	// Notes says what the reader must know to interpret the other design's answers.
-	Notes i18n.Message
-}
-
-// ComparisonMenu returns a command Compare for each other design, and for each other value of a setting.
-// If there is nothing to compare, refusal says why.
-func (c *Controller) ComparisonMenu() (menu []MenuEntry, refusal i18n.Message) {
-	if refusal = c.Tree.validateComparison(); !refusal.IsZero() {
-		return nil, refusal
-	}
-	for _, setting := range c.Settings() {
-		for _, entry := range setting.Choices {
-			other := entry.Command.Playground
-			if entry.IsCurrent || other.Nodes != c.Tree.cluster.Nodes {
-				continue
-			}
-			if other.Protocol == c.Tree.cluster.Protocol {
-				entry.Label = i18n.New("playground.same-but", "Setting", entry.Label)
-			}
-			entry.Command.Name = Compare
-			menu = append(menu, entry)
-		}
-	}
-	return menu, refusal
-}
-
-// validateComparison says why the run being viewed cannot be replayed on another design, if that is so.
-func (t *Tree) validateComparison() (refusal i18n.Message) {
-	_, refusal = t.Experiment()
-	if len(t.Branch().requestIDs()) == 0 {
-		return i18n.First(refusal, i18n.New("stepper.refusal.no-request"))
-	}
-	return refusal
-}
-
-// compare returns the task that replays the user's actions on another design, and sets c.Comparison.
-func (c *Controller) compare(p Playground) []Task {
-	t := c.Tree
-	p.Nodes = len(t.NodeNames())
-	other, refusal := p.Source(t.Lab, t.Seed)
-	if refusal = i18n.First(t.validateComparison(), refusal); !refusal.IsZero() {
-		c.Refuse(refusal)
-		return nil
-	}
-	if t.Branch().Result() == nil {
-		c.Notice = i18n.New("stepper.notice.still-checking")
-		return nil
-	}
-	clone := t.CloneCurrent()
-	replay := func(ctx context.Context) (*Comparison, error) { return clone.replayOn(ctx, other) }
-	return StartTask(c, i18n.New("stepper.activity.executing", "Name", p.Protocol), replay, func(comparison *Comparison, err error) []Task {
-		c.setError(err)
-		c.Comparison = comparison
-		return nil
-	})
-}
-
-// replayOn executes the experiment in another playground. Actions that the user made while the nodes were
-// starting are all delayed, or else a design that begins with an election would refuse them.
-func (t *Tree) replayOn(ctx context.Context, other *Source) (*Comparison, error) {
-	start := t.Branch().Interventions[0].At
-	delay := max(0, restTime-start)
-	file, _ := t.experimentOn(other.cluster, delay) // The caller has validated it.
-	scenario, err := t.Lab.Parse(PlaygroundName, strings.NewReader(file))
+	file, _ := source.experiment.write(interventions, seed)
+	again, err := lab.Parse(scenario.Name, strings.NewReader(file))
 	if err != nil {
-		return nil, err
+		return nil
 	}
-	replayed, err := NewCheckedTree(ctx, &Source{Lab: t.Lab, Scenario: scenario, Seed: t.Seed, isReplay: true}, 0)
-	if err != nil {
-		return nil, err
+	if again.Heading = scenario.Heading; spec.Render(again) != spec.Render(scenario) {
+		return nil
 	}
-	comparison := &Comparison{Designs: [2]i18n.Message{t.DescribeDesign(), other.DescribeDesign()}, Actions: t.actionsUpTo(t.StepCount())}
-	ids := t.Branch().requestIDs() // Both scripts hold the same requests in the same order.
-	outcomes := replayed.Branch().findOutcomes(ids)
-	for _, action := range comparison.Actions {
-		var answer Answer
-		if action.Answer.Outcome != "" {
-			answer = outcomes[ids[0]].answerAt(replayed.StepCount())
-			ids = ids[1:]
-		}
-		comparison.Others = append(comparison.Others, answer)
-	}
-	replayed.GoToStep(replayed.Branch().StepAt(start + delay))
-	comparison.Notes = replayed.describeReplay(delay > 0)
-	return comparison, nil
+	return source
 }
 
-// describeReplay returns Comparison.Notes for a replay that is viewed just before its first action.
-func (t *Tree) describeReplay(isDelayed bool) i18n.Message {
-	var notes []i18n.Message
-	if isDelayed {
-		notes = append(notes, i18n.New("playground.note.delayed"))
+// readInterventions returns those of a run's requests and faults that a user can make, in the order of their times.
+func readInterventions(run *spec.Run) (interventions []trace.Intervention) {
+	for _, o := range run.Script {
+		client := &run.Clients[o.Client-1]
+		request := trace.Request{Client: cmp.Or(client.SameAs, client.Name), Node: client.Nodes[0], Key: o.Key, Value: o.Value, To: o.To}
+		interventions = append(interventions, trace.Intervention{At: o.At, Request: &request})
 	}
-	if t.World().Setup().Protocol.Sharded {
-		notes = append(notes, i18n.New("playground.note.sharded"))
+	add := func(at time.Duration, fault sim.Fault) {
+		interventions = append(interventions, trace.Intervention{At: at, InjectFault: &fault})
 	}
-	if leader := t.Leader(); leader != 0 {
-		notes = append(notes, i18n.New("playground.note.leader", "Node", t.NodeNames()[leader-1]))
+	for i, entry := range run.Timeline {
+		switch a := entry.Action.(type) {
+		case spec.Crash:
+			add(entry.At, sim.Fault{Kind: sim.CrashNode, Node: a.Node.Node})
+		case spec.Restart:
+			add(entry.At, sim.Fault{Kind: sim.RestartNode, Node: a.Node.Node})
+		case spec.Pause:
+			if add(entry.At, sim.Fault{Kind: sim.PauseNode, Node: a.Node.Node}); a.For > 0 {
+				add(entry.At+a.For, sim.Fault{Kind: sim.ResumeNode, Node: a.Node.Node})
+			}
+		case spec.Heal:
+			add(entry.At, sim.Fault{Kind: sim.HealLinks, Pairs: readLinks(a.Pairs, nil)})
+		case spec.Partition:
+			add(entry.At, sim.Fault{Kind: sim.CutLinks, Cut: fmt.Sprint("entry ", i+1), Pairs: readLinks(a.Pairs, a.Groups)})
+		}
 	}
-	if slices.ContainsFunc(t.Branch().Run.Timeline, func(e spec.Entry) bool { _, fires := e.Action.(spec.Fire); return fires }) {
-		notes = append(notes, i18n.New("playground.note.timers"))
+	slices.SortStableFunc(interventions, func(a, b trace.Intervention) int { return cmp.Compare(a.At, b.At) })
+	return slices.DeleteFunc(interventions, func(i trace.Intervention) bool { return i.Check(len(run.Cluster.Nodes), 0, 0) != nil })
+}
+
+// readLinks returns the given links, and those between the groups.
+func readLinks(pairs []spec.TargetPair, groups [][]spec.Target) (links []network.Pair) {
+	for _, pair := range pairs {
+		links = append(links, network.Pair{From: pair.From.Node, To: pair.To.Node})
 	}
-	return i18n.Sentences(notes...)
+	sides := make([][]protocols.NodeID, len(groups))
+	for i, group := range groups {
+		for _, target := range group {
+			sides[i] = append(sides[i], target.Node)
+		}
+	}
+	return append(links, network.Split(sides...)...)
 }

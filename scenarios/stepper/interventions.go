@@ -12,66 +12,76 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Intervention converts a user's debugger command, such as crashing a node, to the change that it
-// makes to the run. at is the run and step at which that change applies. If the command is
+// Translate converts a user's debugger command, such as crashing a node, to the changes that it
+// makes to the run. at is the run and step at which they apply. If the command is
 // impossible here, or is not one that changes a run, refusal gives the reason.
-func (t *Tree) Intervention(command Command) (at Position, intervention trace.Intervention, refusal i18n.Message) {
-	if !slices.Contains(ItemCommands(), command.Name) && command.Name != PreventFault { // These refer to the step being viewed.
-		t = t.Started()
-	}
-	switch command.Name {
-	case Read, Write, Transfer:
-		intervention, refusal = t.requestIntervention(command)
-	case FireTimer:
-		intervention, refusal = t.timerIntervention(command)
-	case Deliver, Drop, Duplicate, Delay:
-		if items := t.Inbox(); command.Number >= 0 && command.Number < len(items) {
-			intervention, refusal = items[command.Number].Intervention(command.Name)
-		} else {
-			refusal = i18n.New("stepper.refusal.no-such-item")
-		}
-	case PreventFault:
+func (t *Tree) Translate(command Command) (at Position, interventions []trace.Intervention, refusal i18n.Message) {
+	if command.Name == PreventFault {
 		at, intervention, faultStep := t.at.Branch.PreventLastFault(t.at.Step)
 		if faultStep == 0 {
 			refusal = i18n.New("stepper.refusal.no-fault-yet")
 		}
-		return at, intervention, refusal
-	case Crash, Restart, Pause, Resume, Isolate:
-		intervention, refusal = t.nodeIntervention(command.Name, command.Node)
-	case Disconnect:
-		refusal = t.validateNodes(command.Node, command.Peer)
-		intervention.Choose = &sim.Choice{Kind: sim.Break, Node: min(command.Node, command.Peer), Peer: max(command.Node, command.Peer)}
-	case CutLinks:
-		intervention, refusal = t.cutLinks(command.Links)
-	case HealLinks:
-		intervention, refusal = injectFault(sim.Fault{Kind: sim.HealLinks, Pairs: command.Links}), t.validateLinks(command.Links)
-		if len(t.World().Network.Partitions) == 0 && t.Branch().FaultsAt(t.Step()).heldLinks == 0 {
-			refusal = i18n.New("stepper.refusal.nothing-cut")
-		}
+		return at, []trace.Intervention{intervention}, refusal
+	}
+	if !slices.Contains(ItemCommands(), command.Name) { // These refer to the step being viewed.
+		t = t.Started()
+	}
+	switch command.Name {
+	case Partition:
+		interventions, refusal = t.partition(command.Sides)
+	case MoveNode:
+		t, interventions, refusal = t.moveNode(command.Node, command.Peer)
 	default:
-		refusal = i18n.New("stepper.refusal.no-such-command", "Command", string(command.Name))
+		interventions = make([]trace.Intervention, 1)
+		interventions[0], refusal = t.translateToOne(command)
 	}
-	if intervention.Request != nil || t.IsPlayground() && intervention.InjectFault != nil {
-		intervention.At = t.nextActionTime()
-	} else if t.IsPlayground() {
-		intervention.At = t.Branch().Time(t.Step())
+	for i := range interventions {
+		in := &interventions[i]
+		if in.Request != nil || in.InjectFault != nil && (t.IsPlayground() || t.Branch().beside != nil) {
+			in.At = t.Now()
+		} else if t.IsPlayground() {
+			in.At = t.Branch().Time(t.Step())
+		}
 	}
-	return t.at, intervention, refusal
+	return t.at, interventions, refusal
 }
 
-// Started returns t, or a copy that has moved past the steps in which a simulated run starts its nodes. The
-// first screen shows running nodes, so that is where the user acts.
+// translateToOne translates a command that is a single intervention at the step being viewed.
+func (t *Tree) translateToOne(command Command) (intervention trace.Intervention, refusal i18n.Message) {
+	switch command.Name {
+	case Read, Write, Transfer:
+		return t.requestIntervention(command)
+	case FireTimer:
+		return t.timerIntervention(command)
+	case Deliver, Drop, Duplicate, Delay:
+		if items := t.Inbox(); command.Number >= 0 && command.Number < len(items) {
+			return items[command.Number].Intervention(command.Name)
+		}
+		return intervention, i18n.New("stepper.refusal.no-such-item")
+	case Crash, Restart, Pause, Resume, Isolate:
+		return t.nodeIntervention(command.Name, command.Node)
+	case Disconnect:
+		intervention.Choose = &sim.Choice{Kind: sim.Break, Node: min(command.Node, command.Peer), Peer: max(command.Node, command.Peer)}
+		return intervention, t.validateNodes(command.Node, command.Peer)
+	case CutLinks:
+		return t.cutLinks(command.Links)
+	case HealLinks:
+		if refusal = t.validateLinks(command.Links); len(t.World().Network.Partitions) == 0 && t.Branch().FaultsAt(t.Step()).heldLinks == 0 {
+			refusal = i18n.New("stepper.refusal.nothing-cut")
+		}
+		return injectFault(sim.Fault{Kind: sim.HealLinks, Pairs: command.Links}), refusal
+	}
+	return intervention, i18n.New("stepper.refusal.no-such-command", "Command", string(command.Name))
+}
+
+// Started returns t, or a view at the run's opening step if its nodes have not all started yet. The
+// first screen shows a running cluster, so that is where the user acts.
 func (t *Tree) Started() *Tree {
-	started := 0
-	for t.IsSimulated() && started < min(len(t.NodeNames()), t.StepCount()) && t.Branch().Outline(started+1).Kind == StepStart {
-		started++
+	if b := t.Branch(); t.Step() < min(b.openingStep, len(t.NodeNames())) {
+		t.opened = viewOf(t.opened, Position{b, b.openingStep}, 0)
+		return t.opened
 	}
-	if t.Step() >= started {
-		return t
-	}
-	later := t.CloneCurrent()
-	later.at = Position{t.Branch(), started}
-	return later
+	return t
 }
 
 // injectFault wraps a fault as an intervention, a change that the user of the debugger makes to a
@@ -130,18 +140,12 @@ func (t *Tree) cutLinks(links []network.Pair) (intervention trace.Intervention, 
 	if len(links) == 0 {
 		return intervention, i18n.New("stepper.refusal.no-links")
 	}
-	name := fmt.Sprintf("by hand %d", t.at.Step)
-	return injectFault(sim.Fault{Kind: sim.CutLinks, Cut: name, Pairs: links}), t.validateLinks(links)
+	return cutByHand(len(t.Branch().interventionsUpTo(t.Step())), links), t.validateLinks(links)
 }
 
-// PartitionCommand returns the debugger command that cuts all links between groups of nodes. Node
-// i+1 belongs to the group with the number groups[i], and groups are numbered from 0.
-func PartitionCommand(groups []int) Command {
-	sides := make([][]protocols.NodeID, slices.Max(groups)+1)
-	for i, group := range groups {
-		sides[group] = append(sides[group], protocols.NodeID(i+1))
-	}
-	return Command{Name: CutLinks, Links: network.Split(sides...)}
+// cutByHand returns the intervention that cuts links, after the given number of earlier interventions.
+func cutByHand(earlier int, links []network.Pair) trace.Intervention {
+	return injectFault(sim.Fault{Kind: sim.CutLinks, Cut: fmt.Sprint("by hand ", earlier+1), Pairs: links})
 }
 
 // PartitionPresets returns menu entries for network partitions of common shapes around the given
@@ -156,6 +160,14 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 			entry.Command.Links = links(n, node)
 		}
 		presets = append(presets, entry)
+	}
+	if n > 1 && n <= maxPlaygroundNodes {
+		sides := make([]int, n)
+		for i := range n / 2 {
+			sides[n-1-i] = 1
+		}
+		label := i18n.Plain(t.NameSides(sides))
+		presets = append(presets, MenuEntry{Label: label, Command: Command{Name: Partition, Sides: sides}})
 	}
 	add(i18n.New("stepper.partition.majority", "Node", name(node)), 3, network.Majority)
 	add(i18n.New("stepper.partition.minority", "Node", name(node)), 2, network.Minority)

@@ -64,12 +64,12 @@ func interveneEverywhere(t *testing.T, source *stepper.Source, run int) {
 					continue
 				}
 				tree.GoTo(stepper.Position{Branch: planned, Step: step})
-				at, intervention, refusal := tree.Intervention(stepper.Command{Name: name, Node: node + 1})
+				at, interventions, refusal := tree.Translate(stepper.Command{Name: name, Node: node + 1})
 				if !refusal.IsZero() {
 					continue
 				}
 				what := fmt.Sprintf("%s %s after step %d", name, tree.NodeNames()[node], step)
-				branch, err := tree.NewBranch(at, intervention).Execute(t.Context())
+				branch, err := tree.NewBranch(at, interventions...).Execute(t.Context())
 				if err == nil {
 					err = branch.Check(t.Context())
 				}

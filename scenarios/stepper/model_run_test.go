@@ -108,7 +108,7 @@ func testModelRun(t *testing.T, prompt string) {
 	if err := intervene(tree, crash); err != nil {
 		t.Fatal(err)
 	}
-	cut, _ := interventionFor(tree, stepper.PartitionCommand([]int{0, 1}))
+	cut, _ := interventionFor(tree, partition(0, 1))
 	if err := intervene(tree, cut); err != nil {
 		t.Fatal(err)
 	}

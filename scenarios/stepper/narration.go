@@ -240,8 +240,10 @@ func (b *Branch) keyStepsAfterDeparture() (steps []int) {
 			steps = append(steps, step)
 		}
 	}
-	for _, f := range b.outcomes { // KeySteps sorts them, and has step 0 anyway.
-		steps = append(steps, f.invokeStep, f.returnStep, f.lostStep)
+	for _, id := range b.requestIDs() {
+		if f := b.outcomeOf(id); f != nil { // KeySteps sorts them, and has step 0 anyway.
+			steps = append(steps, f.invokeStep, f.returnStep, f.lostStep)
+		}
 	}
 	if b.playback.HasDeparted && first <= b.Len() {
 		steps = append(steps, first)

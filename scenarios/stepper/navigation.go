@@ -3,6 +3,7 @@ package stepper
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"quorumlab/protocols/i18n"
 )
@@ -41,18 +42,38 @@ func (t *Tree) Violations() []PropertyProgress { return t.at.Branch.Violations()
 
 // GoToStep moves to a step of the current run, or to its start or end if the step is out of range.
 func (t *Tree) GoToStep(step int) {
-	t.at.Step = max(0, min(step, t.at.Branch.Len()))
+	t.at.Step, t.until = max(0, min(step, t.at.Branch.Len())), 0
 	t.at.Branch.maxVisitedStep = max(t.at.Branch.maxVisitedStep, t.at.Step)
+}
+
+// GoToTime moves past all steps that happen before the given time.
+func (t *Tree) GoToTime(until time.Duration) {
+	t.GoToStep(t.at.Branch.StepAt(until))
+	t.until = max(0, min(until, t.at.Branch.endTime))
+}
+
+// Now returns the first instant that the user has not seen.
+func (t *Tree) Now() time.Duration { return max(t.until, t.at.Branch.Time(t.at.Step)+time.Nanosecond) }
+
+// viewOf returns view, or a new Tree if that is nil, at the position p. It serves only to look at the run.
+func viewOf(view *Tree, p Position, until time.Duration) *Tree {
+	if view == nil {
+		view = &Tree{}
+	}
+	view.Source, view.at, view.until = p.Branch.source, p, until
+	return view
 }
 
 // GoTo makes the debugger show step p.Step of the run p.Branch, which must have been executed
 // already. To save memory, it discards the cached copies of the cluster's state for all but the
 // most recently viewed runs.
 func (t *Tree) GoTo(p Position) {
-	t.at.Branch = p.Branch
+	t.at.Branch, t.Source = p.Branch, p.Branch.source
 	t.recentBranches = append(slices.DeleteFunc(t.recentBranches, func(b *Branch) bool { return b == p.Branch }), p.Branch)
 	if len(t.recentBranches) > maxBranchesWithSnapshots {
-		clear(t.recentBranches[0].snapshots.worlds[1:])
+		for b := t.recentBranches[0]; b != nil; b = b.beside {
+			clear(b.snapshots.worlds[1:])
+		}
 		t.recentBranches = t.recentBranches[1:]
 	}
 	t.GoToStep(p.Step)
@@ -114,13 +135,14 @@ func (t *Tree) Redo() bool { return t.popPosition(&t.redoStack, &t.undoStack) }
 // popPosition is the common part of the debugger's undo and redo. It pushes the run and step being
 // viewed onto toStack, then pops one off fromStack and moves there. It returns false if fromStack
 // is empty.
-func (t *Tree) popPosition(fromStack, toStack *[]Position) bool {
+func (t *Tree) popPosition(fromStack, toStack *[]place) bool {
 	n := len(*fromStack)
 	if n == 0 {
 		return false
 	}
-	*toStack = append(*toStack, t.at)
-	t.GoTo((*fromStack)[n-1])
+	*toStack = append(*toStack, place{t.at, t.until})
+	t.GoTo((*fromStack)[n-1].Position)
+	t.until = (*fromStack)[n-1].until
 	*fromStack = (*fromStack)[:n-1]
 	return true
 }

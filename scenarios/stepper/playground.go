@@ -1,6 +1,7 @@
 package stepper
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -10,18 +11,22 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/trace"
 )
 
-// Playground describes a cluster in which nothing is planned: all requests and faults are the user's.
+// Playground describes one cluster or two in which nothing is planned: all requests and faults are the user's.
 type Playground struct {
-	// Protocol is the ID of a protocols.Variant, or else the name of a protocol.
-	Protocol string `json:"protocol"`
-	// Nodes is the size of the cluster.
+	// Nodes is the size of each cluster.
 	Nodes int `json:"nodes,string"`
-	// Settings holds the parameters that the user has changed, as in "r=1 w=1".
+	// Protocol is the first design: the ID of a protocols.Variant, or else the name of a protocol.
+	Protocol string `json:"protocol"`
+	// Settings holds the parameters of that design which the user has changed, as in "r=1 w=1".
 	Settings string `json:"settings"`
+	// Versus is like Protocol for the second design. It is "" if there is one cluster.
+	Versus string `json:"versus"`
+	// VersusSettings is like Settings for the second design.
+	VersusSettings string `json:"versus-settings"`
 }
 
 // PlaygroundName is the name of a playground's scenario.
@@ -37,148 +42,151 @@ const (
 	restTime = 5 * time.Second
 )
 
+// clientNames holds the name of the client that begins at each node of a playground.
+var clientNames = [maxPlaygroundNodes]string{"ann", "bob", "cho", "dee", "eli", "fay", "gus"}
+
+// DefaultPlayground returns five nodes of an AP design beside five of a CP design.
+func DefaultPlayground() Playground {
+	return Playground{Nodes: 5, Protocol: "async-primary-backup", Versus: "zab"}
+}
+
+// ContrastingPlayground returns the default playground with the given design in place of the one of its kind.
+func ContrastingPlayground(d Design) Playground {
+	p := DefaultPlayground()
+	if d.CAP == "AP" {
+		p.Protocol = d.ID
+	} else {
+		p.Versus = d.ID
+	}
+	return p
+}
+
 // Design is a protocol in one of the configurations that it declares.
 type Design struct {
-	// ID is the value for Playground.Protocol.
-	ID string
-	// Title names the design in menus.
-	Title i18n.Message
-
-	protocol   protocols.Protocol
-	parameters string // as in protocols.Variant
+	// Variant is that configuration. Its ID is the value for Playground.Protocol.
+	protocols.Variant
+	protocol protocols.Protocol
 }
+
+// Label names the design in menus, with its class in the terms of CAP.
+func (d *Design) Label() i18n.Message {
+	return i18n.New("playground.design", "Title", d.name(), "Settings", d.CAP)
+}
+
+func (d *Design) name() i18n.Message { return i18n.Lookup("playground.variant."+d.ID, d.Title) }
 
 // Designs returns the designs that the playground offers, which are the variants that a report compares.
 func Designs(lab *scenarios.Lab) (designs []Design) {
 	for _, protocol := range lab.Catalog {
 		for _, v := range protocol.Lab.Variants {
-			designs = append(designs, Design{v.ID, i18n.Lookup("report.variant."+v.ID+".title", v.Title), protocol, v.Parameters})
+			designs = append(designs, Design{v, protocol})
 		}
 	}
 	return designs
 }
 
-// DefaultPlayground returns five nodes of the first design.
-func DefaultPlayground(lab *scenarios.Lab) Playground {
-	return Playground{Protocol: Designs(lab)[0].ID, Nodes: 5}
+// choice is a design with the user's settings, as a Playground has it.
+type choice struct{ id, settings string }
+
+func (p Playground) choices() []choice {
+	if p.Versus == "" {
+		return []choice{{p.Protocol, p.Settings}}
+	}
+	return []choice{{p.Protocol, p.Settings}, {p.Versus, p.VersusSettings}}
 }
 
-// cluster is a Playground whose names have been resolved.
-type cluster struct {
+// withChoices returns p with one design or two.
+func (p Playground) withChoices(choices ...choice) Playground {
+	choices = append(slices.Clone(choices), choice{})
+	return Playground{p.Nodes, choices[0].id, choices[0].settings, choices[1].id, choices[1].settings}
+}
+
+// withChoice returns p with another design at the given index, which may be that of a second design to add.
+func (p Playground) withChoice(index int, c choice) Playground {
+	choices := append(p.choices(), choice{})[:2]
+	choices[index] = c
+	return p.withChoices(choices...)
+}
+
+// experiment is a Playground whose names have been resolved.
+type experiment struct {
 	Playground
-	design     Design
+	designs []chosenDesign
+}
+
+// chosenDesign is a design with the user's settings.
+type chosenDesign struct {
+	Design
+	nodes int
+	// parameters holds the values of the design and of the user, and changed names those of the user that differ.
 	parameters map[string]string
+	changed    []string
 }
 
-// resolve looks up the design of p, and combines its parameters with the user's.
-func (p Playground) resolve(lab *scenarios.Lab) (c cluster, refusal i18n.Message) {
-	c.Playground = p
+// resolve looks up a design, and combines its parameters with the user's.
+func (c choice) resolve(lab *scenarios.Lab, nodes int) (d chosenDesign, refusal i18n.Message) {
 	designs := Designs(lab)
-	if at := slices.IndexFunc(designs, func(d Design) bool { return d.ID == p.Protocol }); at >= 0 {
-		c.design = designs[at]
-	} else if protocol, err := lab.Catalog.Lookup(p.Protocol); err == nil {
-		c.design = Design{ID: p.Protocol, Title: i18n.Plain(p.Protocol), protocol: protocol}
+	if at := slices.IndexFunc(designs, func(d Design) bool { return d.ID == c.id }); at >= 0 {
+		d.Design = designs[at]
+	} else if protocol, err := lab.Catalog.Lookup(c.id); err == nil {
+		d.Design = Design{protocols.Variant{ID: c.id, Title: c.id}, protocol}
 	} else {
-		return c, i18n.New("playground.no-protocol", "Protocol", p.Protocol, "Protocols", i18n.List(lab.Catalog.Names()...))
+		return d, i18n.New("playground.no-protocol", "Protocol", c.id, "Protocols", i18n.List(lab.Catalog.Names()...))
 	}
-	if p.Nodes < minPlaygroundNodes || p.Nodes > maxPlaygroundNodes {
-		return c, i18n.New("playground.size", "Min", minPlaygroundNodes, "Max", maxPlaygroundNodes)
-	}
-	declared, err := spec.Decode[map[string]string](p.Protocol, []byte("{"+c.design.parameters+"}"))
+	declared, err := spec.Decode[map[string]string](c.id, []byte("{"+d.Parameters+"}"))
 	if err != nil {
-		return c, i18n.Plain(err.Error())
+		return d, i18n.Plain(err.Error())
 	}
-	c.parameters = map[string]string{}
-	maps.Copy(c.parameters, declared)
-	if resize := c.design.protocol.Lab.Resize; resize != nil {
-		resize(c.parameters, p.Nodes)
+	d.nodes, d.parameters = nodes, map[string]string{}
+	maps.Copy(d.parameters, declared)
+	if resize := d.protocol.Lab.Resize; resize != nil {
+		resize(d.parameters, nodes)
 	}
-	maps.Copy(c.parameters, protocols.ParseSettings(p.Settings))
-	return c, refusal
-}
-
-// document returns the part of a scenario file that describes the cluster. The accounts a and z are at
-// the ends of the alphabet, so that a transfer spans two shards.
-func (c *cluster) document() spec.Mapping {
-	var parameters spec.Mapping
-	for _, name := range slices.Sorted(maps.Keys(c.parameters)) {
-		parameters = append(parameters, name, c.parameters[name])
-	}
-	return spec.Mapping{
-		"protocol", c.design.protocol.Name,
-		"parameters", parameters,
-		"cluster",
-		spec.Mapping{"nodes", c.Nodes, "tick", 100 * time.Millisecond},
-		"links",
-		spec.Mapping{"delay", spec.Mapping{"uniform", []time.Duration{8 * time.Millisecond, 12 * time.Millisecond}}},
-		"clients",
-		[]spec.Mapping{{"count", c.Nodes, "timeout", runner.RequestTimeout}},
-		"initial",
-		spec.Mapping{playgroundKey, "old", "a", 100, "z", 100},
-	}
-}
-
-// Source returns the source of the playground's run, or the reason why there is no such playground.
-func (p Playground) Source(lab *scenarios.Lab, seed uint64) (source *Source, refusal i18n.Message) {
-	c, refusal := p.resolve(lab)
-	if !refusal.IsZero() {
-		return nil, refusal
-	}
-	document := append(c.document(), "name", PlaygroundName, "until", 3*restTime)
-	scenario, err := lab.Parse(PlaygroundName, strings.NewReader(document.YAML()))
-	if err != nil {
-		return nil, i18n.Plain(err.Error())
-	}
-	return &Source{Lab: lab, Scenario: scenario, Seed: seed, cluster: &c, title: i18n.New("page.playground.title")}, refusal
-}
-
-// IsPlayground reports whether s comes from Playground.Source.
-func (s *Source) IsPlayground() bool { return s.cluster != nil }
-
-// Playground returns the playground that s comes from, or else the zero value.
-func (s *Source) Playground() Playground {
-	if !s.IsPlayground() {
-		return Playground{}
-	}
-	return s.cluster.Playground
-}
-
-// DescribeDesign names a playground's protocol with the values of its settings.
-func (s *Source) DescribeDesign() i18n.Message {
-	c := s.cluster
-	var values []i18n.Message
-	for _, parameter := range c.settings() {
-		values = append(values, describeSetting(parameter.Name, c.valueOf(parameter)))
-	}
-	// A variant's title would repeat or contradict a setting.
-	title := i18n.Lookup("playground.protocol."+c.design.protocol.Name, c.design.protocol.Name)
-	if values == nil && c.design.ID != c.design.protocol.Name {
-		title = c.design.Title
-	}
-	return i18n.New("playground.design", "Title", title, "Settings", i18n.List(values...))
-}
-
-// settings returns the parameters that the user can choose, each with its choices.
-func (c *cluster) settings() (settings []protocols.Parameter) {
-	for _, parameter := range c.design.protocol.Parameters {
-		if !slices.Contains(c.design.protocol.Lab.Settings, parameter.Name) {
-			continue
+	settings := protocols.ParseSettings(c.settings)
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		if settings[name] != d.valueOf(name) || settings[name] == "" {
+			d.parameters[name], d.changed = settings[name], append(d.changed, name)
 		}
-		if parameter.Choices == nil {
-			for count := 1; count <= c.Nodes; count++ {
-				parameter.Choices = append(parameter.Choices, strconv.Itoa(count))
-			}
-		}
-		settings = append(settings, parameter)
 	}
-	return settings
+	return d, refusal
 }
 
-func (c *cluster) valueOf(parameter protocols.Parameter) string {
-	if value, isSet := c.parameters[parameter.Name]; isSet {
+// valueOf returns the value of a parameter, or "" if the protocol has no such parameter.
+func (d *chosenDesign) valueOf(name string) string {
+	at := slices.IndexFunc(d.protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == name })
+	if value, isSet := d.parameters[name]; isSet || at < 0 {
 		return value
 	}
-	return parameter.Default
+	return d.protocol.Parameters[at].Default
+}
+
+// title names the design. With changed settings, the variant's name might contradict them.
+func (d *chosenDesign) title() i18n.Message {
+	if d.changed == nil {
+		return d.name()
+	}
+	name := i18n.Lookup("playground.protocol."+d.protocol.Name, d.protocol.Name)
+	return i18n.New("playground.design", "Title", name, "Settings", d.describeValues(d.changed))
+}
+
+// class returns the design's class in the terms of CAP, which is unknown once the user has changed it.
+func (d *chosenDesign) class() string {
+	if d.changed != nil {
+		return ""
+	}
+	return d.CAP
+}
+
+func (d *chosenDesign) describeSettings() i18n.Message {
+	return d.describeValues(d.protocol.Lab.Settings)
+}
+
+func (d *chosenDesign) describeValues(names []string) i18n.Message {
+	var values []i18n.Message
+	for _, name := range names {
+		values = append(values, describeSetting(name, d.valueOf(name)))
+	}
+	return i18n.List(values...)
 }
 
 // describeSetting returns the words for a parameter's value, or else a text such as "R=2".
@@ -186,59 +194,143 @@ func describeSetting(name, value string) i18n.Message {
 	return i18n.Lookup("playground.value."+name+"."+value, strings.ToUpper(name)+"="+value)
 }
 
-// with returns p with one more changed parameter.
-func (p Playground) with(name, value string) Playground {
-	others := slices.DeleteFunc(strings.Fields(p.Settings), func(setting string) bool { return strings.HasPrefix(setting, name+"=") })
-	p.Settings = strings.Join(append(others, name+"="+value), " ")
-	return p
+// Source returns the source of the playground's runs, or the reason why there is no such playground. The runs
+// begin with the given interventions.
+func (p Playground) Source(lab *scenarios.Lab, seed uint64, interventions ...trace.Intervention) (source *Source, refusal i18n.Message) {
+	if p.Nodes < minPlaygroundNodes || p.Nodes > maxPlaygroundNodes {
+		return nil, i18n.New("playground.size", "Min", minPlaygroundNodes, "Max", maxPlaygroundNodes)
+	}
+	if p.Versus == "" && p.VersusSettings != "" {
+		return nil, i18n.New("playground.no-second-design")
+	}
+	e := &experiment{Playground: p}
+	for _, c := range p.choices() {
+		d, refusal := c.resolve(lab, p.Nodes)
+		if !refusal.IsZero() {
+			return nil, refusal
+		}
+		e.designs = append(e.designs, d)
+	}
+	document := slices.Concat(spec.Mapping{"name", PlaygroundName}, e.describeClusters(nil), spec.Mapping{"until", 2 * restTime, "runs", e.describeRuns()})
+	scenario, err := lab.Parse(PlaygroundName, strings.NewReader(document.YAML()))
+	if err != nil {
+		return nil, i18n.Plain(err.Error())
+	}
+	source = &Source{Lab: lab, Scenario: scenario, Seed: seed, experiment: e, title: i18n.New("playground.title")}
+	source.Interventions = map[string][]trace.Intervention{scenario.Runs[0].Name: interventions}
+	return source, refusal
 }
 
-// Setting is one property of a playground that the user can choose.
+// IsPlayground reports whether s comes from Playground.Source.
+func (s *Source) IsPlayground() bool { return s.experiment != nil }
+
+// Playground returns the playground that s comes from, or else the zero value.
+func (s *Source) Playground() Playground {
+	if !s.IsPlayground() {
+		return Playground{}
+	}
+	return s.experiment.Playground
+}
+
+// Setting is one thing about the clusters that the user can choose.
 type Setting struct {
-	// Name is "protocol", "size" or the name of a parameter.
+	// Name is "protocol", "size", "beside" or the name of a parameter.
 	Name string
+	// Cluster is the position of the cluster on the screen, from 1, or 0 if the setting is for both.
+	Cluster int
 	// Label names the setting for the user.
 	Label i18n.Message
-	// Choices holds a command OpenPlayground for each value that suits the other settings. One of them is current.
+	// Choices holds a command for each value that suits the other settings. One of them is current.
 	Choices []MenuEntry
 }
 
-// Settings returns what the user can choose in the open playground, or nil if none is open.
+// Settings returns what the user can choose: a playground's designs and size, or which run of a scenario is
+// shown beside the current one.
 func (c *Controller) Settings() []Setting {
-	if !c.Tree.IsPlayground() {
+	t := c.Tree
+	if t.IsPlayground() {
+		return c.settings.get(t.Source, t.listSettings)
+	}
+	if len(t.Runs()) < 2 || !t.IsSimulated() {
 		return nil
 	}
-	return c.settings.get(c.Tree.Source, c.Tree.listSettings)
+	other := t.Branch().beside
+	setting := Setting{Name: "beside", Label: i18n.New("playground.setting.beside")}
+	setting.Choices = []MenuEntry{{Label: i18n.New("playground.alone"), Command: Command{Name: ShowBeside}, IsCurrent: other == nil}}
+	for i, run := range t.Scenario.Runs {
+		if i != t.RunIndex() && (t.TracedRuns == nil || slices.Contains(t.TracedRuns, run.Name)) {
+			label := i18n.New("playground.beside", "Title", cmp.Or(run.Title, run.Name))
+			setting.Choices = append(setting.Choices, MenuEntry{Label: label, Command: Command{Name: ShowBeside, Text: run.Name}, IsCurrent: other != nil && other.runIndex == i})
+		}
+	}
+	return []Setting{setting}
+}
+
+// offer adds a choice to a setting of the playground s, unless there is no such playground as p.
+func (s *Source) offer(setting *Setting, label i18n.Message, p Playground, isCurrent bool) (isValid bool) {
+	if _, refusal := p.Source(s.Lab, s.Seed); !refusal.IsZero() {
+		return false
+	}
+	setting.Choices = append(setting.Choices, MenuEntry{Label: label, Command: Command{Name: ChangePlayground, Playground: p}, IsCurrent: isCurrent})
+	return true
 }
 
 func (s *Source) listSettings() []Setting {
-	c := s.cluster
-	offer := func(setting *Setting, label i18n.Message, p Playground, isCurrent bool) (isValid bool) {
-		if _, refusal := p.Source(s.Lab, s.Seed); !refusal.IsZero() {
-			return false
-		}
-		setting.Choices = append(setting.Choices, MenuEntry{Label: label, Command: Command{Name: OpenPlayground, Playground: p}, IsCurrent: isCurrent})
-		return true
-	}
-	protocol, designs := Setting{Name: "protocol", Label: i18n.New("playground.setting.protocol")}, Designs(s.Lab)
-	if !slices.ContainsFunc(designs, func(d Design) bool { return d.ID == c.Protocol }) {
-		designs = append(designs, c.design)
-	}
-	for _, d := range designs {
-		offer(&protocol, d.Title, Playground{Protocol: d.ID, Nodes: c.Nodes}, d.ID == c.Protocol)
+	e := s.experiment
+	settings := []Setting{s.designSetting(0), s.designSetting(1)}
+	for i := range e.designs {
+		settings = append(settings, s.parameterSettings(i)...)
 	}
 	size := Setting{Name: "size", Label: i18n.New("playground.setting.size")}
 	for nodes := minPlaygroundNodes; nodes <= maxPlaygroundNodes; nodes++ {
-		label := i18n.New("playground.nodes", "Nodes", nodes)
-		if !offer(&size, label, Playground{c.Protocol, nodes, c.Settings}, nodes == c.Nodes) {
-			offer(&size, label, Playground{Protocol: c.Protocol, Nodes: nodes}, false)
+		label, p := i18n.New("playground.nodes", "Nodes", nodes), e.Playground
+		if p.Nodes = nodes; !s.offer(&size, label, p, nodes == e.Nodes) {
+			s.offer(&size, label, Playground{Nodes: nodes, Protocol: p.Protocol, Versus: p.Versus}, false)
 		}
 	}
-	settings := []Setting{protocol, size}
-	for _, parameter := range c.settings() {
-		setting := Setting{Name: parameter.Name, Label: i18n.Lookup("playground.setting."+parameter.Name, parameter.Name)}
-		for _, value := range parameter.Choices {
-			offer(&setting, describeSetting(parameter.Name, value), c.with(parameter.Name, value), value == c.valueOf(parameter))
+	return append(settings, size)
+}
+
+// designSetting returns the setting that chooses the design with the given index, or none if there is another.
+func (s *Source) designSetting(index int) Setting {
+	e, designs := s.experiment, Designs(s.Lab)
+	setting, current := Setting{Name: "protocol", Cluster: index + 1, Label: i18n.New("playground.setting.protocol")}, ""
+	if index < len(e.designs) {
+		current = e.designs[index].ID
+		if !slices.ContainsFunc(designs, func(d Design) bool { return d.ID == current }) {
+			designs = append(designs, e.designs[index].Design)
+		}
+	}
+	for _, d := range designs {
+		label := d.Label()
+		if d.ID == current && e.designs[index].changed != nil {
+			s.offer(&setting, e.designs[index].title(), e.Playground, true)
+		}
+		s.offer(&setting, label, e.withChoice(index, choice{id: d.ID}), d.ID == current && e.designs[index].changed == nil)
+	}
+	if other := 1 - index; other < len(e.designs) {
+		s.offer(&setting, i18n.New("playground.none"), e.withChoices(e.choices()[other]), current == "")
+	}
+	return setting
+}
+
+// parameterSettings returns a setting for each parameter of the design with the given index that the user can choose.
+func (s *Source) parameterSettings(index int) (settings []Setting) {
+	e := s.experiment
+	d, current := &e.designs[index], e.choices()[index]
+	for _, parameter := range d.protocol.Parameters {
+		name, values := parameter.Name, parameter.Choices
+		if !slices.Contains(d.protocol.Lab.Settings, name) {
+			continue
+		}
+		for count := 1; count <= e.Nodes && parameter.Choices == nil; count++ {
+			values = append(values, strconv.Itoa(count))
+		}
+		others := slices.DeleteFunc(strings.Fields(current.settings), func(setting string) bool { return strings.HasPrefix(setting, name+"=") })
+		setting := Setting{Name: name, Cluster: index + 1, Label: i18n.Lookup("playground.setting."+name, name)}
+		for _, value := range values {
+			changed := choice{current.id, strings.Join(append(slices.Clip(others), name+"="+value), " ")}
+			s.offer(&setting, describeSetting(name, value), e.withChoice(index, changed), value == d.valueOf(name))
 		}
 		settings = append(settings, setting)
 	}
@@ -255,42 +347,28 @@ func (c *Controller) OpenPlayground(p Playground) []Task {
 		c.Notice = refusal
 		return nil
 	}
-	c.Source = source
+	c.Source, c.ChosenLevel = source, ""
 	return c.Open(0, 0)
 }
 
-// endOfRest returns the time by which a playground has reacted to the user's last action before the step being viewed.
-func (t *Tree) endOfRest() time.Duration {
-	var last time.Duration
-	for _, intervention := range t.Branch().interventionsUpTo(t.Step()) {
-		last = max(last, intervention.At)
-	}
-	return last + restTime
-}
-
-// wait moves to the end of the rest after the user's last action or, from there, as far again.
-func (t *Tree) wait() {
-	b := t.Branch()
-	step := b.StepAt(t.endOfRest())
-	if step <= t.Step() {
-		step = b.StepAt(b.Time(t.Step()) + restTime)
-	}
-	t.GoToStep(step)
-}
-
-// nextActionTime returns the time of a request or a fault that the user makes now. If the user has waited
-// until a playground is idle, the action comes after a full rest. A replay on a slower design thus waits too.
-func (t *Tree) nextActionTime() time.Duration {
-	b := t.Branch()
-	soonest := b.Time(t.Step()) + time.Nanosecond
-	if !t.IsPlayground() {
-		return soonest
-	}
-	end := t.endOfRest()
-	for step := b.StepAt(end); step > t.Step(); step-- {
-		if !b.IsRoutine(step) {
-			return soonest
+// changePlayground executes the command ChangePlayground.
+func (c *Controller) changePlayground(p Playground) []Task {
+	t := c.Tree
+	own := t.Branch().Interventions
+	interventions, _ := portable(slices.DeleteFunc(slices.Clone(own), func(i trace.Intervention) bool { return !waitsForTime(&i) }))
+	source, refusal := p.Source(t.Lab, t.Seed)
+	switch {
+	case !t.IsPlayground():
+		c.Refuse(i18n.New("stepper.refusal.no-playground"))
+	case !refusal.IsZero():
+		c.Notice = refusal
+	case p.Nodes != t.experiment.Nodes: // The requests and faults name nodes.
+		return c.replaceBranch(source.newRoot(0, source.Scenario.Runs[0].Beside, nil))
+	default:
+		if len(interventions) < len(own) {
+			c.Notice = i18n.New("stepper.notice.left-out")
 		}
+		return c.replaceBranch(source.newRoot(0, source.Scenario.Runs[0].Beside, interventions))
 	}
-	return max(soonest, end)
+	return nil
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -40,40 +42,143 @@ func atNode(name stepper.CommandName, node protocols.NodeID) stepper.Command {
 	return stepper.Command{Name: name, Node: node}
 }
 
-// outcomes lists the outcomes of the user's requests so far.
-func outcomes(c *stepper.Controller) (text string) {
-	for _, action := range c.Tree.Actions() {
-		text = strings.TrimSpace(text + " " + string(action.Answer.Outcome))
+// outcomes lists the outcomes of the user's requests so far. A bar separates those of two clusters.
+func outcomes(c *stepper.Controller) string {
+	v := c.Values()
+	lists := make([]string, len(v.Clusters))
+	for _, action := range v.Actions {
+		for i, answer := range action.Answers {
+			if action.IsOwn {
+				lists[i] = strings.TrimSpace(lists[i] + " " + string(answer.Outcome))
+			}
+		}
 	}
-	return text
+	return strings.Join(lists, " | ")
+}
+
+func partition(sides ...int) stepper.Command {
+	return stepper.Command{Name: stepper.Partition, Sides: sides}
 }
 
 var (
-	twoAgainstThree = stepper.PartitionCommand([]int{0, 0, 1, 1, 1})
+	twoAgainstThree = partition(0, 0, 1, 1, 1)
 	healAll         = stepper.Command{Name: stepper.HealLinks}
 	goToEnd         = stepper.Command{Name: stepper.GoToStep, Number: 1 << 30}
 )
 
-// TestReplayOnAnotherDesign writes at the majority and reads at the minority, with the textbook's results.
-func TestReplayOnAnotherDesign(t *testing.T) {
-	c := openPlayground(t, stepper.Playground{Protocol: "strict-quorum", Nodes: 5, Settings: "r=1 writeback=off"})
-	mustDo(t, c, twoAgainstThree, atNode(stepper.Write, 4), atNode(stepper.Read, 1), atNode(stepper.Read, 5))
-	if got := outcomes(c); got != "answered stale answered" {
-		t.Errorf("with R + W ≤ N, the outcomes are %q", got)
-	}
-	for other, want := range map[stepper.Playground]stepper.Outcome{
-		{Protocol: "zab"}:                           stepper.Refused,
-		{Protocol: "strict-quorum"}:                 stepper.Refused,
-		{Protocol: "raft", Settings: "reads=local"}: stepper.Stale,
+// TestProofOfCAP plays the default playground forwards and back.
+func TestProofOfCAP(t *testing.T) {
+	c := openPlayground(t, stepper.DefaultPlayground())
+	previous, next := stepper.Command{Name: stepper.Previous}, stepper.Command{Name: stepper.Next}
+	for _, step := range []struct {
+		command               stepper.Command
+		outcomes, explanation string
+	}{
+		{partition(0, 0, 0, 1, 1), " | ", ""},
+		{atNode(stepper.Write, 1), "answered | answered", ""},
+		{atNode(stepper.Read, 5), "answered stale | answered refused", "playground.cause.cut-off"},
+		{atNode(stepper.Write, 5), "answered stale answered | answered refused refused", "playground.cause.few"},
+		{healAll, "lost stale answered | answered refused refused", "playground.cause.both-sides"},
+		{previous, "answered stale answered | answered refused refused", "playground.cause.few"},
+		{previous, "answered stale | answered refused", "playground.cause.cut-off"},
+		{next, "answered stale answered | answered refused refused", "playground.cause.few"},
 	} {
-		mustDo(t, c, stepper.Command{Name: stepper.Compare, Playground: other})
-		var got []stepper.Outcome
-		for _, answer := range c.Comparison.Others {
-			got = append(got, answer.Outcome)
+		mustDo(t, c, step.command)
+		explanation := c.Values().Explanation
+		if got := outcomes(c); got != step.outcomes || explanation.IsZero() != (step.explanation == "") || !explanation.IsZero() && !explanation.Has(step.explanation) {
+			t.Fatalf("after %+v, the outcomes are %q, because: %s", step.command, got, render.English(explanation))
 		}
-		if !slices.Equal(got, []stepper.Outcome{"", stepper.Answered, want, stepper.Answered}) {
-			t.Errorf("%+v answers %q", other, got)
+	}
+}
+
+// TestAnotherDesignKeepsTheExperiment writes at the majority and reads at the minority, with the textbook's results.
+func TestAnotherDesignKeepsTheExperiment(t *testing.T) {
+	p := stepper.Playground{Protocol: "strict-quorum", Nodes: 5, Settings: "r=1 writeback=off"}
+	c := openPlayground(t, p)
+	mustDo(t, c, twoAgainstThree, atNode(stepper.Write, 4), atNode(stepper.Read, 1), atNode(stepper.Read, 5))
+	for _, other := range [][3]string{{"zab", "", "refused"}, {"strict-quorum", "", "refused"}, {"raft", "reads=local", "stale"}} {
+		p.Versus, p.VersusSettings = other[0], other[1]
+		mustDo(t, c, stepper.Command{Name: stepper.ChangePlayground, Playground: p})
+		if got := outcomes(c); got != "answered stale answered | answered "+other[2]+" answered" {
+			t.Errorf("beside %v, the outcomes are %q", other, got)
 		}
+	}
+}
+
+// TestClassesOfDesigns checks each declared class in a partition: an AP design serves both sides, and a CP design is never wrong.
+func TestClassesOfDesigns(t *testing.T) {
+	lab, _ := lab()
+	for _, design := range stepper.Designs(lab) {
+		c := openPlayground(t, stepper.Playground{Protocol: design.ID, Nodes: 5})
+		mustDo(t, c, twoAgainstThree, atNode(stepper.Write, 5), atNode(stepper.Read, 1), atNode(stepper.Write, 1), atNode(stepper.Read, 5), healAll)
+		got := outcomes(c)
+		isServed := !strings.Contains(got, "refused") && !strings.Contains(got, "unanswered")
+		isWrong := strings.Contains(got, "stale") || strings.Contains(got, "lost")
+		if design.CAP == "AP" && !(isServed && isWrong) || design.CAP == "CP" && (isServed || isWrong) {
+			t.Errorf("%s is called %s, and its outcomes are %q", design.ID, design.CAP, got)
+		}
+	}
+}
+
+// TestClientMoves breaks the guarantees for a session, which a read of another client does not.
+func TestClientMoves(t *testing.T) {
+	for remark, commands := range map[string][]stepper.Command{
+		"playground.remark.own-write": {{Name: stepper.Read, Node: 1, Client: "eli"}},
+		"playground.remark.monotonic": {atNode(stepper.Read, 4), {Name: stepper.Read, Node: 1, Client: "dee"}},
+		"":                            {atNode(stepper.Read, 1)},
+	} {
+		c := openPlayground(t, stepper.Playground{Protocol: "sloppy-quorum", Nodes: 5})
+		mustDo(t, c, append([]stepper.Command{twoAgainstThree, atNode(stepper.Write, 5)}, commands...)...)
+		for _, id := range []string{"playground.remark.own-write", "playground.remark.monotonic"} {
+			if explanation := c.Values().Explanation; explanation.Has(id) != (id == remark) || !strings.HasSuffix(outcomes(c), "stale") {
+				t.Errorf("%+v is explained by: %s", commands, render.English(explanation))
+			}
+		}
+	}
+}
+
+// TestCausesAreTrue checks explanations for which a similar experiment has another cause.
+func TestCausesAreTrue(t *testing.T) {
+	write, read := func(n protocols.NodeID) stepper.Command { return atNode(stepper.Write, n) }, func(n protocols.NodeID) stepper.Command { return atNode(stepper.Read, n) }
+	halves, alone := partition(0, 0, 0, 1, 1), partition(0, 1, 1, 1, 1)
+	ring := stepper.Command{Name: stepper.CutLinks, Links: network.Ring(5)}
+	for _, test := range []struct {
+		design   string
+		commands []stepper.Command
+		want     string
+	}{
+		{"async-primary-backup", []stepper.Command{alone, write(1), healAll, read(1)}, "“write x=A” has been thrown away"},
+		{"async-primary-backup", []stepper.Command{halves, write(1), healAll, halves, write(4), healAll}, "Only the side of n4 knew"},
+		{"async-primary-backup", []stepper.Command{halves, write(1), write(5), read(1)}, "Zab had not accepted “write x=B”"},
+		{"async-primary-backup", []stepper.Command{ring, atNode(stepper.Crash, 2), write(3)}, "n3 reaches only 2 of the 5"},
+		{"sloppy-quorum", []stepper.Command{alone, write(1), read(1)}, "n1 reaches only 1 of the 5 copies of x: Zab refused"},
+		{"sloppy-quorum", []stepper.Command{halves, write(1), write(4), healAll}, "Both sides of the partition changed x"},
+	} {
+		c := openPlayground(t, stepper.Playground{Protocol: test.design, Versus: "zab", Nodes: 5})
+		mustDo(t, c, test.commands...)
+		if got := render.English(c.Values().Explanation); !strings.Contains(got, test.want) {
+			t.Errorf("the explanation is %q, want %q", got, test.want)
+		}
+	}
+}
+
+// TestSidesNodeByNode checks that moves which follow each other make one partition.
+func TestSidesNodeByNode(t *testing.T) {
+	c := openPlayground(t, stepper.DefaultPlayground())
+	mustDo(t, c, atNode(stepper.MoveNode, 5), stepper.Command{Name: stepper.MoveNode, Node: 2, Peer: 5}, atNode(stepper.MoveNode, 3))
+	if got := c.Tree.NameSides(c.Tree.Sides()); got != "n1 n4 | n2 n5 | n3" || len(c.Values().Actions) != 1 {
+		t.Errorf("the sides are %s after %d actions", got, len(c.Values().Actions))
+	}
+}
+
+// TestRefusalOfAShard checks that the explanation names the node which has the key.
+func TestRefusalOfAShard(t *testing.T) {
+	c := openPlayground(t, stepper.Playground{Protocol: "2pc", Nodes: 3})
+	nodes := c.Values().Clusters[0].Sides[0].Nodes
+	owner := nodes[slices.IndexFunc(nodes, func(n stepper.ValueNode) bool { return len(n.Lines) > 0 && !n.HasFacts })]
+	mustDo(t, c, atNode(stepper.MoveNode, owner.ID), atNode(stepper.Read, owner.ID%3+1))
+	if got := render.English(c.Values().Explanation); !strings.Contains(got, "cannot reach "+owner.Name) {
+		t.Errorf("%s has the key, and the explanation is: %s", owner.Name, got)
 	}
 }
 
@@ -124,38 +229,45 @@ func TestLostTransfer(t *testing.T) {
 func TestWriteInTheLogIsNotLost(t *testing.T) {
 	c := openPlayground(t, stepper.Playground{Protocol: "raft", Nodes: 2})
 	mustDo(t, c, atNode(stepper.Write, 1), atNode(stepper.Crash, 1), atNode(stepper.Crash, 2), atNode(stepper.Restart, 1))
-	c.SkipsReactions = false
+	c.SkipsReactions, c.ChosenLevel = false, spec.Messages
 	mustDo(t, c, atNode(stepper.Restart, 2), atNode(stepper.Isolate, 1), goToEnd)
 	if got := outcomes(c); got != "answered" {
 		t.Errorf("the write is %s", got)
 	}
 }
 
-// TestSavedExperimentRepeatsTheRun compares the histories, with their times, of each design and its scenario file.
+// TestSavedExperimentRepeatsTheRun compares the histories, with their times, of each pair of designs and its scenario
+// file, and opens that file as a playground again.
 func TestSavedExperimentRepeatsTheRun(t *testing.T) {
 	lab, _ := lab()
-	for _, design := range stepper.Designs(lab) {
-		c := openPlayground(t, stepper.Playground{Protocol: design.ID, Nodes: 3})
-		c.SkipsReactions = false
-		move := stepper.Command{Name: stepper.Move, Number: 7}
-		mustDo(t, c, atNode(stepper.Write, 1), move, atNode(stepper.Crash, 2), move, atNode(stepper.Isolate, 1), atNode(stepper.Transfer, 3))
-		mustDo(t, c, move, atNode(stepper.Restart, 2), atNode(stepper.Pause, 3), move, atNode(stepper.Resume, 3))
-		if timers := c.Tree.TimerMenu(); len(timers) > 0 {
-			mustDo(t, c, timers[0].Command)
+	for i, design := range stepper.Designs(lab) {
+		p := stepper.Playground{Protocol: design.ID, Nodes: 3, Versus: "zab", VersusSettings: "reads=local"}
+		if i%2 == 0 {
+			p = stepper.Playground{Protocol: "zab", Settings: "reads=local", Nodes: 3, Versus: design.ID}
 		}
-		mustDo(t, c, healAll, stepper.Command{Name: stepper.Wait}, atNode(stepper.Read, 2))
+		c := openPlayground(t, p)
+		mustDo(t, c, atNode(stepper.Write, 1), atNode(stepper.Crash, 2), atNode(stepper.Isolate, 1), atNode(stepper.Transfer, 3), atNode(stepper.Restart, 2))
+		mustDo(t, c, atNode(stepper.Pause, 3), atNode(stepper.Resume, 3), healAll, stepper.Command{Name: stepper.Read, Node: 2, Client: "ann"})
 		file, refusal := c.Tree.Experiment()
 		scenario, err := lab.Parse("experiment", strings.NewReader(file))
 		if err != nil {
 			t.Fatalf("%s: %v %s", design.ID, err, render.English(refusal))
 		}
-		saved, err := stepper.NewCheckedTree(t.Context(), &stepper.Source{Lab: lab, Scenario: scenario, Seed: 1}, 0)
-		if err != nil {
-			t.Fatal(err)
+		reopened := stepper.OpenExperiment(lab, scenario, 1)
+		if reopened == nil || reopened.Playground() != p {
+			t.Fatalf("this file does not open as its playground:\n%s", file)
 		}
-		got, want := saved.Branch().Result().History, c.Tree.Branch().Result().History
-		if len(want) != 3 || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s gives\n%+v\nand the playground\n%+v", file, got, want)
+		for _, source := range []*stepper.Source{{Lab: lab, Scenario: scenario, Seed: 1}, reopened} {
+			saved, err := stepper.NewCheckedTree(t.Context(), source, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, pair := range [][2]*stepper.Tree{{saved, c.Tree}, {saved.Beside(), c.Tree.Beside()}} {
+				got, want := pair[0].Branch().Result().History, pair[1].Branch().Result().History
+				if len(want) != 3 || !reflect.DeepEqual(got, want) {
+					t.Errorf("%s gives\n%+v\nand the playground\n%+v", file, got, want)
+				}
+			}
 		}
 	}
 }
@@ -165,10 +277,10 @@ func TestEveryChoiceWorks(t *testing.T) {
 	lab, _ := lab()
 	for _, design := range stepper.Designs(lab) {
 		settings := openPlayground(t, stepper.Playground{Protocol: design.ID, Nodes: 3}).Settings()
-		if len(settings[0].Choices) != len(stepper.Designs(lab)) || len(settings[1].Choices) != 6 {
-			t.Errorf("%s offers %d designs and %d sizes", design.ID, len(settings[0].Choices), len(settings[1].Choices))
+		if sizes := settings[len(settings)-1].Choices; len(settings[0].Choices) != len(stepper.Designs(lab)) || len(settings[1].Choices) != len(settings[0].Choices)+1 || len(sizes) != 6 {
+			t.Errorf("%s offers %d designs and %d sizes", design.ID, len(settings[0].Choices), len(sizes))
 		}
-		for _, setting := range settings[1:] {
+		for _, setting := range settings[2:] {
 			for _, choice := range setting.Choices {
 				c := openPlayground(t, choice.Command.Playground)
 				if mustDo(t, c, atNode(stepper.Write, 0)); outcomes(c) != "answered" {
@@ -182,6 +294,7 @@ func TestEveryChoiceWorks(t *testing.T) {
 // TestRequestInALesson crashes a node on the first screen, sends requests there and at the end, and replays the trace.
 func TestRequestInALesson(t *testing.T) {
 	c := openController(t)
+	c.ChosenLevel = spec.Messages
 	mustDo(t, c, atNode(stepper.Crash, 2), atNode(stepper.Write, 2))
 	for _, want := range []string{"stepper.sentence.sends", "stepper.sentence.reaches-down-node", "stepper.sentence.down"} {
 		for !c.Scene().Event.Has(want) {

@@ -88,7 +88,7 @@ func (t *Tree) newRequest(command Command) (request trace.Request, refusal i18n.
 	default:
 		refusal = i18n.New("stepper.refusal.no-accounts")
 	}
-	if !t.IsSimulated() || run.Program != nil || run.Service != nil || len(run.Applications) > 0 {
+	if !t.IsSimulated() || !takesRequests(run) {
 		refusal = i18n.New("stepper.refusal.no-store")
 	}
 	return request, refusal
@@ -101,15 +101,63 @@ func (t *Tree) requestIntervention(command Command) (intervention trace.Interven
 	if refusal = i18n.First(refusal, t.validateNodes(request.Node)); !refusal.IsZero() {
 		return intervention, refusal
 	}
-	node := t.NodeNames()[request.Node-1]
-	request.Client = "you-" + node // A lesson's own clients have their plans.
+	request.Client = "you-" + t.NodeNames()[request.Node-1] // A lesson's own clients have their plans.
 	if t.IsPlayground() {
-		request.Client = t.Branch().Run.Clients[request.Node-1].Name
+		request.Client = cmp.Or(command.Client, t.clientAt(request.Node))
 	}
-	if slices.ContainsFunc(t.World().Clients, func(c sim.Client) bool { return c.Name == request.Client && c.Open }) {
-		refusal = i18n.New("stepper.refusal.client-waits", "Node", node)
+	w := t.World()
+	switch isWaiting := func(c sim.Client) bool { return c.Open && w.Clients[c.Session()-1].Name == request.Client }; {
+	case command.Client != "" && !slices.Contains(t.MovableClients(), command.Client):
+		refusal = i18n.New("stepper.refusal.no-such-client", "Client", command.Client)
+	case slices.ContainsFunc(w.Clients, isWaiting):
+		refusal = i18n.New("stepper.refusal.client-waits", "Client", request.Client)
 	}
 	return trace.Intervention{Request: &request}, refusal
+}
+
+// ownRequests returns the requests that the user has sent so far, the latest first.
+func (t *Tree) ownRequests() (requests []*trace.Request) {
+	for _, intervention := range slices.Backward(t.Branch().interventionsUpTo(t.Step())) {
+		if intervention.Request != nil {
+			requests = append(requests, intervention.Request)
+		}
+	}
+	return requests
+}
+
+// MovableClients returns the values for Command.Client: the clients that have sent a request in a playground, the latest first.
+func (t *Tree) MovableClients() (names []string) {
+	for _, request := range t.ownRequests() {
+		if t.IsPlayground() && !slices.Contains(names, request.Client) {
+			names = append(names, request.Client)
+		}
+	}
+	return names
+}
+
+// PlaceOf returns the node to which one of the MovableClients has sent its last request.
+func (t *Tree) PlaceOf(client string) protocols.NodeID {
+	for _, request := range t.ownRequests() {
+		if request.Client == client {
+			return request.Node
+		}
+	}
+	return 0
+}
+
+// clientAt returns the playground's client that sends a request to the node unless the user names another.
+func (t *Tree) clientAt(node protocols.NodeID) string {
+	for _, client := range t.MovableClients() {
+		if t.PlaceOf(client) == node {
+			return client
+		}
+	}
+	return clientNames[node-1]
+}
+
+// takesRequests reports whether the nodes of a run are a key-value store.
+func takesRequests(run *spec.Run) bool {
+	return run.Program == nil && run.Service == nil && len(run.Applications) == 0
 }
 
 // defaultNode returns the leader if it runs, or else the first node that does.

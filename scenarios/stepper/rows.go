@@ -159,6 +159,10 @@ func (b *Branch) CausalPast(targetStep, first, last int) map[int]bool {
 func (b *Branch) clone() *Branch {
 	clone := *b
 	clone.snapshots.worlds = slices.Clone(b.snapshots.worlds)
+	clone.actions = nil // They keep what is computed about them.
+	if b.beside != nil {
+		clone.beside = b.beside.clone()
+	}
 	return &clone
 }
 
@@ -169,7 +173,7 @@ func (t *Tree) CloneCurrent() *Tree {
 	if b.Parent != nil {
 		b.Parent = b.Parent.clone()
 	}
-	clone := &Tree{Source: t.Source, at: Position{b, t.at.Step}, branches: []*Branch{b}, plannedRuns: make([]*Branch, len(t.plannedRuns))}
+	clone := &Tree{Source: t.Source, at: Position{b, t.at.Step}, until: t.until, branches: []*Branch{b}, plannedRuns: make([]*Branch, len(t.plannedRuns))}
 	if b.Parent == nil {
 		clone.plannedRuns[b.runIndex] = b
 	}

@@ -56,6 +56,8 @@ type SceneNode struct {
 	// commentary, a fault or a violation (see Branch.KeySteps). Cell.Index says where the entries
 	// were.
 	Removed []display.Cell
+	// Countdown is nil unless the node waits for a timeout of an election.
+	Countdown *Countdown
 	// Acted is true if the pictured step happened at this node.
 	Acted bool
 }
@@ -97,7 +99,7 @@ type SceneMessage struct {
 	Type string
 	// Label names the message and says what it carries.
 	Label i18n.Message
-	// Routine is true for a heartbeat or the reply to one.
+	// Routine is true for a heartbeat, the reply to one, or a repetition.
 	Routine bool
 	// SentStep is the step in which the message was sent.
 	SentStep int
@@ -178,10 +180,7 @@ func (t *Tree) describeEvent(s *Scene) i18n.Message {
 // sceneNodes describes the nodes at the step that the user is viewing.
 func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 	w := t.World()
-	keys := summaryKeys(w)
-	if t.IsPlayground() && len(keys) == 0 { // The user sees who holds a copy before the first request.
-		keys = []string{playgroundKey}
-	}
+	keys := t.shownKeys()
 	nodes := make([]SceneNode, len(w.Nodes))
 	for i := range nodes {
 		id := protocols.NodeID(i + 1)
@@ -191,6 +190,7 @@ func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 		}
 		if w.Nodes[i].Up {
 			addFacts(&nodes[i], w, keys, narrator)
+			nodes[i].Countdown = t.countdownOf(&nodes[i])
 		} else if nodes[i].IsApplication && t.startsLater(id) {
 			nodes[i].Status, nodes[i].Role = "", "not started"
 		}
@@ -209,6 +209,15 @@ func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 		}
 	}
 	return nodes
+}
+
+// shownKeys returns the keys whose values the pictures show.
+func (t *Tree) shownKeys() []string {
+	keys := summaryKeys(t.World())
+	if t.IsPlayground() && len(keys) == 0 { // The user sees who holds a copy before the first request.
+		return []string{playgroundKey}
+	}
+	return keys
 }
 
 // markCommittedElsewhere marks the entries that another node knows to be committed, or knew before it crashed.
@@ -313,7 +322,7 @@ func (t *Tree) sceneClients(narrator *narrate.Narrator) (clients []SceneClient) 
 	w := t.World()
 	for i := range w.Clients {
 		c := &w.Clients[i]
-		client := SceneClient{ID: c.ID, Name: c.Name, Home: c.Place, Waiting: c.Open}
+		client := SceneClient{ID: c.ID, Name: w.Clients[c.Session()-1].Name, Home: c.Place, Waiting: c.Open}
 		if client.Home == 0 && len(c.Contacts) > 0 {
 			client.Home = c.Contacts[0]
 		}
@@ -356,7 +365,9 @@ func (t *Tree) sceneMessages(narrator *narrate.Narrator) []SceneMessage {
 		messages = append(messages, t.messagesLostAtOnce(narrator)...)
 	}
 	for i := range messages {
-		messages[i].SentAt, messages[i].EndAt = b.Time(messages[i].SentStep), b.Time(messages[i].EndStep)
+		m := &messages[i]
+		m.Routine = m.Routine || m.EndStep > 0 && b.steps.at(m.EndStep).repeats || m.EndStep <= now && m.SentStep > 0 && b.steps.at(m.SentStep).repeats
+		m.SentAt, m.EndAt = b.Time(m.SentStep), b.Time(m.EndStep)
 	}
 	return messages
 }

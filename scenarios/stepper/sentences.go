@@ -1,8 +1,6 @@
 package stepper
 
 import (
-	"strings"
-
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
@@ -25,8 +23,8 @@ func (t *Tree) describeInSentence() i18n.Message {
 	case fault == nil:
 	case fault.Kind == sim.HealLinks && len(t.World().Network.Partitions) == 0:
 		return i18n.New("stepper.sentence.healed")
-	case !t.describeSides(fault).IsZero():
-		return i18n.New("stepper.sentence.partition", "Sides", t.describeSides(fault))
+	case fault.Kind == sim.CutLinks && len(t.NodeNames()) <= maxPlaygroundNodes && t.isSplit(fault.Pairs):
+		return i18n.New("stepper.sentence.partition", "Sides", t.NameSides(numberSides(len(t.NodeNames()), fault.Pairs)))
 	case fault.Kind == sim.CutLinks && len(fault.Pairs) <= maxListedLinks:
 		return i18n.New("stepper.sentence.cut", "Links", i18n.And(t.linkNames(fault.Pairs)...))
 	case fault.Kind == sim.CutLinks:
@@ -50,16 +48,4 @@ func describeClientStep(narrator *narrate.Narrator, c *sim.ClientStep) i18n.Mess
 		return i18n.New("stepper.sentence.down", "Client", client, "Node", node, "Request", request)
 	}
 	return i18n.New("stepper.sentence.refuses", "Client", client, "Node", node, "Request", request, "Reason", narrate.Reason(c.Reason))
-}
-
-// describeSides returns a text such as "n1 n2 | n3" if fault, which may be nil, splits a few nodes into groups.
-func (t *Tree) describeSides(fault *sim.Fault) i18n.Message {
-	if fault == nil || fault.Kind != sim.CutLinks || len(t.NodeNames()) > maxPlaygroundNodes {
-		return i18n.Message{}
-	}
-	var sides []string
-	for _, names := range t.sidesOf(fault.Pairs) {
-		sides = append(sides, strings.Join(names, " "))
-	}
-	return i18n.Plain(strings.Join(sides, " | "))
 }

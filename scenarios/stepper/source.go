@@ -2,6 +2,7 @@ package stepper
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,8 @@ type Source struct {
 	Mutant string
 	// Refine enables the check of each step against the protocol's specification.
 	Refine bool
+	// MaxSteps, if it is not 0, makes a longer run of the simulator fail with ErrTooLong.
+	MaxSteps int
 	// Interventions holds the actions, such as crashing a node, that a user made by hand and saved
 	// in a trace file. The key is the name of the run to which they apply.
 	Interventions map[string][]trace.Intervention
@@ -47,10 +50,8 @@ type Source struct {
 	// unless the source is a trace of the simulator.
 	Verify func(context.Context) error
 
-	title   i18n.Message // title replaces the title of a placeholder Scenario.
-	cluster *cluster     // cluster is nil unless the source is a playground.
-	// isReplay is true if the script of the scenario holds the requests that the user has sent in a playground.
-	isReplay bool
+	title      i18n.Message // title replaces the title of a placeholder Scenario.
+	experiment *experiment  // experiment is nil unless the source is a playground.
 }
 
 // IsSimulated reports whether the runs that s gives the debugger come from the simulator, and not
@@ -82,6 +83,9 @@ func (s *Source) Describe() i18n.Message {
 // step, such as the delivery of a message that is not in flight.
 var ErrImpossible = errors.New("the intervention is not possible at this step")
 
+// ErrTooLong is returned for a run that has more steps than Source.MaxSteps.
+var ErrTooLong = errors.New("the run has too many steps to be opened from a link; save it as a file, and give that to `quorumlab step`")
+
 // The errors that say more precisely why a manual action of the user, such as a crash, is
 // impossible. They wrap ErrImpossible.
 var (
@@ -105,23 +109,68 @@ func (b *Branch) Execute(ctx context.Context) (*Branch, error) {
 	case s.Recorded != nil:
 		return s.Recorded.execute(ctx, b)
 	}
-	if n := len(s.Scenario.Runs[b.runIndex].Cluster.Nodes); n > maxNodes {
-		return nil, fmt.Errorf("%d nodes are too many for the stepper (at most %d); use `run` or `sweep`, or reduce them with --set, such as applications.subscriber=100", n, maxNodes)
+	if err := b.simulate(ctx); err != nil || b.beside == nil {
+		return b, err
+	}
+	if err := b.beside.simulate(ctx); err != nil {
+		return nil, err
+	}
+	return b, errors.Join(b.Check(ctx), b.beside.Check(ctx)) // The two are compared by their answers.
+}
+
+// maxTracedOperations is the length of the longest script whose lost writes are found without a request by hand.
+const maxTracedOperations = 200
+
+// simulate executes b in the simulator.
+func (b *Branch) simulate(ctx context.Context) error {
+	s := b.source
+	run := &s.Scenario.Runs[b.runIndex]
+	if n := len(run.Cluster.Nodes); n > maxNodes {
+		return fmt.Errorf("%d nodes are too many for the stepper (at most %d); use `run` or `sweep`, or reduce them with --set, such as applications.subscriber=100", n, maxNodes)
 	}
 	options := s.runOptions(b.Interventions)
 	options.IgnoreExpectations = len(b.Interventions) > 0 // They were stated for the run as planned.
-	options.GroundTruth = s.isReplay || slices.ContainsFunc(b.Interventions, func(i trace.Intervention) bool { return i.Request != nil })
-	execution, err := s.Lab.Prepare(s.Scenario, &s.Scenario.Runs[b.runIndex], options)
+	isSmall := len(run.Script) <= maxTracedOperations && len(run.Random) == 0 && takesRequests(run)
+	options.GroundTruth = isSmall || slices.ContainsFunc(b.Interventions, func(i trace.Intervention) bool { return i.Request != nil })
+	execution, err := s.Lab.Prepare(s.Scenario, run, options)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	b.Run, b.execution, b.snapshots = execution.Run(), execution, newSnapshots(execution.World().Clone())
-	execution.Watch(&branchRecorder{branch: b})
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	execution.Watch(&branchRecorder{branch: b, cancel: cancel})
 	if err := execution.Execute(ctx); err != nil {
-		return nil, err
+		return cmp.Or(context.Cause(ctx), err)
 	}
 	b.unseen, b.endTime, b.playback = execution.Unseen(), execution.World().Now, execution.Playback()
-	return b, b.locateFork(execution.Interventions())
+	if err := b.locateInterventions(execution.Interventions()); err != nil {
+		return err
+	}
+	b.openingStep = b.findOpeningStep()
+	return nil
+}
+
+// findOpeningStep returns Branch.openingStep. A lesson whose first words follow a request or a fault is not about
+// how its cluster began, and so opens just before that.
+func (b *Branch) findOpeningStep() (started int) {
+	for started < min(len(b.Run.Cluster.Nodes), b.Len()) && b.Outline(started+1).Kind == StepStart {
+		started++
+	}
+	switch {
+	case b.Parent != nil:
+		return min(b.Parent.openingStep, b.Fork)
+	case len(b.Run.Applications) > 0 || !b.Run.HasNarration(): // Applications act without a request.
+		return started
+	}
+	stops := b.Stops()
+	at := slices.IndexFunc(stops, func(s Stop) bool { return s.Step > started })
+	for step := started + 1; at >= 0 && step <= stops[at].Step; step++ {
+		if b.Outline(step).Kind == StepInvoke || b.Time(step) > 0 && b.FaultsAt(step).Step == step {
+			return step - 1
+		}
+	}
+	return started
 }
 
 // runOptions returns the options for simulating one of the scenario's runs with the given manual
@@ -130,28 +179,27 @@ func (s *Source) runOptions(interventions []trace.Intervention) runner.Options {
 	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
-// locateFork finds where run b branches off from its parent run, and sets b.Fork to the number of
-// steps that the two share. In the debugger, b was created from its parent by one action of the
-// user, such as crashing a node. The argument says when each of the user's actions in b was
-// applied. locateFork returns ErrImpossible if the last action had no effect.
-func (b *Branch) locateFork(results []nemesis.InterventionResult) error {
-	switch {
-	case b.Parent == nil: // A trace may contain interventions that had no effect.
+// locateInterventions sets the field After of each intervention that has waited for its time, and finds where b
+// branches off from its parent. results says when each was applied. The error is ErrImpossible if the last
+// one of a branch had no effect.
+func (b *Branch) locateInterventions(results []nemesis.InterventionResult) error {
+	for i := range results {
+		if in := &b.Interventions[i]; waitsForTime(in) && b.stepOf(in) > 0 {
+			in.After = uint64(b.stepOf(in) - 1)
+		}
+	}
+	if b.Parent == nil { // A trace may contain interventions that had no effect.
 		return nil
-	case len(results) < len(b.Interventions) || !results[len(results)-1].TookEffect:
-		return ErrImpossible
 	}
 	last := &b.Interventions[len(b.Interventions)-1]
-	last.After = results[len(results)-1].After
-	if waitsForTime(last) {
-		step := b.stepOf(last)
-		if step == 0 {
-			return ErrImpossible
-		}
-		last.After = uint64(step - 1)
+	if len(results) < len(b.Interventions) || !results[len(results)-1].TookEffect || waitsForTime(last) && b.stepOf(last) == 0 {
+		return ErrImpossible
 	}
-	b.Fork = int(last.After)
-	b.resumeStep = int(last.After) + minStepsOf(last)
+	if !waitsForTime(last) {
+		last.After = results[len(results)-1].After
+	}
+	b.Fork = int(b.Interventions[len(b.Interventions)-b.added].After)
+	b.resumeStep = b.Fork + b.added*minStepsOf(last)
 	return nil
 }
 
@@ -217,7 +265,7 @@ func (s *Source) Save(ctx context.Context, b *Branch, w io.Writer) error {
 func (s *Source) SelectRuns(name string, start int) (first int, all []int, err error) {
 	var names []string
 	for i, run := range s.Scenario.Runs {
-		if s.TracedRuns != nil && !slices.Contains(s.TracedRuns, run.Name) {
+		if s.TracedRuns != nil && !slices.Contains(s.TracedRuns, run.Name) || s.IsPlayground() && i > 0 {
 			continue
 		}
 		if name == run.Name {

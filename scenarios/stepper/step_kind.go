@@ -127,13 +127,19 @@ func (b *Branch) lastReplyBetween(requestStep, responseStep int, node protocols.
 }
 
 // IsRoutine reports whether a step shows nothing that a student needs to see: the completion of an
-// fsync, the first start of a node, or a tick or heartbeat that leads to nothing but more heartbeats.
-func (b *Branch) IsRoutine(step int) bool { return step >= 1 && b.steps.at(step).routine }
+// fsync, the first start of a node or of a lesson's cluster, a tick or heartbeat that leads to nothing but more
+// heartbeats, or a repetition of something that has been shown.
+func (b *Branch) IsRoutine(step int) bool {
+	return step >= 1 && (step <= b.openingStep || b.steps.at(step).routine || b.steps.at(step).repeats)
+}
 
 // NotableSteps returns the steps of the run that are worth showing, in ascending order. It omits
 // routine steps, such as heartbeats. A routine step is kept if the method KeySteps lists it as
-// important, for example because the scenario comments on it.
+// important, for example because the scenario comments on it. The caller must not modify the result.
 func (b *Branch) NotableSteps() []int {
+	if b.notable != nil {
+		return b.notable
+	}
 	steps := b.KeySteps()
 	for step := 1; step <= b.Len(); step++ {
 		if !b.IsRoutine(step) {
@@ -141,7 +147,8 @@ func (b *Branch) NotableSteps() []int {
 		}
 	}
 	slices.Sort(steps)
-	return slices.Compact(steps)
+	b.notable = slices.Compact(steps)
+	return b.notable
 }
 
 // recordRoutine reports whether a step is routine, such as the delivery of a heartbeat that changes

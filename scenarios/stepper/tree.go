@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
+	"time"
 
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -19,14 +20,24 @@ type Tree struct {
 	// Marks holds the positions that the user has bookmarked, by name.
 	Marks map[string]Position
 
-	branches       []*Branch
-	at             Position   // the run and step that the user is viewing
-	undoStack      []Position // the positions that Undo returns to
-	redoStack      []Position // the positions that Redo returns to
-	plannedRuns    []*Branch  // each of the scenario's runs without interventions, or nil if not yet executed
-	recentBranches []*Branch  // the runs viewed last, which keep their cached cluster states; the current one is last
+	branches []*Branch
+	at       Position // the run and step that the user is viewing
+	// until, if it is not 0, is the time up to which the user has let the run go on, although no step has followed at.
+	until          time.Duration
+	undoStack      []place   // the places that Undo returns to
+	redoStack      []place   // the places that Redo returns to
+	plannedRuns    []*Branch // each of the scenario's runs without interventions, or nil if not yet executed
+	recentBranches []*Branch // the runs viewed last, which keep their cached cluster states; the current one is last
 	worlds         worldCache
 	rowCache       map[Position]Row
+	// opened and besideView keep the cached states of the views that Started and Beside return.
+	opened, besideView *Tree
+}
+
+// place is a Position with Tree.until.
+type place struct {
+	Position
+	until time.Duration
 }
 
 // NewTree starts a debugging session. A scenario or trace (source) can have several runs, and the
@@ -34,6 +45,9 @@ type Tree struct {
 // positioned at its start.
 func NewTree(ctx context.Context, source *Source, run int) (*Tree, error) {
 	t := &Tree{Source: source, Marks: map[string]Position{}, plannedRuns: make([]*Branch, len(source.Scenario.Runs))}
+	if source.IsPlayground() { // Its second design is shown only beside the first.
+		t.plannedRuns = t.plannedRuns[:1]
+	}
 	root, err := t.ExecuteRun(ctx, run)
 	if err != nil {
 		return nil, err
@@ -60,16 +74,32 @@ func (t *Tree) ExecuteRun(ctx context.Context, run int) (*Branch, error) {
 	if t.plannedRuns[run] != nil {
 		return t.plannedRuns[run], nil
 	}
-	name := t.Scenario.Runs[run].Name
-	return (&Branch{source: t.Source, runIndex: run, Name: name, Interventions: slices.Clone(t.Interventions[name])}).Execute(ctx)
+	return t.newRoot(run, t.Scenario.Runs[run].Beside, t.Interventions[t.Scenario.Runs[run].Name]).Execute(ctx)
+}
+
+// newRoot returns a run of the scenario that has no parent and no steps yet. beside names the run to show beside it, or is "".
+func (s *Source) newRoot(run int, beside string, interventions []trace.Intervention) *Branch {
+	b := &Branch{source: s, runIndex: run, Name: s.Scenario.Runs[run].Name, Interventions: slices.Clone(interventions)}
+	b.placeBeside(s.Scenario.RunIndex(beside))
+	return b
 }
 
 // NewBranch returns a new run that follows the run p.Branch up to step p.Step, and then applies
-// intervention, a manual change such as a crash. The new run has no steps until Branch.Execute is
+// interventions, manual changes such as a crash. The new run has no steps until Branch.Execute is
 // called, and is not part of t until it is passed to Enter.
-func (t *Tree) NewBranch(p Position, intervention trace.Intervention) *Branch {
-	intervention.After = uint64(p.Step)
-	return &Branch{source: t.Source, runIndex: p.Branch.runIndex, Parent: p.Branch, Fork: p.Step, Interventions: append(p.Branch.interventionsUpTo(p.Step), intervention)}
+func (t *Tree) NewBranch(p Position, interventions ...trace.Intervention) *Branch {
+	b := &Branch{
+		source: p.Branch.source, runIndex: p.Branch.runIndex, Parent: p.Branch, Fork: p.Step,
+		Interventions: p.Branch.interventionsUpTo(p.Step), added: len(interventions),
+	}
+	for _, intervention := range interventions {
+		intervention.After = uint64(p.Step)
+		b.Interventions = append(b.Interventions, intervention)
+	}
+	if other := p.Branch.beside; other != nil {
+		b.placeBeside(other.runIndex)
+	}
+	return b
 }
 
 // Enter switches the debugger to the run b, which must have been simulated already. It adds b to
@@ -77,7 +107,7 @@ func (t *Tree) NewBranch(p Position, intervention trace.Intervention) *Branch {
 // change in b, such as crashing a node, or to the start of b if there is none.
 func (t *Tree) Enter(b *Branch) {
 	if t.at.Branch != nil {
-		t.undoStack, t.redoStack = append(t.undoStack, t.at), nil
+		t.undoStack, t.redoStack = append(t.undoStack, place{t.at, t.until}), nil
 	}
 	if !slices.Contains(t.branches, b) {
 		t.addBranch(b)
@@ -93,8 +123,9 @@ func (t *Tree) Enter(b *Branch) {
 // and takes its name.
 func (t *Tree) addBranch(b *Branch) {
 	switch p := b.Parent; {
-	case p == nil:
+	case p == nil && (t.plannedRuns[b.runIndex] == nil || len(b.Interventions) == 0):
 		t.plannedRuns[b.runIndex] = b
+	case p == nil: // The user's changes are played on other designs.
 	case p.Parent != nil && !p.replaced && b.Fork == p.resumeStep && p.maxVisitedStep <= p.resumeStep:
 		p.replaced, b.Name, b.number = true, p.Name, p.number
 	}

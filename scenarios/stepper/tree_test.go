@@ -69,8 +69,8 @@ func intervene(tree *stepper.Tree, intervention trace.Intervention) error {
 
 // interventionFor returns the intervention for a command at the current position, or why it is impossible.
 func interventionFor(tree *stepper.Tree, command stepper.Command) (trace.Intervention, i18n.Message) {
-	_, intervention, refusal := tree.Intervention(command)
-	return intervention, refusal
+	_, interventions, refusal := tree.Translate(command)
+	return append(interventions, trace.Intervention{})[0], refusal
 }
 
 func mustIntervene(t testing.TB, tree *stepper.Tree, intervention trace.Intervention) {
@@ -210,7 +210,7 @@ func TestBranches(t *testing.T) {
 func TestSaveReplays(t *testing.T) {
 	tree := open(t, "cap-partition", 2)
 	tree.GoToStep(40)
-	cut, refusal := interventionFor(tree, stepper.PartitionCommand([]int{0, 1}))
+	cut, refusal := interventionFor(tree, stepper.Command{Name: stepper.Isolate, Node: 1})
 	if !refusal.IsZero() {
 		t.Fatal(refusal)
 	}

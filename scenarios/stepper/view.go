@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 	"quorumlab/sim/trace"
@@ -196,20 +197,18 @@ type MenuEntry struct {
 }
 
 // NodeMenu returns a menu with an entry for each node. Choosing an entry applies the given debugger
-// command to that node. The command must be one that has a Node.
+// command to that node. The command must be one that has a Node. For a node that is down, Restart takes the place of Crash.
 func (c *Controller) NodeMenu(command Command) (menu []MenuEntry) {
-	started := c.Tree.Started()
-	narrator := narrate.Of(c.Tree.World().Setup())
-	for i, name := range c.Tree.NodeNames() {
-		node := protocols.NodeID(i + 1)
-		command.Node = node
+	t := c.Tree.Started()
+	for i, name := range t.NodeNames() {
 		entry := MenuEntry{Command: command}
-		status := c.Tree.NodeStatus(node)
-		if status == "" && narrator.DescribeNode(c.Tree.World(), node).Leads { // Each side of a partition may have a leader.
-			status = NodeLeader
+		entry.Command.Node = protocols.NodeID(i + 1)
+		status := t.NodeStatus(entry.Command.Node)
+		if command.Name == Crash && status == NodeDown {
+			entry.Command.Name = Restart
 		}
 		entry.Label = i18n.New("stepper.node.with-status", "Node", name, "Status", status.Describe())
-		_, _, entry.Refusal = started.Intervention(command)
+		_, _, entry.Refusal = t.Translate(entry.Command)
 		menu = append(menu, entry)
 	}
 	return menu
@@ -221,12 +220,12 @@ func (c *Controller) NodeMenu(command Command) (menu []MenuEntry) {
 func (c *Controller) BranchMenu() []MenuEntry {
 	t := c.Tree
 	menu := make([]MenuEntry, len(t.Runs()))
-	for i, run := range t.Scenario.Runs {
-		menu[i] = MenuEntry{Label: i18n.Plain(run.Name), Detail: i18n.New("stepper.branch.not-executed"), Command: Command{Name: ShowRun, Number: i}}
+	for i, run := range t.Scenario.Runs[:len(menu)] {
+		menu[i] = MenuEntry{Label: i18n.Plain(cmp.Or(run.Title, run.Name)), Detail: i18n.New("stepper.branch.not-executed"), Command: Command{Name: ShowRun, Number: i}}
 	}
 	for i, b := range t.Branches() {
-		entry := MenuEntry{Label: b.Title(), Detail: b.describeOutcome(), Command: Command{Name: ShowBranch, Number: i}, IsCurrent: b == t.Branch()}
-		if b.Parent == nil {
+		entry := MenuEntry{Label: b.Heading(), Detail: b.describeOutcome(), Command: Command{Name: ShowBranch, Number: i}, IsCurrent: b == t.Branch()}
+		if b == t.Runs()[b.runIndex] {
 			menu[b.runIndex] = entry
 		} else {
 			menu = append(menu, entry)
@@ -240,7 +239,7 @@ func (c *Controller) BranchMenu() []MenuEntry {
 func (b *Branch) describeOutcome() i18n.Message {
 	var parts, violated []i18n.Message
 	if b.Parent != nil {
-		parts = append(parts, i18n.New("stepper.branch.fork", "Parent", b.Parent.Title(), "Step", i18n.Step(b.Fork)))
+		parts = append(parts, i18n.New("stepper.branch.fork", "Parent", b.Parent.Heading(), "Step", i18n.Step(b.Fork)))
 	}
 	parts = append(parts, i18n.New("stepper.branch.steps", "Count", b.Len()))
 	for _, v := range b.Violations() {
@@ -263,7 +262,7 @@ const maxExperiments = 2
 // any other step, and until the run's properties have been checked.
 func (c *Controller) Ending() (summary i18n.Message, suggestions []MenuEntry) {
 	t := c.Tree
-	if !t.IsSimulated() || t.IsPlayground() || t.Step() < t.StepCount() || t.Branch().Result() == nil {
+	if !t.IsSimulated() || t.IsPlayground() || t.Step() < t.StepCount() || t.Branch().Result() == nil || c.stopOnSameStep(1) > 0 {
 		return summary, nil
 	}
 	suggest := func(command CommandName, label i18n.Message) {
@@ -307,6 +306,14 @@ func (b *Branch) Summary() i18n.Message {
 		return i18n.Message{}
 	}
 	return i18n.New("stepper.ending.given-up", "Guarantees", i18n.Clauses(b.result.Tradeoffs(1)...))
+}
+
+// Code returns the functions that a lesson has shown, if its conclusion is the summary at the step being viewed.
+func (c *Controller) Code() []spec.Function {
+	if summary, _ := c.Ending(); summary.IsZero() || !summary.Equal(i18n.Plain(c.Tree.Scenario.Conclusion)) {
+		return nil
+	}
+	return c.Tree.Scenario.Code
 }
 
 // hasCrashByHand reports whether the user has crashed a node in this run.

@@ -2,7 +2,9 @@ package trace
 
 import (
 	"fmt"
+	"strings"
 	"time"
+	"unicode"
 
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -34,7 +36,7 @@ type Intervention struct {
 
 // Request is a read, a write or a transfer that a user has sent by hand.
 type Request struct {
-	// Client names the client that sends the request. If the run has no such client, one is added at Node.
+	// Client names the client that sends the request. If it is at another node, it moves. If the run has no such client, one is added.
 	Client string `json:"client"`
 	// Node is the node that gets the request.
 	Node protocols.NodeID `json:"node"`
@@ -49,7 +51,8 @@ type Request struct {
 // isValid reports whether r is exactly one kind of request, to one of nodeCount nodes.
 func (r *Request) isValid(nodeCount int) bool {
 	hasNode := r.Node >= 1 && int(r.Node) <= nodeCount
-	return hasNode && r.Client != "" && r.Key != "" && r.Key != r.To && (r.Value == "" || r.To == "")
+	isPrintable := !strings.ContainsFunc(r.Client+r.Key+r.Value+r.To, unicode.IsControl)
+	return hasNode && isPrintable && r.Client != "" && r.Key != "" && r.Key != r.To && (r.Value == "" || r.To == "")
 }
 
 // Delay is a user's action in the interactive debugger that postpones a scheduled event, such as
@@ -77,7 +80,7 @@ func (in *Intervention) Check(nodeCount, clientCount, actionCount int) error {
 	case in.At < 0:
 		return fmt.Errorf("the time %v is negative", in.At)
 	case in.Request != nil && !in.Request.isValid(nodeCount):
-		return fmt.Errorf("no such request: %+v", *in.Request)
+		return fmt.Errorf("no such request: %#v", *in.Request)
 	case in.Choose != nil && !inRange(*in.Choose, nodeCount, clientCount):
 		return fmt.Errorf("no such choice: %+v", *in.Choose)
 	case in.InjectFault != nil:
@@ -104,6 +107,8 @@ func checkFault(f *sim.Fault, nodeCount int) error {
 	switch {
 	case !traits.IsManual:
 		return fmt.Errorf("the fault %q cannot be injected by hand", f.Kind)
+	case strings.ContainsFunc(f.Cut, unicode.IsControl):
+		return fmt.Errorf("no such cut: %q", f.Cut)
 	case !traits.IsOnLinks && !there(f.Node), f.By < 0 && f.Kind != sim.JumpClock, f.Keep < -1:
 		return fmt.Errorf("no such fault: %+v", *f)
 	case !traits.IsOnLinks:

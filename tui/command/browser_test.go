@@ -117,11 +117,14 @@ func TestExportedPagesInABrowser(t *testing.T) {
 	}
 	b.screen(1280, 800, false, "screen")
 	export("cap", cli.ExitOK, "run", "cap-partition")
+	b.shows("#values", `<playground.verdict.stale>`)
+	suitsAllMedia(t, b, "export-values")
+	b.press("m")
 	b.shows("#caption", `✗ `+linearizableViolated)
 	b.shows("#cards", `V: V1[^V]*V: V0`)
 	b.shows("#messages", "Append")
 	suitsAllMedia(t, b, "export")
-	b.press("d", "g", "l", "l", "l", "h")
+	b.press("L", "g", ".", ".", ".", ",")
 	b.shows("#position", " 2/")
 	b.shows("#verdicts", `<stepper.property.holds-until>`)
 	b.click("#verdicts button")
@@ -143,7 +146,7 @@ func TestExportedPagesInABrowser(t *testing.T) {
 
 	// Runs of reference models, of explored worlds and of real nodes are pages like any other.
 	export("model", cli.ExitViolated, "check", "register-single", "--set", "servers=2")
-	b.press("d")
+	b.press("L")
 	b.shows("#variables", `\S`)
 	b.shows("#last-step", `GetOk\(4, nothing\)`)
 	sound(t, b, "model")

@@ -51,11 +51,14 @@ func keepsPlaces(b *browser) {
 // switchesOptions turns pre-vote off in the playground, and finds that choice in the link and in the run.
 func switchesOptions(b *browser) {
 	b.goTo("#protocol=raft&nodes=3&seed=1")
+	b.click("#settings")
 	b.click("[data-setting=prevote] option:last-child")
 	b.waitFor(`view?.Link.settings === "prevote=off"`)
-	b.goTo("#protocol=raft&nodes=3&seed=1&settings=prevote%3Doff")
+	b.goTo("#protocol=raft&nodes=3&seed=1&settings=prevote%3Doff&level=messages&step=3")
+	b.click("#settings")
 	b.expect(`document.querySelector("[data-setting=prevote]").selectedIndex === 1`)
 	b.keep("playground-switches")
+	b.press(keyEscape)
 	first := await[string](b, `while (!view.Picture.Messages.length) await showView(await request({ do: "advance" }));
 	return view.Picture.Messages[0].Name;`)
 	if first != "RequestVote" {

@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
-	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
-	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -23,7 +23,7 @@ func TestSiteInABrowser(t *testing.T) {
 	folder := t.TempDir()
 	mustExit(t, cli.ExitOK, "site", folder)
 	b.screen(1366, 768, false, "screen")
-	b.part("picture before the simulator", func() { showsPictureBeforeSimulator(b, folder) })
+	b.part("lessons without the simulator", func() { playsWithoutSimulator(b, folder) })
 	page := "file://" + folder + "/index.html"
 	b.openSite(page)
 	b.part("lesson by clicks", func() { playsLessonByClicks(b) })
@@ -36,7 +36,8 @@ func TestSiteInABrowser(t *testing.T) {
 	b.part("picture in the README", func() { showsReadmePicture(b) })
 	b.part("keyboard", func() { worksByKeyboard(b) })
 	b.part("playground", func() { worksAsPlayground(b) })
-	b.part("experiment", func() { replaysPartitionOnZab(b, page) })
+	b.part("experiment", func() { replaysPartition(b, page) })
+	b.part("dragging", func() { partitionsByDragging(b) })
 	b.part("frame rate", func() { holdsFrameRate(b) })
 	b.part("sizes", func() { fitsAllScreens(b) })
 	b.part("order of messages", func() { drawsMessagesInOrder(b) })
@@ -59,18 +60,19 @@ func (b *browser) part(name string, f func()) {
 	})
 }
 
-// openSite loads a page of the site afresh, and waits until its simulator runs.
+// openSite loads a page of the site afresh, and waits until it has opened its address.
 func (b *browser) openSite(url string) {
 	b.t.Helper()
 	b.open("about:blank")
 	b.open(url)
-	b.waitFor(`document.body.dataset.simulator === "ready"`)
+	b.waitFor(`player.mode !== "busy"`)
 }
 
 // goTo follows a link within the site, and waits until the page has opened it and stands still.
 func (b *browser) goTo(fragment string) {
 	b.t.Helper()
-	await[any](b, `await new Promise((resolve) => {
+	await[any](b, `savedBranch = view?.Link.branch;
+	await new Promise((resolve) => {
 		addEventListener("hashchange", resolve, { once: true });
 		history.replaceState(null, "", "#elsewhere");
 		location.hash = "`+fragment+`";
@@ -100,9 +102,16 @@ func (b *browser) expect(expression string) {
 	}
 }
 
-// showsPictureBeforeSimulator serves the site but withholds the simulator. The home page must play its
-// run anyway, and a lesson must show its first picture and caption. A click on Next waits for the simulator.
-func showsPictureBeforeSimulator(b *browser, folder string) {
+// playsWithoutSimulator serves the site but withholds the simulator. The home page must play its run anyway, and
+// the first lesson must play into the second. An intervention waits for the simulator.
+func playsWithoutSimulator(b *browser, folder string) {
+	const maxBytes = 600_000
+	scripts, _ := filepath.Glob(folder + "/lessons/*/*.js")
+	for _, script := range scripts {
+		if size := fileSize(b.t, script) + fileSize(b.t, folder+"/index.html"); size > maxBytes {
+			b.t.Errorf("%s needs %d bytes with the page", script, size)
+		}
+	}
 	released := make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/simulator.js" {
@@ -120,12 +129,27 @@ func showsPictureBeforeSimulator(b *browser, folder string) {
 	b.expect(`document.querySelectorAll(".node").length === 5 && !document.body.dataset.simulator`)
 	b.keep("home")
 	b.click("#start")
-	b.waitFor(`document.body.dataset.page === "stage" && document.querySelector(".node") && document.querySelector("#caption .about")`)
+	b.waitFor(`document.body.dataset.page === "stage" && document.querySelector(".replica") && document.querySelector("#caption .about")`)
+	for clicks := 0; ask[string](b, "return view.Link.scenario") == "one-application"; clicks++ {
+		if b.clickAndWait("#next"); clicks > 30 {
+			b.t.Fatalf("Next does not lead to the next lesson: %s", b.text("#caption"))
+		}
+	}
+	b.click(`[data-node="1"]`)
 	b.shows("#loading", `<page.loading.download>`)
-	b.keep("preview")
-	b.click("#next")
 	close(released)
-	b.waitFor(`document.body.dataset.simulator && !byId("loading") && !document.querySelector("#caption .about")`)
+	b.waitFor(`byId("menu").open && !byId("loading")`)
+	b.clickAndWait(`#menu [data-does="crash"]`)
+	b.expect(`document.querySelector(".replica .down")`)
+}
+
+func fileSize(t *testing.T, file string) int64 {
+	t.Helper()
+	info, err := os.Stat(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return info.Size()
 }
 
 // playsLessonByClicks plays a lesson from the home page to its end, and answers its questions wrongly.
@@ -161,7 +185,7 @@ func playsLessonByClicks(b *browser) {
 	b.shows(`#course a[href*="=paxos-second-proposer&"]`, "✓")
 
 	// A violation is explained, and can be prevented.
-	b.goTo("scenario=cap-partition&run=stale-answer&seed=1")
+	b.goTo("scenario=cap-partition&run=stale-answer&seed=1&level=messages")
 	b.press("v")
 	b.shows("#caption .violated", linearizableViolated)
 	b.expect(`document.querySelector(".partition")`)
@@ -199,9 +223,10 @@ func worksByKeyboard(b *browser) {
 	b.tabTo(`.node[data-key="n2"]`)
 	b.press(keyEnter)
 	b.waitFor(`byId("menu").open`)
+	b.tabTo(`#menu [data-does="crash"]`)
 	b.press(keyEnter)
 	b.waitFor(`document.activeElement.matches(".node.down")`)
-	b.press("z", "z", "d")
+	b.press("z", "z", "L")
 	b.waitFor(`view.Link.branch === "" && byId("summary").checkVisibility() && byId("summary").rows.length > 1`)
 	b.keep("details")
 	b.expect(`[...document.querySelectorAll("button, input, select, a")].every((e) => !e.checkVisibility() || e.ariaLabel || e.innerText)`)
@@ -209,15 +234,20 @@ func worksByKeyboard(b *browser) {
 	b.waitFor(`byId("details").hidden`)
 }
 
-// worksAsPlayground picks a protocol and a size, commits a write, and crashes the leader.
+// worksAsPlayground keeps one design of two, picks a size and the level of messages, commits a write, and crashes the leader.
 func worksAsPlayground(b *browser) {
 	const committed = `[...document.querySelectorAll(".cell.committed .text")].filter((e) => e.textContent === "x=A").length`
 	b.goTo("")
 	b.setSpeed(3)
 	b.click(`#playgrounds a[href*="=zab&"]`)
-	b.waitFor(`view?.Link.protocol === "zab"`)
-	b.click(`[data-setting=size] option:nth-child(2)`)
-	b.waitFor(`view?.Link.nodes === "3" && view.IsIdle`)
+	b.waitFor(`view?.Link.versus === "zab"`)
+	b.waitForRest()
+	b.clickAndWait(`[data-setting=protocol][data-cluster="1"] option:last-child`)
+	b.click("#settings")
+	b.clickAndWait(`[data-setting=size] option:nth-child(2)`)
+	b.press(keyEscape)
+	b.clickAndWait("#level")
+	b.waitFor(`view.Link.protocol === "zab" && view.Link.nodes === "3" && view.IsIdle`)
 	b.choose("#write", "n1")
 	b.waitFor(committed + ` === 3 && view.IsIdle`)
 	b.waitForRest()
@@ -238,37 +268,64 @@ func (b *browser) choose(selector, label string) {
 	b.click(fmt.Sprintf("#menu > :nth-child(%d)", index+1))
 }
 
-// replaysPartitionOnZab takes the student's path: partition five nodes, write on one side, read a stale value
-// on the other, and replay that on Zab. The link must then show the same answers.
-func replaysPartitionOnZab(b *browser, page string) {
-	b.goTo("")
-	b.setSpeed(3)
-	b.click("#try")
-	b.waitFor(`view?.IsIdle && view.Picture.Nodes.length === 5`)
-	b.choose("#partition", render.English(i18n.New("stepper.partition.minority", "Node", "n1")))
-	b.waitFor(`view.Actions.length === 1 && view.IsIdle`)
-	b.choose("#write", "n4")
-	b.shows("#actions", `<playground.answer.answered>`)
-	b.choose("#read", "n1")
-	b.shows("#actions", `<playground.answer.stale Value=old>`)
-	b.keep("stale-read")
-	b.choose("#compare", "Zab")
-	b.waitFor(`byId("dialog").open`)
-	b.shows("#comparison tr:last-child", `<playground.answer.stale Value=old>\s+<playground.answer.refused>`)
-	b.keep("comparison")
-	b.press(keyEscape)
-	if file := await[string](b, `return request({ do: "experiment" })`); !strings.Contains(file, "write: x") {
-		b.t.Errorf("the saved experiment is\n%s", file)
+// replaysPartition takes the student's path on a laptop and on a phone. The stale read takes seven clicks from the home
+// page. The saved file and the link must then show the same answers.
+func replaysPartition(b *browser, page string) {
+	const lostBesideKept = `<playground.answer.lost>\s.*write x=A at n1\s+<playground.answer.answered>`
+	defer b.screen(1366, 768, false, "screen")
+	for name, size := range map[string][2]int{"laptop": {1366, 768}, "phone": {390, 844}} {
+		b.screen(size[0], size[1], false, "screen")
+		b.goTo("")
+		b.click("#try")
+		b.shows("#caption", `<playground.hint.cut>`)
+		b.choose("#partition", "n1 n2 n3 | n4 n5")
+		b.shows("#caption", `<playground.hint.write Node=n1>`)
+		b.choose(`[data-node="1"]`, "write x=A")
+		b.shows("#caption", `<playground.hint.read Node=n5>`)
+		b.choose(`[data-node="5"]`, "read x")
+		b.shows("#clusters", `<playground.answer.stale Value=old>[\s\S]*<playground.verdict.stale>[\s\S]*<playground.answer.refused>`)
+		b.keep("stale-read-" + name)
+		b.choose("#write", "n5")
+		b.shows("#caption", `<playground.hint.heal>`)
+		b.clickAndWait("#heal")
+		b.shows("#actions", lostBesideKept)
+		b.keep("lost-write-" + name)
+		b.clickAndWait("#previous")
+		b.expect(`!document.querySelector("[data-outcome=lost]") && document.querySelector("svg.cut")`)
+		b.clickAndWait("#next")
+
+		file := filepath.Join(b.t.TempDir(), "experiment.yaml")
+		if err := os.WriteFile(file, []byte(await[string](b, `return request({ do: "experiment" })`)), 0o666); err != nil {
+			b.t.Fatal(err)
+		}
+		link := ask[string](b, `saveAddress(); return location.hash`)
+		ask[any](b, `history.back(); return null`)
+		b.shows("#dialog", `<page.unsaved>`)
+		b.click("#discard")
+		b.waitFor(`document.body.dataset.page === "home"`)
+		b.click("#try")
+		b.shows("#caption", `<playground.hint.cut>`)
+		b.upload("#file", file)
+		b.shows("#actions", lostBesideKept)
+		b.openSite(page + link)
+		b.shows("#actions", lostBesideKept)
 	}
-	b.click("#copy")
-	b.openSite(page + ask[string](b, `return location.hash`))
-	b.waitFor(`document.querySelector("#actions [data-outcome=stale]")`)
+}
+
+// partitionsByDragging cuts off one node, and then drags a second one to its side.
+func partitionsByDragging(b *browser) {
+	b.goTo("nodes=5&protocol=raft&versus=sloppy-quorum&seed=1")
+	b.drag(`[data-node="2"]`, ".side.empty")
+	b.shows("#actions", `n1 n3 n4 n5 \| n2`)
+	b.drag(`[data-node="4"]`, `.side[data-peer="2"]`)
+	b.shows("#actions", `n1 n3 n5 \| n2 n4`)
+	b.expect(`view.Values.Actions.length === 1 && !byId("menu").open`)
 }
 
 // holdsFrameRate plays five nodes with their heartbeats. A busy machine may delay any one measurement,
 // so the best of many half seconds counts.
 func holdsFrameRate(b *browser) {
-	b.goTo("protocol=raft&nodes=5&seed=1")
+	b.goTo("protocol=raft&nodes=5&seed=1&level=messages")
 	b.setSpeed(0)
 	b.click("#routine")
 	rate := await[float64](b, `
@@ -300,9 +357,10 @@ const layoutProblems = `
 	const check = (selector, isFine, problem) => problems.push(...all(selector).filter((e) => !isFine(e)).map((e) => (e.id || e.className) + problem));
 	const isInside = (e, outer) => ["left", "top"].every((s) => box(e)[s] >= box(outer)[s] - 1) && ["right", "bottom"].every((s) => box(e)[s] <= box(outer)[s] + 1);
 	const covers = (a, b) => a !== b && box(a).left < box(b).right - 2 && box(b).left < box(a).right - 2 && box(a).top < box(b).bottom - 2 && box(b).top < box(a).bottom - 2;
-	check("html, #caption, #title, #controls, #toolbar, .node, .client", (e) => e.scrollWidth <= e.clientWidth + 1 && e.scrollHeight <= e.clientHeight + 3, " overflows");
+	check("html, #caption, #title, #controls, #toolbar, .node, .client, .replica, .value", (e) => e.scrollWidth <= e.clientWidth + 1 && e.scrollHeight <= e.clientHeight + 3, " overflows");
 	check("#top *, #controls button, #caption *", (e) => isInside(e, document.body), " is off the screen");
 	check(".node, .client, .message, .log > *, .legend", (e) => isInside(e, byId("picture")), " is outside the picture");
+	check(".replica", (e) => isInside(e, e.closest(".side")), " is outside its side");
 	check(".node, .client", (e) => !all(".node, .client").some((other) => covers(e, other)), " is covered");
 	return problems;`
 
@@ -330,9 +388,12 @@ func fitsAllScreens(b *browser) {
 		check(lesson + "-answer")
 	}
 	for _, nodes := range []string{"2", "4", "7"} {
-		b.goTo("protocol=raft&seed=1&step=200&nodes=" + nodes)
+		b.goTo("protocol=raft&seed=1&level=messages&step=200&nodes=" + nodes)
 		await[any](b, `for (const command of ["write", "advance"]) await send({ do: command });`)
 		check("playground-" + nodes)
+		b.goTo("protocol=async-primary-backup&versus=zab&seed=1&nodes=" + nodes)
+		await[any](b, `for (const command of ["move-node", "write", "read"]) await send({ do: command, node: command === "write" ? 1 : 2 });`)
+		check("pair-" + nodes)
 	}
 }
 
@@ -404,6 +465,8 @@ func followsLinks(b *browser, page string) {
 	b.openSite(page + "#scenario=cap-partition&run=stale-answer&seed=1&lang=zh")
 	b.waitFor("view")
 	b.press("v")
+	b.showsIn("zh", "#values", `<playground.verdict.stale>`)
+	b.press("m")
 	b.showsIn("zh", "#caption", `<verdict.property.linearizable>`)
 	b.showsIn("zh", "#picture", `<display.word.primary>`)
 	b.showsIn("zh", "#controls", `<page.next>`)

@@ -94,8 +94,8 @@ func (t *terminal) until(otherwise string, holds func() bool) {
 	}
 }
 
-// notLinearizable matches the stepper's summary of a run that has violated linearizability.
-const notLinearizable = `<terminal.verdicts.violated Properties=✗ <verdict.property.linearizable>>`
+// notLinearizable matches the stepper's verdict on a run with a stale read.
+const notLinearizable = `<playground.verdict.stale>`
 
 // refusalPattern returns a pattern for the notice that a command is not possible for the reason with
 // the given ID. It covers only the first 70 characters, because the screen truncates a long notice.
@@ -107,16 +107,15 @@ func refusalPattern(reasonID string) string {
 // TestStepOnATerminal presses every key in a real terminal, and checks its effect on the screen.
 func TestStepOnATerminal(t *testing.T) {
 	term := onTmux(t, 80, 24, nil, "quorumlab step cap-partition --run stale-answer")
-	term.shows("cap-partition/stale-answer", " 0/66 ", `═ \[2\] <terminal.panel.first-page>`, `<terminal.verdicts.hold Count=\d+>`)
+	term.shows("The CAP theorem", `─ <terminal.panel.first-page>`, `<playground.verdict.fine>`)
 	pressed := map[string]bool{}
 	for _, step := range []struct{ keys, want string }{
-		{"n", " 6/66 "},
-		{"T T L", `<stepper.waiting.title>`},
+		{"n", `m <keys.footer.messages>`},
+		{"m", `m <keys.footer.level>`},
+		{"L", `<stepper.waiting.title>`},
 		{"n", " 13/66 "},
 		{"N", " 6/66 "},
-		{"l", " 7/66 "},
-		{"right", " 8/66 "},
-		{"h", " 7/66 "},
+		{"right", " 7/66 "},
 		{"left", " 6/66 "},
 		{"j", " 7/66 "},
 		{"down", " 8/66 "},
@@ -135,14 +134,14 @@ func TestStepOnATerminal(t *testing.T) {
 		{"t", `<terminal.narration>`},
 		{"esc", `═ \[2\] <terminal.panel.diagram>`},
 		{"X", `<stepper.notice.no-longer-violated>`},
-		{"z", "stale-answer     "},
+		{"z", " 23/66 "},
 		{"ctrl+r", `↳ <stepper.branch.default-name Number=1>`},
 		{"b", `▸ 4 <stepper.branch.default-name Number=1>`},
-		{"esc z", "stale-answer     "},
-		{"m", `<keys.help.mark>`},
+		{"esc z", " 23/66 "},
+		{"M", `<keys.help.mark>`},
 		{"a G", " 66/66 "},
 		{"' a", " 23/66 "},
-		{"d", `\[4\] <stepper.baseline.mark Mark=a>`},
+		{"B", `\[4\] <stepper.baseline.mark Mark=a>`},
 		{"1", `═ \[1\] <terminal.panel.inbox>`},
 		{"2", `═ \[2\] <terminal.panel.diagram>`},
 		{"3", `═ \[3\] <terminal.panel.inspector>`},
@@ -152,23 +151,23 @@ func TestStepOnATerminal(t *testing.T) {
 		{"7", `═ \[7\] <terminal.panel.nodes>`},
 		{"tab", `═ \[1\] <terminal.panel.inbox>`},
 		{"o", `\[1\] <terminal.panel.node-inbox Node=N1>`},
-		{"o o w", refusalPattern("stepper.refusal.planned")},
-		{"2 + h", " 22/66 "},
+		{"o o W", refusalPattern("stepper.refusal.planned")},
+		{"2 + left", " 22/66 "},
 		{"s", "N1 Role: primary"},
 		{"esc i", `<terminal.terms.on-screen>`},
 		{"esc [", `═ \[2\] <terminal.panel.diagram>`},
 		{"+ c", `<terminal.menu.crash>`},
-		{"esc r", `<terminal.menu.restart>`},
+		{"esc r", `<terminal.menu.request-node Request=read V>`},
+		{"esc w", `<terminal.menu.request-node Request=write V.A>`},
 		{"esc F", refusalPattern("stepper.refusal.no-timer")},
-		{"S", refusalPattern("stepper.refusal.no-playground")},
-		{"a", `<terminal.menu.request>`},
-		{"esc C", refusalPattern("stepper.refusal.no-playground")},
-		{"P", `<terminal.menu.partition>`},
-		{"esc g H", refusalPattern("stepper.refusal.nothing-cut")},
+		{"d", `<playground.alone>`},
+		{"esc a", `<terminal.menu.request>`},
+		{"esc p", `<terminal.sides.question>`},
+		{"esc g h", refusalPattern("stepper.refusal.nothing-cut")},
 		{"/", "\n/"},
 		{"esc :", "\n:"},
 		{"esc ]", `═ \[2\] `},
-		{"R", "no-answer"},
+		{"R", "N2 asks N1 first"},
 		{"e", `<terminal.export.trace>`},
 		{"esc e 2", `<terminal.prompt.file>cap-partition-no-answer\.html`},
 		{"enter", `<terminal.export.written File=cap-partition-no-answer\.html>`},
@@ -201,26 +200,32 @@ func TestStepOnATerminal(t *testing.T) {
 	}
 }
 
-// TestExperimentOnATerminal takes the student's path with the keys that the screen names: partition five nodes, write
-// on one side, read a stale value on the other, and replay that on Zab. The saved scenario must repeat the stale read.
+// TestExperimentOnATerminal takes the student's path with the keys that the screen names, and then opens the saved
+// experiment and the printed link.
 func TestExperimentOnATerminal(t *testing.T) {
-	term := onTmux(t, 80, 24, nil, "quorumlab step; clear; quorumlab run experiment.yaml")
-	term.shows(`<terminal.contents.playground>`)
+	const lostBesideKept, staleBesideRefused = `<playground.answer.lost> +<playground.answer.answered>`, `<playground.answer.stale Value=old> +<playground.answer.refused>`
+	term := onTmux(t, 80, 24, nil, "quorumlab step playground; quorumlab step experiment.yaml")
+	term.shows(`<playground.hint.cut>`, `p <keys.footer.partition>  w <keys.footer.write>  r <keys.footer.read>`)
 	for _, step := range []struct{ keys, want string }{
-		{"up enter", `P <keys.footer.partition>  a <keys.footer.request> .* C <keys.footer.compare>`},
-		{"P 1 2 6", `<playground.partition Sides=n1.n2...n3.n4.n5>`},
-		{"a 1 4", `<playground.answer.answered>`},
-		{"a 2 1", `<playground.answer.stale Value=old>`},
-		{"C zab enter", `<playground.answer.stale Value=old> +<playground.answer.refused>`},
-		{"q e 1 enter", `<terminal.export.written File=experiment\.yaml>`},
-		{"e 1 enter", `<terminal.export.written File=experiment-2\.yaml>`},
-		{"S 2 2", `<terminal.playground.introduction>`},
-		{"F 1", `\d\.\ds <stepper.fire-timer Node=n1>`},
-		{"ctrl+c", `c1 at n1: read x → old`},
+		{"p", `<terminal.sides.question> 1–5`},
+		{"4 5 enter", `<playground.hint.write Node=n1>`},
+		{"w 1", `<playground.hint.read Node=n5>`},
+		{"r 5", staleBesideRefused},
+		{"w 5", `<playground.hint.heal>`},
+		{"h", lostBesideKept},
+		{"left", `▸ +20 s`},
+		{"q", `<page.unsaved>`},
+		{"1 1 enter", `<terminal.export.saved File=experiment\.yaml>`},
+		{"q", `▸ +25 s`},
+		{"d 2 1", `Asynchronous backups \(AP\).*Asynchronous backups \(AP\)`},
+		{"z", lostBesideKept},
+		{"ctrl+c", "ended"},
 	} {
 		term.keys(strings.Fields(step.keys)...)
 		term.shows(step.want)
 	}
+	again := regexp.MustCompile(`quorumlab step .*`).FindAllString(term.tmux("capture-pane", "-p", "-J"), -1)
+	onTmux(t, 80, 24, nil, again[len(again)-1]).shows(lostBesideKept, staleBesideRefused)
 }
 
 // TestStepResizes checks that a terminal shows one panel when it becomes small, and all panels
@@ -270,21 +275,19 @@ func TestFirstLesson(t *testing.T) {
 	term.shows(`<terminal.contents.title>`, `<terminal.contents.start-here>`)
 	keys := 0
 	for _, step := range []struct{ hint, key, then string }{
-		{`<terminal.hint.menu>`, "enter", `═ \[2\] <terminal.panel.first-page>`},
+		{`<terminal.hint.menu>`, "enter", `─ <terminal.panel.first-page>`},
 		{`n <keys.footer.next>`, "n", "n1 runs the whole application"},
 		{`n <keys.footer.next>`, "n", "n1 is about to crash"},
 		{`n <keys.footer.reveal>`, "n", `<timeline.answer.revealed>`},
-		{`n <keys.footer.next>`, "n", `<terminal.verdicts.violated Properties=✗ availability.*>`},
+		{`n <keys.footer.next>`, "n", `<playground.verdict.unserved Count=1>`},
 		{`n <keys.footer.next>`, "n", "n1 has restarted"},
 		{`n <keys.footer.next>`, "n", `<stepper.ending.run-over>`},
 		{`X  <stepper.ending.prevent>`, "X", `<stepper.notice.no-longer-violated>`},
-		{"", "n", "read x → A"},
-		{`n <keys.footer.next>`, "n", ` 16\.002s`},
-		{`n <keys.footer.next>`, "n", `<check.final-state.quiet>`},
+		{"", "G", `<check.final-state.quiet>`},
 		{`n  <stepper.ending.next-run>`, "n", "2/2: three servers"},
 		{"", "G", `<stepper.ending.next-lesson>`},
 		{`q <keys.footer.leave>`, "q", `<terminal.contents.next>`},
-		{`<terminal.hint.menu>`, "enter", "mysql-ab/"},
+		{`<terminal.hint.menu>`, "enter", "Weak, eventual and strong consistency"},
 	} {
 		term.shows(step.hint)
 		term.keys(step.key)

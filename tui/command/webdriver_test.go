@@ -145,11 +145,33 @@ func (b *browser) waitForRest() {
 // nothing may cover it.
 func (b *browser) click(selector string) {
 	b.t.Helper()
-	var found map[string]string
-	b.call(http.MethodPost, "/element", map[string]any{"using": "css selector", "value": selector}, &found)
-	for _, element := range found {
-		b.call(http.MethodPost, "/element/"+element+"/click", map[string]any{}, nil)
+	b.call(http.MethodPost, "/element/"+b.find(selector)[elementKey]+"/click", map[string]any{}, nil)
+}
+
+// elementKey is the member of a reference to an element that holds its ID.
+const elementKey = "element-6066-11e4-a52e-4f735466cecf"
+
+// find returns a reference to the first element that a selector finds.
+func (b *browser) find(selector string) (reference map[string]string) {
+	b.t.Helper()
+	b.call(http.MethodPost, "/element", map[string]any{"using": "css selector", "value": selector}, &reference)
+	return reference
+}
+
+// drag drags one element onto another with the mouse.
+func (b *browser) drag(from, to string) {
+	b.t.Helper()
+	moveTo := func(selector string) map[string]any {
+		return map[string]any{"type": "pointerMove", "origin": b.find(selector), "x": 0, "y": 0}
 	}
+	actions := []map[string]any{moveTo(from), {"type": "pointerDown", "button": 0}, moveTo(to), {"type": "pointerUp", "button": 0}}
+	b.call(http.MethodPost, "/actions", map[string]any{"actions": []any{map[string]any{"type": "pointer", "id": "mouse", "actions": actions}}}, nil)
+}
+
+// upload chooses a file for an input element.
+func (b *browser) upload(selector, file string) {
+	b.t.Helper()
+	b.call(http.MethodPost, "/element/"+b.find(selector)[elementKey]+"/value", map[string]any{"text": file}, nil)
 }
 
 // press presses keys, one after the other; those without a sign have a number of

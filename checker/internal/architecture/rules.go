@@ -174,7 +174,7 @@ scenarios/...: protocols/... network network/version network/server/simulated/re
 
 # What people see.
 reports/internal/charts: gonum.org/v1/plot
-reports/guides: reports/site github.com/yuin/goldmark
+reports/guides: reports/site scenarios/course scenarios/spec github.com/yuin/goldmark
 reports/...: protocols/... network network/version sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site
 	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2

@@ -82,7 +82,7 @@ func Protocol() protocols.Protocol {
 			},
 			Mutants: mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
-				ID: "paxos-commit", Title: "Paxos Commit",
+				ID: "paxos-commit", Title: "Paxos Commit", CAP: "CP",
 				Parameters:  "faults: 2",
 				Description: "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
 			}},

@@ -89,7 +89,7 @@ func Protocol() protocols.Protocol {
 			Blackboard:  blackboard(),
 			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
-				ID: "2pc", Title: "Two-phase commit",
+				ID: "2pc", Title: "Two-phase commit", CAP: "CP",
 				Description: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
 			}},
 		},

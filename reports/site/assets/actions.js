@@ -3,16 +3,15 @@
 // canIntervene reports whether the run that is shown can be changed.
 const canIntervene = () => !recording && document.body.dataset.page === "stage";
 
-// intervene changes the run. The playground then plays on, to show the consequences.
+// intervene changes the run. At the level of messages, the playground then plays on to show the consequences.
 async function intervene(command) {
   await send(command);
-  if (view.Comparison) openComparison(view.Comparison);
-  else if (view.Link.protocol && player.mode === "rest") play();
+  if (isPlayground() && currentLevel() === "messages" && player.mode === "rest" && !view.IsIdle) play();
 }
 
-// openMenu shows entries (MenuEntry in view.go) as a menu beside the element anchor. If the reader closes
+// openMenu shows entries (MenuEntry in view.go) as a menu beside the rectangle box. If the reader closes
 // it without a choice, onCancel is called.
-function openMenu(anchor, title, entries, onCancel) {
+function openMenu(box, title, entries, onCancel) {
   const menu = byId("menu"), choose = (entry) => {
     menu.close("chosen");
     intervene(entry.Command);
@@ -23,7 +22,7 @@ function openMenu(anchor, title, entries, onCancel) {
   menu.returnValue = "";
   menu.onclose = () => menu.returnValue || onCancel?.();
   menu.showModal();
-  const box = anchor.getBoundingClientRect(), fitsRight = box.right + menu.offsetWidth + 16 < innerWidth;
+  const fitsRight = box.right + menu.offsetWidth + 16 < innerWidth;
   menu.style.left = clamp(fitsRight ? box.right + 8 : box.left - menu.offsetWidth - 8, 8, innerWidth - menu.offsetWidth - 8) + "px";
   menu.style.top = clamp(box.top, 8, innerHeight - menu.offsetHeight - 8) + "px";
 }
@@ -31,20 +30,23 @@ function openMenu(anchor, title, entries, onCancel) {
 // openActions stops the run, and shows the menu that the simulator returns for the request "actions".
 // subject holds the members of that request which say what the menu is about.
 function openActions(anchor, title, subject) {
-  const wasPlaying = (player.heldMode ?? player.mode) === "play", key = anchor.dataset.id;
+  const wasPlaying = (player.heldMode ?? player.mode) === "play", key = anchor.dataset.id, box = anchor.getBoundingClientRect();
   player.heldMode = undefined;
   perform("busy", async () => {
     const entries = await request({ do: "actions", ...subject });
-    openMenu(key && byId("messages").querySelector(`[data-id="${key}"]`) || anchor, title, entries, wasPlaying ? play : undefined);
+    openMenu(key && byId("messages").querySelector(`[data-id="${key}"]`)?.getBoundingClientRect() || box, title, entries, wasPlaying ? play : undefined);
   });
 }
 
-const openPartitions = () => openActions(byId("next"), label("page.choose.partition"), {});
+// anchorOf returns the control beside which the menu for one of the toolbar's buttons opens.
+const anchorOf = (id) => isPlayground() && byId(id) || byId("next");
+
+const openPartitions = () => openActions(anchorOf("partition"), label("page.choose.partition"), {});
 
 // chooseNode asks the reader for a node, and then sends the named command for that node.
-async function chooseNode(command, titleID, anchor = byId("next")) {
+async function chooseNode(command, titleID) {
   await pause();
-  openMenu(anchor, label(titleID), view.Picture.Nodes.map((n, i) => ({ Label: n.Name, Command: { do: command, node: i + 1 } })));
+  openMenu(anchorOf(command).getBoundingClientRect(), label(titleID), view.Picture.Nodes.map((n, i) => ({ Label: n.Name, Command: { do: command === "crash" && n.Status === "down" ? "restart" : command, node: i + 1 } })));
 }
 
 // moveFocusInMenu lets the arrow keys move through a menu.

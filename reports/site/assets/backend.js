@@ -1,5 +1,5 @@
-// This file obtains views (view.go): from the simulator, which runs in a Web Worker so that it never
-// delays an animation, or from the recording in an exported page (recording.go).
+// This file obtains views (view.go): from a recording if there is one, and otherwise from the simulator, which runs in a
+// Web Worker so that it never delays an animation.
 
 // recording is the run in an exported page. It is undefined on the site.
 const recording = pageData.Recording;
@@ -27,7 +27,7 @@ function serveRequests() {
 // simulatorStarted is the result of startSimulator, once that has been called.
 let simulatorStarted;
 
-// loadingProgress shows how far the simulator has started. It is part of the notice while a run opens.
+// loadingProgress shows how far the simulator has started. It is on the page while a request waits for it.
 const loadingProgress = element("div", { id: "loading" }, element("progress", { max: 1, "aria-labelledby": "loading-text" }), element("p", { id: "loading-text" }));
 
 // showProgress shows what is being done to open a run, and the share of all the work that is done.
@@ -72,67 +72,33 @@ async function startSimulator() {
   return call;
 }
 
-// loadSimulator starts the simulator unless that has been done.
-const loadSimulator = () => simulatorStarted ??= startSimulator();
+// loadSimulator starts the simulator unless that has been done. After a failure, the next call tries again.
+const loadSimulator = () => simulatorStarted ??= startSimulator().catch((error) => {
+  simulatorStarted = undefined;
+  throw error;
+});
 
-// previewsLoaded resolves to the first views of the lessons and playgrounds (home.go), once findPreview has been called.
-let previewsLoaded;
-
-// findPreview returns the view for a link if that is known without the simulator.
-async function findPreview(link) {
-  previewsLoaded ??= loadScript(`previews-${lang || "en"}.js`).then(() => parseJSON(JSON.stringify(applyPatches(previews))), () => []);
-  const names = ["scenario", "protocol", "seed", ...Object.keys(link)].filter((name) => name !== "lang");
-  const preview = (await previewsLoaded).find((v) => names.every((name) => v.Link[name] === (link[name] ?? "")));
-  return preview && { ...preview, Link: { ...preview.Link, lang } };
+// askSimulator sends a request to the simulator. While that starts, the page shows its progress.
+async function askSimulator(message) {
+  if (!document.body.dataset.simulator) (view ? byId("top") : byId("notice")).append(loadingProgress);
+  const call = await loadSimulator().finally(() => loadingProgress.remove());
+  return call(JSON.stringify({ ...message, level: chosenLevel }));
 }
 
 // request executes a Request (session.go) and returns the response. It throws if the request fails.
 async function request(message) {
-  if (recording) return recordedView(message);
-  const call = await loadSimulator();
-  return call(JSON.stringify(message));
-}
-
-// applyPatch returns a copy of a value with a patch from makePatch (recording.go) applied.
-function applyPatch(value, patch) {
-  if (Array.isArray(patch)) return patch[0];
-  const copy = Array.isArray(value) ? [...value] : { ...value };
-  for (const name in patch) copy[name] = applyPatch(copy[name], patch[name]);
-  return copy;
-}
-
-// applyPatches returns the values that a list of patches describes, each by its difference from the
-// one before.
-function applyPatches(patches) {
-  const values = [];
-  for (const patch of patches) values.push(applyPatch(values.at(-1), patch));
-  return values;
-}
-
-// recordedViews holds the views of an exported page in order. Several may show the same step.
-const recordedViews = applyPatches(recording?.Patches ?? []);
-
-// recordedPosition is the index in recordedViews of the view that is shown.
-let recordedPosition = 0;
-
-// recordedAnswers maps the text of each question in an exported page to the reader's choice.
-const recordedAnswers = new Map();
-
-const firstStep = () => recording ? +recordedViews[0].Link.step : 0;
-const lastStep = () => recording ? +recordedViews.at(-1).Link.step : view.StepCount;
-
-// recordedView returns the view that follows a command in an exported page. Such a page has no
-// controller, so it looks up where the controller went for that command (recording.Targets).
-function recordedView(command) {
-  if (command.do === "predict" || command.do === "next" && view.Narration.AwaitsPrediction) {
-    recordedAnswers.set(view.Narration.Text, command.number ?? 0);
-  } else if (command.do === "go") {
-    recordedPosition = recordedViews.findIndex((v) => +v.Link.step === clamp(command.number, firstStep(), lastStep()));
-  } else {
-    recordedPosition = recording.Targets[command.do]?.[recordedPosition] ?? recordedPosition;
+  const opens = message.do === "open" || message.do === "open-file";
+  if (playing && !opens) {
+    const next = await followRecording(message);
+    if (next) return next;
+    await askSimulator({ do: "open", link: { ...view.Link, level: chosenLevel } });
+    const choice = view.Narration.IsAtStop ? playing.choices.get(view.Narration.Text) : undefined;
+    playing = undefined;
+    if (choice !== undefined) await askSimulator({ do: "predict", number: choice });
   }
-  const next = { ...recordedViews[recordedPosition] }, { Text, IsAtStop } = next.Narration;
-  if (IsAtStop && recordedAnswers.has(Text)) next.Narration = recording.Answers[Text][recordedAnswers.get(Text)];
-  if (recordedPosition === recordedViews.length - 1) next.IsStop = next.StopsPlayback = true;
-  return parseJSON(JSON.stringify(next));
+  const recorded = message.do === "open" && await openLesson(message.link);
+  if (recorded) return recorded;
+  const response = await askSimulator(message);
+  playing = undefined;
+  return response;
 }

@@ -31,23 +31,35 @@ function drawCaption() {
   if (showsIntroduction()) parts.push(view.About && paragraph("about", view.About), view.RunTitle && paragraph(view.About ? "note" : "say", element("b", {}, view.RunTitle)));
   else if (n.IsAtStop) parts.push(...n.IsQuestion ? questionParts(n) : [paragraph("say", n.Text)]);
   if (view.Summary && !n.AwaitsPrediction) parts.push(paragraph(n.IsAtStop ? "note" : "about", view.Summary));
-  if (!n.AwaitsPrediction) parts.push(...view.Violations.slice(0, 2).map((text) => paragraph(classes("violated", n.IsAtStop ? "note" : "about"), text)));
-  if (view.IsIdle) parts.push(paragraph("about", label("page.playground.idle")));
-  if (!parts.length) parts.push(paragraph("happened", view.Event));
-  if (view.Link.protocol && !view.IsIdle && !view.Link.branch) parts.push(paragraph("note", label("page.playground.idle")));
-  if (view.Actions.length) parts.push(actionList());
+  if (view.Code.length && !n.AwaitsPrediction) parts.push(codeLinks());
+  if (!n.AwaitsPrediction && !showsIntroduction()) parts.push(...findings(parts.length > 0));
+  if (!showsClusters()) parts.push(recentActions());
   if (view.Notice) parts.push(paragraph("note notice", view.Notice));
   const offers = recording || n.AwaitsPrediction ? [] : captionOffers();
   setCaption(...parts, offers.length > 0 && element("div", { class: "offers" }, ...offers));
 }
+
+// findings returns the paragraphs on what the run shows at this moment. A narration needs no explanation below it.
+function findings(isBelowText) {
+  const { Explanation, Hint, Actions = [] } = view.Values ?? {}, isValues = currentLevel() === "values", parts = [];
+  if (Explanation && !isBelowText && (isValues || view.IsIdle)) parts.push(paragraph("about", Explanation));
+  if (!isValues || !isBelowText && !parts.length) parts.push(...view.Violations.slice(0, 2).map((text) => paragraph(classes("violated", view.Narration.IsAtStop ? "note" : "about"), text)));
+  if (view.IsIdle && (Hint || !parts.length)) parts.push(paragraph(parts.length ? "note" : "about", Hint || label("page.playground.idle")));
+  if (!parts.length && !isBelowText) parts.push(paragraph("happened", showsClusters() ? Actions.find((action) => action.IsCurrent)?.Text : view.Event));
+  return parts;
+}
+
+// codeLinks returns the links to the functions that a lesson has shown.
+const codeLinks = () => element("p", { id: "code", class: "note" }, label("page.code"),
+  ...view.Code.flatMap((f) => [" ", element("a", { href: f.URL, title: f.File }, f.Text)]));
 
 // captionOffers returns the buttons below the caption, such as those that lead on from the end of a run.
 function captionOffers() {
   const offer = (text, command, action) => button(text, action ?? (() => send({ do: command })), { "data-does": command, class: command === "next" && "main" });
   const actions = { crash: () => chooseNode("crash", "page.choose.crash"), cut: openPartitions };
   const offers = view.Suggestions.map((s) => offer(s.Label, s.Command.do, actions[s.Command.do]));
-  if (!offers.length && view.Violations.length && view.CanPreventFault) offers.push(offer(label("page.prevent-fault"), "prevent"));
-  if (view.Notice && view.Link.branch && !view.Link.protocol) offers.unshift(offer(label("page.undo"), "undo"));
+  if (!offers.length && view.Violations.length && view.CanPreventFault && currentLevel() === "messages") offers.push(offer(label("page.prevent-fault"), "prevent"));
+  if (view.Notice && view.Link.branch && !isPlayground()) offers.unshift(offer(label("page.undo"), "undo"));
   return offers;
 }
 

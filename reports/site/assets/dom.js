@@ -38,7 +38,7 @@ const fillList = (id, items) => byId(id).replaceChildren(...items.map((item) => 
 // replaceKeepingFocus replaces the children of parent. If one of them had the keyboard's focus, the
 // control that takes its place gets it, or else the Next button.
 function replaceKeepingFocus(parent, ...children) {
-  const controls = () => [...parent.querySelectorAll("button, summary, select")];
+  const controls = () => [...parent.querySelectorAll("button, summary, select, input")];
   const focused = controls().indexOf(document.activeElement);
   parent.replaceChildren(...children.filter(Boolean));
   if (focused >= 0) (controls()[focused] ?? byId("next")).focus({ preventScroll: true });
@@ -68,7 +68,7 @@ function fittedLine(kind, text, size, width) {
 function openDialog(title, ...children) {
   const close = button(label("page.close"), () => byId("dialog").close());
   byId("dialog").replaceChildren(element("header", {}, element("h2", { id: "dialog-title" }, title), close), ...children);
-  byId("dialog").showModal();
+  if (!byId("dialog").open) byId("dialog").showModal();
 }
 
 // saveFile lets the browser download a text under the given name.

@@ -17,7 +17,7 @@ function completedLessons(...added) {
 
 // nextLesson returns the first lesson that the reader has not completed, or else the first of all.
 function nextLesson() {
-  const lessons = homeContent().Chapters.flatMap((c) => c.lessons), completed = completedLessons();
+  const lessons = allLessons(), completed = completedLessons();
   return lessons.find((l) => !completed.includes(l.name)) ?? lessons[0];
 }
 
@@ -41,7 +41,7 @@ function courseSection() {
 }
 
 function playgroundSection() {
-  const links = homeContent().Playgrounds.map((p) => element("a", { class: "button", href: playgroundAddress(p) }, p.Label));
+  const links = homeContent().Playgrounds.map((p) => element("a", { class: "button", href: playgroundAddress(p.Command.playground) }, p.Label));
   links.push(element("a", { class: "button", href: `report/${lang || "en"}/report.html` }, label("page.open-report")));
   return homeSection("playgrounds", label("page.playground.title"), label("page.about.playground"), element("div", { class: "offers" }, ...links));
 }
@@ -65,7 +65,7 @@ function librarySection() {
 }
 
 // showHome shows the home page, and plays its run unless the reader wants no motion.
-function showHome() {
+async function showHome() {
   view = undefined;
   showPage("home");
   const { Title, About } = homeContent();
@@ -75,9 +75,10 @@ function showHome() {
   byId("start").hidden = !nextLesson();
   byId("start").href = scenarioAddress(nextLesson()?.name);
   byId("start").textContent = label(completedLessons().length ? "page.continue" : "page.start");
-  byId("try").href = playgroundAddress(homeContent().Playgrounds[0]);
+  byId("try").href = playgroundAddress(homeContent().Playground.Link);
   byId("contents").replaceChildren(...homeSections.map((section) => section()).filter(Boolean));
-  demo.frames ??= parseJSON(JSON.stringify(applyPatches(homeContent().Demo)));
+  if (!demo.frames) await loadScript(`demo/${lang || "en"}.js`).catch(() => {});
+  if (!demo.frames || isInterrupted()) return;
   demo.position = reducedMotion.matches ? demo.frames.length - 1 : 0;
   setCaption(paragraph("say", demo.frames[demo.position].Caption));
   drawPicture(demo.frames[demo.position].Picture);

@@ -5,23 +5,24 @@
 const bindings = [
   [["n", "ArrowRight", "PageDown"], "n →", "page.key.next", () => goToNextStop()],
   [["N", "ArrowLeft", "PageUp"], "N ←", "page.key.previous", () => goToPreviousStop()],
-  [[" "], "space", "page.key.play", () => togglePlayback()],
+  [[" "], "space", "page.key.play", () => currentLevel() === "values" ? goToNextStop() : togglePlayback()],
   [["+", "=", "-"], "+ −", "page.key.speed", (key) => changeSpeed(key === "-" ? -1 : 1)],
   [[..."1234"], "1–4", "page.key.answer", (key) => answer(+key)],
-  [["l"], "l", "page.key.forward", () => stepBy(1)],
-  [["h"], "h", "page.key.back", () => stepBy(-1)],
+  [["m"], "m", "page.key.level", () => switchLevel()],
+  [["."], ".", "page.key.forward", () => stepBy(1)],
+  [[","], ",", "page.key.back", () => stepBy(-1)],
   [["g", "Home"], "g", "page.key.start", () => goToStep(0)],
   [["G", "End"], "G", "page.key.end", () => goToStep(lastStep())],
   [["v"], "v", "page.key.violation", () => send({ do: "next-violation" })],
-  [["d"], "d", "page.key.details", () => showDetails(byId("details").hidden)],
+  [["L"], "L", "page.key.details", () => showDetails(byId("details").hidden)],
   [["i"], "i", "page.key.terms", () => openGlossary()],
   [["?"], "?", "page.heading.help", () => openHelp()],
   ...recording ? [] : [
     [["c"], "c", "page.choose.crash", () => chooseNode("crash", "page.choose.crash")],
-    [["r"], "r", "page.choose.restart", () => chooseNode("restart", "page.choose.restart")],
-    [["P"], "P", "page.choose.partition", () => openPartitions()],
-    [["H"], "H", "page.action.heal-all", () => intervene({ do: "heal" })],
-    [["C"], "C", "page.choose.comparison", () => chooseComparison()],
+    [["w"], "w", "page.choose.write", () => chooseNode("write", "page.choose.write")],
+    [["r"], "r", "page.choose.read", () => chooseNode("read", "page.choose.read")],
+    [["p"], "p", "page.choose.partition", () => openPartitions()],
+    [["h"], "h", "page.action.heal-all", () => intervene({ do: "heal" })],
     [["X"], "X", "page.prevent-fault", () => send({ do: "prevent" })],
     [["z"], "z", "page.undo", () => send({ do: "undo" })],
     [["Z"], "Z", "page.key.redo", () => send({ do: "redo" })],
@@ -62,7 +63,7 @@ function openHelp() {
 
 // openGlossary explains the terms that are on the page. Typing searches all terms.
 function openGlossary() {
-  const text = ["title", "caption", "picture", "details"].map((id) => byId(id).innerText).join(" ");
+  const text = ["title", "caption", "picture", "values", "details"].map((id) => byId(id).innerText).join(" ");
   const words = " " + text.toLowerCase().replace(/[^\w-]+/g, " ") + " ";
   const isOnPage = (name) => /^[\w -]+$/.test(name) ? words.includes(` ${name.toLowerCase()} `) : text.includes(name);
   const search = (query) => fillList("terms", labels.Terms

@@ -5,7 +5,7 @@ let view;
 
 // viewListeners holds the functions that draw the parts of the page around the picture. They are called
 // whenever the view has changed.
-const viewListeners = [drawHeader, drawProgress, drawToolbar, drawDetails, drawChallenge];
+const viewListeners = [drawHeader, drawProgress, drawToolbar, drawValues, drawDetails, drawChallenge];
 
 const currentStep = () => +view.Link.step;
 
@@ -23,13 +23,14 @@ let lastAddress; // This is the fragment of the address that the page last opene
 // another address: the browser reports that choice a moment later, and it would be lost.
 function saveAddress() {
   if (!view || location.hash !== lastAddress) return;
-  history.replaceState(null, "", recording ? "#step=" + view.Link.step : view.Challenge?.Address ?? addressOf(view.Link));
+  history.replaceState(null, "", recording ? "#step=" + view.Link.step : view.Challenge?.Address ?? addressOf({ ...view.Link, level: chosenLevel }));
   lastAddress = location.hash;
 }
 
 // copyLink copies the address of the current moment, or shows it if the browser forbids that.
 async function copyLink() {
   saveAddress();
+  savedBranch = view.Link.branch;
   try {
     await navigator.clipboard.writeText(location.href);
     byId("copy").lastElementChild.textContent = label("page.copied");
@@ -41,13 +42,15 @@ async function copyLink() {
 }
 
 function switchLanguage() {
-  history.replaceState(null, "", addressOf({ ...view?.Challenge ? Object.fromEntries(new URLSearchParams(view.Challenge.Address.slice(1))) : view?.Link ?? { ask: linkInAddress().ask, history: linkInAddress().history }, lang: lang === "zh" ? "" : "zh" }));
+  savedBranch = view?.Link.branch; // The address keeps it.
+  history.replaceState(null, "", addressOf({ ...view?.Challenge ? Object.fromEntries(new URLSearchParams(view.Challenge.Address.slice(1))) : view?.Link ?? { ask: linkInAddress().ask, history: linkInAddress().history }, level: view && chosenLevel, lang: lang === "zh" ? "" : "zh" }));
   location.reload();
 }
 
 // showPage switches to the page "home", "stage", "blackboard" or "notice", with an empty picture.
 function showPage(name) {
   document.body.dataset.page = name;
+  if (name !== "stage") playing = undefined;
   byId("caption").className = byId("title").textContent = "";
   resetPicture();
   scrollTo(0, 0);
@@ -70,11 +73,16 @@ function showError(error) {
 // many milliseconds to change, and the caption follows it.
 async function showView(next, duration) {
   const isNewScenario = !isSameRun(next);
+  if (view && view.Link.scenario !== next.Link.scenario) chosenLevel = "";
   view = next;
   if (isNewScenario) showPage("stage");
   if (isNewScenario) isIntroductionRead = false;
   for (const listener of viewListeners) listener();
-  if (duration && !isNewScenario) {
+  if (showsClusters()) {
+    resetPicture();
+    drawCaption();
+    if (duration) await sleep(duration / 3);
+  } else if (duration && !isNewScenario) {
     byId("caption").classList.toggle("passing", isNarrated());
     await animatePicture(view.Picture, duration);
     drawCaption();
@@ -83,6 +91,7 @@ async function showView(next, duration) {
     drawPicture(view.Picture);
   }
   if (!recording && view.IsFinished && view.Link.scenario) completedLessons(view.Link.scenario);
+  if (playing && !recording && view.Narration.Number > 1) loadSimulator().catch(() => {}); // A failure is reported when a request needs it.
   clearTimeout(addressTimer); // Browsers refuse to change the address many times a second.
   addressTimer = setTimeout(saveAddress, 250);
 }
@@ -94,11 +103,14 @@ function drawHeader() {
   byId("copy").lastElementChild.textContent = label("page.copy-link");
   byId("copy").classList.remove("done");
   Object.assign(byId("back"), { hidden: !view.Link.ask || Boolean(recording), href: addressOf({ ask: view.Link.ask, lang }) });
-  const menu = byId("branches"), options = view.Branches.map((b) => element("option", {}, b.Label));
-  menu.hidden = Boolean(recording || view.Link.protocol) || options.length < 2;
-  if (menu.textContent !== view.Branches.map((b) => b.Label).join("")) menu.replaceChildren(...options);
-  menu.selectedIndex = view.Branches.findIndex((b) => b.IsCurrent);
+  const menu = byId("branches"), entries = runMenu();
+  menu.hidden = Boolean(recording) || isPlayground() || entries.length < 2;
+  if (menu.textContent !== entries.map((e) => e.Label).join("")) menu.replaceChildren(...entries.map((e) => element("option", {}, e.Label)));
+  menu.selectedIndex = entries.findIndex((e) => e.IsCurrent);
 }
+
+// runMenu returns the runs and branches, and then the ways to show another run beside the current one.
+const runMenu = () => [...view.Branches, ...view.Settings.find((s) => s.Name === "beside")?.Choices.filter((c) => !c.IsCurrent) ?? []];
 
 // drawProgress shows the position on the slider, on which the stops of the run are evenly spaced.
 function drawProgress() {
@@ -123,7 +135,7 @@ const sliderSteps = () => [firstStep(), ...view.Stops.filter((step) => step > fi
 function seek() {
   const steps = sliderSteps(), position = +byId("slider").value, before = Math.floor(position), nearest = Math.round(position);
   const number = Math.abs(position - nearest) < 0.15 ? steps[nearest] : Math.round(steps[before] + (position - before) * (steps[before + 1] - steps[before]));
-  perform("busy", async () => isInterrupted() || showView(await request({ do: "go", number })));
+  perform("busy", async () => isInterrupted() || showView(await request({ do: "go", number: nearestKnownStep(number) })));
 }
 
 function drawSpeed() {
@@ -132,7 +144,14 @@ function drawSpeed() {
 
 // openAddress shows what the page's address refers to: a moment of a run, or else the home page.
 function openAddress() {
-  const link = linkInAddress();
+  const link = linkInAddress(), wanted = location.hash;
+  if (hasUnsavedWork()) { // A link or the browser's Back button has led here.
+    history.pushState(null, "", lastAddress = addressOf({ ...view.Link, level: chosenLevel }));
+    return confirmDiscard(() => {
+      savedBranch = view.Link.branch;
+      location.hash = wanted;
+    });
+  }
   lastAddress = location.hash;
   for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   if (recording) return goToStep(/^\d+$/.test(link.step) ? +link.step : recording.At);
@@ -143,22 +162,23 @@ function openAddress() {
     if (link.ask && !link.run) return showBlackboard(link.ask);
     if (link.history) return showHistory(link.history);
     await openRun(link);
-    if (view.Link.protocol && currentStep() === 0 && !reducedMotion.matches && !isInterrupted()) play();
+    if (isPlayground() && currentLevel() === "messages" && !link.step && !reducedMotion.matches && !isInterrupted()) play();
   });
 }
 
-// openRun shows the moment of a run that a link refers to. Until the simulator has started, it shows the run's first
-// view if that is known, and the reader's commands wait.
+// openRun shows the moment of a run that a link refers to. The first playground is shown at once, and the reader's commands
+// wait until the simulator has started.
 async function openRun(link) {
   showNotice(label("page.loading"), "");
-  byId("notice").querySelector("p").replaceWith(loadingProgress);
-  const preview = !document.body.dataset.simulator && await findPreview(link);
-  if (preview) {
-    await showView(preview);
-    byId("picture").append(loadingProgress);
+  chosenLevel = link.level ?? "";
+  const preview = homeContent().Playground;
+  if (!document.body.dataset.simulator && addressOf(link) === playgroundAddress(preview.Link)) {
+    await showView(parseJSON(JSON.stringify({ ...preview, Link: { ...preview.Link, lang } })));
     await afterPaint();
   }
-  await showView(await request({ do: "open", link }).finally(() => loadingProgress.remove()));
+  const next = await request({ do: "open", link });
+  savedBranch = next.Link.branch;
+  await showView(next);
 }
 
 // afterPaint resolves once the browser has drawn the page.
@@ -169,12 +189,14 @@ function connectControls() {
   for (const e of document.querySelectorAll("[data-label]")) e.textContent = label(e.dataset.label);
   for (const e of document.querySelectorAll("[data-aria]")) e.ariaLabel = e.title = label(e.dataset.aria);
   const clicks = {
-    previous: goToPreviousStop, next: goToNextStop, copy: copyLink, language: switchLanguage, help: openHelp,
+    previous: goToPreviousStop, next: goToNextStop, copy: copyLink, language: switchLanguage, help: openHelp, level: switchLevel,
     play: () => view ? togglePlayback() : player.mode === "play" ? pause() : playDemo(),
     "show-details": () => showDetails(byId("details").hidden), "hide-details": () => showDetails(false),
   };
   for (const [id, onclick] of Object.entries(clicks)) byId(id).onclick = onclick;
-  byId("branches").onchange = (e) => send(view.Branches[e.target.selectedIndex].Command);
+  byId("branches").onchange = (e) => send(runMenu()[e.target.selectedIndex].Command);
+  addEventListener("beforeunload", (e) => hasUnsavedWork() && e.preventDefault());
+  byId("file").onchange = openFile;
   byId("slider").oninput = seek;
   byId("slider").onkeydown = (e) => { // The slider's own steps are too small to lead anywhere.
     const steps = { ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1 }[e.key];
@@ -190,6 +212,7 @@ function connectControls() {
   document.addEventListener("keydown", handleKey);
   addEventListener("hashchange", openAddress);
   addEventListener("resize", fitCaption);
+  new ResizeObserver(scrollToCurrentAction).observe(byId("values"));
   new ResizeObserver(() => picture && drawPicture(picture)).observe(byId("picture"));
 }
 
@@ -203,6 +226,4 @@ function start() {
   if (recording) return;
   document.documentElement.lang = lang || "en";
   byId("home").href = addressOf({ lang });
-  // The simulator loads after the first picture. A failure is reported when a run needs it.
-  findPreview({}).then(afterPaint).then(loadSimulator).catch(() => {});
 }

@@ -84,13 +84,13 @@ function holdPicture() {
 function send(command) {
   return perform("busy", async () => {
     const next = await request(command), steps = next.Picture.Step - (view?.Picture.Step ?? -Infinity);
-    await showView(next, (steps === 1 || steps > 0 && next.Challenge) && isSameRun(next) ? roundDuration / 2 / speed() : 0);
+    await showView(next, (steps === 1 || steps > 0 && next.Challenge) && isSameRun(next) && !showsClusters() ? roundDuration / 2 / speed() : 0);
   });
 }
 
 const goToStep = (number) => send({ do: "go", number });
 
-const isSameRun = (next) => ["scenario", "run", "challenge", "ask"].every((part) => view?.Link[part] === next.Link[part]);
+const isSameRun = (next) => ["scenario", "run", "challenge", "ask", "protocol", "nodes"].every((part) => view?.Link[part] === next.Link[part]);
 
 // advance animates the next round of messages.
 async function advance(duration) {
@@ -107,7 +107,7 @@ function goToNextStop() {
   }
   perform("next", async () => {
     if (leaveIntroduction()) return;
-    if (view.Narration.AwaitsPrediction || reducedMotion.matches) return showView(await request({ do: "next" }));
+    if (view.Narration.AwaitsPrediction || reducedMotion.matches || currentLevel() === "values") return showView(await request({ do: "next" }));
     // A long way is travelled faster and faster.
     let duration = 0.85 * roundDuration;
     do {

@@ -1,49 +1,94 @@
-// This file draws the playground's toolbar, the answers to the reader's requests, and the comparison of two
-// designs (playground.go).
+// This file draws the playground's toolbar and the choice of its designs (playground.go), and keeps the reader's work.
 
-// playgroundAddress returns the address of the playground that a menu's entry opens.
-const playgroundAddress = (entry) => addressOf({ ...entry.Command.playground, seed: view?.Link.seed ?? "1", lang });
+const isPlayground = () => Boolean(view?.Link.protocol);
+
+// playgroundAddress returns the address of a new playground with the given designs.
+const playgroundAddress = ({ nodes, protocol, versus }) => addressOf({ nodes, protocol, versus, seed: "1", lang });
 
 // drawToolbar shows the playground's controls, or hides them if a scenario is open.
 function drawToolbar() {
-  const { protocol, nodes, settings } = view.Link, toolbar = byId("toolbar"), key = protocol + nodes + settings;
-  toolbar.hidden = !protocol;
-  if (!protocol || toolbar.dataset.key === key) return;
-  toolbar.dataset.key = key;
-  const select = (setting) => element("select", {
-    "data-setting": setting.Name, "aria-label": setting.Label, title: setting.Label,
-    onchange: (e) => location.hash = playgroundAddress(setting.Choices[e.target.selectedIndex]),
-  }, ...setting.Choices.map((choice) => element("option", { selected: choice.IsCurrent && "" }, choice.Label)));
+  const toolbar = byId("toolbar");
+  toolbar.hidden = !document.body.classList.toggle("playground", isPlayground());
+  byId("next").classList.toggle("main", !view.IsIdle);
+  if (toolbar.hidden) return;
   const heartbeats = element("label", {}, element("input", {
-    type: "checkbox", id: "routine", "aria-label": label("page.playground.heartbeats"), checked: view.ShowsRoutine && "",
-    onchange: (e) => intervene({ do: "routine", number: +e.target.checked }),
-  }), element("span", {}, label("page.playground.heartbeats")));
-  replaceKeepingFocus(toolbar, element("div", {}, ...view.Settings.map(select), heartbeats), element("div", {},
-    button(label("page.playground.network"), (e) => openActions(e.target, label("page.choose.partition"), {}), { id: "partition" }),
-    button(label("page.playground.write"), (e) => chooseNode("write", "page.choose.request", e.target), { id: "write" }),
-    button(label("page.playground.read"), (e) => chooseNode("read", "page.choose.request", e.target), { id: "read" }),
-    button(label("page.playground.wait"), () => send({ do: "wait" }), { id: "wait" }),
-    button(label("page.playground.compare"), chooseComparison, { id: "compare" }),
-    button(label("page.playground.save"), saveExperiment, { id: "save" })));
+    type: "checkbox", id: "routine", checked: view.ShowsRoutine && "", onchange: (e) => intervene({ do: "routine", number: +e.target.checked }),
+  }), label("page.playground.heartbeats"));
+  const tool = (id, text, onclick) => button(text, onclick, { id, class: id === "partition" && !view.Link.branch && "main" });
+  replaceKeepingFocus(toolbar,
+    element("div", {},
+      tool("partition", label("page.playground.network"), openPartitions),
+      tool("write", label("page.playground.write"), () => chooseNode("write", "page.choose.write")),
+      tool("read", label("page.playground.read"), () => chooseNode("read", "page.choose.read")),
+      tool("heal", label("page.playground.heal"), () => intervene({ do: "heal" }))),
+    !showsClusters() && element("div", {}, designHeading(0), heartbeats),
+    element("div", {},
+      tool("settings", label("page.playground.settings"), openSettings),
+      tool("open", label("page.playground.open"), () => confirmDiscard(chooseFile)),
+      tool("save", label("page.playground.save"), saveExperiment)));
 }
 
-const chooseComparison = () => openActions(byId("compare") ?? byId("next"), label("page.choose.comparison"), { do: "comparisons" });
+// settingMenu returns the control for a setting. then is called once a choice has taken effect.
+function settingMenu(setting, then) {
+  const onchange = (e) => {
+    const { Command } = setting.Choices[e.target.selectedIndex], change = () => send(Command).then(then);
+    e.target.selectedIndex = setting.Choices.findIndex((choice) => choice.IsCurrent);
+    if (setting.Name === "size") confirmDiscard(change);
+    else change();
+  };
+  return element("select", { "data-setting": setting.Name, "data-cluster": setting.Cluster, "aria-label": setting.Label, onchange },
+    ...setting.Choices.map((choice) => element("option", { selected: choice.IsCurrent && "" }, choice.Label)));
+}
 
-const saveExperiment = () => perform("busy", async () => saveFile("experiment.yaml", await request({ do: "experiment" })));
+const designHeading = (index) => element("div", { class: "design" },
+  settingMenu(view.Settings.find((s) => s.Name === "protocol" && s.Cluster === index + 1)),
+  view.Values.Clusters[index].Settings && element("span", { class: "soft" }, view.Values.Clusters[index].Settings));
 
-const answerText = (answer) => element("span", { "data-outcome": answer.Outcome }, answer.Text);
+function openSettings() {
+  const form = element("div", { id: "all-settings" }), draw = () => replaceKeepingFocus(form, ...[1, 2, 0].map((cluster) => element("div", {},
+    ...view.Settings.filter((s) => s.Cluster === cluster).map((s) => element("label", {}, s.Label, settingMenu(s, draw))))));
+  draw();
+  openDialog(label("page.playground.settings"), form);
+}
 
-// actionList returns the reader's last actions with their answers. An earlier write that is lost stays in the list.
-function actionList() {
-  const shown = view.Actions.filter((action, i) => i >= view.Actions.length - 4 || action.Answers[0].Outcome === "lost");
-  return element("ul", { id: "actions", "aria-label": label("page.playground.actions") },
+// savedBranch is the Link.Branch that the reader has last saved, copied or opened.
+let savedBranch = "";
+
+const hasUnsavedWork = () => isPlayground() && Boolean(view.Link.branch) && view.Link.branch !== savedBranch;
+
+function saveExperiment() {
+  return perform("busy", async () => {
+    saveFile("experiment.yaml", await request({ do: "experiment" }));
+    savedBranch = view.Link.branch;
+    view.Notice = label("page.playground.saved");
+  });
+}
+
+// confirmDiscard calls leave, but asks first if that would discard the reader's requests and faults.
+function confirmDiscard(leave) {
+  if (!hasUnsavedWork()) return leave();
+  const choice = (id, text, action) => button(text, () => { byId("dialog").close(); action(); }, { id });
+  openDialog(label("page.unsaved"), element("div", { class: "offers" },
+    choice("save-first", label("page.unsaved.save"), () => saveExperiment().then(() => hasUnsavedWork() || leave())),
+    choice("discard", label("page.unsaved.discard"), leave)));
+}
+
+const chooseFile = () => Object.assign(byId("file"), { value: "" }).click();
+
+// openFile opens the saved experiment, or any other scenario, that the reader has chosen.
+function openFile() {
+  perform("busy", async () => {
+    const next = await request({ do: "open-file", text: await byId("file").files[0].text(), link: { lang } });
+    savedBranch = next.Link.branch;
+    await showView(next);
+  });
+}
+
+// recentActions returns the reader's last actions with their answers, for a caption below the picture. An earlier write
+// that is lost stays in the list.
+function recentActions() {
+  const own = view.Values?.Actions.filter((action) => !action.IsLater && (action.IsOwn || isPlayground())) ?? [];
+  const shown = own.filter((action, i) => i >= own.length - 4 || action.Answers[0].Outcome === "lost");
+  return shown.length > 0 && element("ul", { id: "recent", "aria-label": label("page.values.actions") },
     ...shown.map((action) => element("li", {}, action.Text + " ", answerText(action.Answers[0]))));
-}
-
-// openComparison shows the answers of two designs side by side.
-function openComparison(comparison) {
-  const headings = [label("page.playground.actions"), ...comparison.Designs].map((text) => element("th", { scope: "col" }, text));
-  const rows = comparison.Actions.map((action) => element("tr", {},
-    element("td", {}, action.Text), ...action.Answers.map((answer) => element("td", {}, answerText(answer)))));
-  openDialog(label("page.heading.comparison"), element("table", { id: "comparison" }, element("tr", {}, ...headings), ...rows), paragraph("soft", comparison.Notes));
 }

@@ -34,8 +34,8 @@ run bank: "大量转账和读取，Head 反复崩溃"
   "原因：North 承诺过服从 Head 的决定。North 擅自做什么，Head 都可能已经决定了相反的。"
 "Head is back. It finds no decision on its disk, so it answers every inquiry with: aborted.":
   "Head 回来了。它在磁盘上找不到决定，于是对来问的一律回答：已中止。"
-"Try in `step`: restart Head (r) soon after its crash. How long are the accounts locked now?":
-  "在 `step` 里试试：Head 崩溃后马上重启它（r）。现在账户锁了多久？"
+"Try in `step`: restart Head (c) soon after its crash. How long are the accounts locked now?":
+  "在 `step` 里试试：Head 崩溃后马上重启它（c）。现在账户锁了多久？"
 "Head will crash as soon as its next decision is on disk.":
   "Head 将在下一个决定落盘之后崩溃。"
 "The transfer is committed: Head's disk says so. Do North and South know?":
@@ -46,8 +46,8 @@ run bank: "大量转账和读取，Head 反复崩溃"
   "Head 回来了，找到自己的决定，反复通知，直到双方都确认。"
 "Why: the decision survived the crash on disk. Only the message was missing, and the two had to wait for it.":
   "原因：磁盘上的决定不怕崩溃。缺的只是消息，所以双方只好等。"
-"Try in `step`: restart Head (r) sooner. Does that change the decision, or only the wait?":
-  "在 `step` 里试试：早一点重启 Head（r）。变的是决定，还是只有等待的时间？"
+"Try in `step`: restart Head (c) sooner. Does that change the decision, or only the wait?":
+  "在 `step` 里试试：早一点重启 Head（c）。变的是决定，还是只有等待的时间？"
 "Head moves 20 from Anna to John. Both vote YES, and Head crashes before it tells anybody.":
   "Head 从 Anna 转 20 给 John。双方都投 YES，Head 还没通知任何人就崩溃了。"
 "Could North and South agree to abort, now that they have waited so long?":
@@ -56,16 +56,16 @@ run bank: "大量转账和读取，Head 反复崩溃"
   "不安全。Head 崩溃之前可能已经决定提交，并告诉了柜员。"
 "Why: only Head knows what it decided. North and South have been up all the time, yet they can do nothing.":
   "原因：决定了什么，只有 Head 知道。North 和 South 一直正常运行，却什么也做不了。"
-"Try in `step`: restart Head (r) now. Nothing else releases the accounts: that is what blocking means.":
-  "在 `step` 里试试：现在重启 Head（r）。除此之外账户无法解锁：这就是阻塞的含义。"
+"Try in `step`: restart Head (c) now. Nothing else releases the accounts: that is what blocking means.":
+  "在 `step` 里试试：现在重启 Head（c）。除此之外账户无法解锁：这就是阻塞的含义。"
 "North and South have waited long enough and abort on their own. What can go wrong?":
   "North 和 South 等得够久了，自行中止。会出什么问题？"
 "Head had decided to commit. When it is back and says so, it learns that neither branch did: heuristic damage, which people must repair.":
   "Head 其实已经决定提交。它回来后通知大家，却发现没人照做：启发式损害，只能由人来修复。"
 "Why: a branch that decides on its own is free again, but the transfer is no longer all or nothing.":
   "原因：擅自决定的一方恢复了可用，但转账不再是要么全做、要么全不做。"
-"Try in `step`: restart Head (r) before the branches give up waiting. Is there any damage then?":
-  "在 `step` 里试试：在分行失去耐心之前重启 Head（r）。这时还有损害吗？"
+"Try in `step`: restart Head (c) before the branches give up waiting. Is there any damage then?":
+  "在 `step` 里试试：在分行失去耐心之前重启 Head（c）。这时还有损害吗？"
 "Anna's account is at North, Rosa's at Head; each holds 100. Head moves money between them.":
   "Anna 的账户在 North，Rosa 的在 Head，各有 100。Head 负责在两者之间转账。"
 "Head forces its own YES vote to disk, and then its decision. It will crash as soon as the decision is there.":

@@ -2,8 +2,9 @@
 title: "三阶段提交：多出的阶段有什么用"
 about: "在两阶段提交中，投了 YES 的参与者必须等待崩溃的协调者。三阶段提交（3PC）在投票和提交之间增加了一个阶段。仍然由 n1 从 n2 上的 kim 转 30 给 n3 上的 zoe，然后 n1 崩溃。"
 conclusion: "多出的这个阶段让幸存的节点不靠协调者也能做决定，前提是沉默的节点确实已经崩溃。"
-run late: "n1 在多出的阶段中崩溃"
-run early: "n1 在多出的阶段之前崩溃"
+run late: "3PC：n1 在多出的阶段中崩溃"
+run early: "3PC：n1 在投票之后崩溃"
+run two-phase: "2PC：n1 在投票之后崩溃"
 "Phase 1 is as in 2PC. n1 has sent CanCommit, 3PC's name for Prepare, and both participants vote YES.":
   "第一阶段与 2PC 相同。n1 发出了 CanCommit（相当于 2PC 的 Prepare），两个参与者都投 YES。"
 "The extra phase: n1 does not commit yet, but sends PreCommit, which means \"all have voted YES\". It will commit, and send DoCommit, only after every live participant has acknowledged.":
@@ -30,7 +31,9 @@ run early: "n1 在多出的阶段之前崩溃"
   "提交，因为双方都投了 YES"
 "n1 may have timed out on a vote, and aborted.":
   "n1 可能因为等某张选票超时而中止了。"
-"n2 has sent DoAbort, and both abort. In this very position 2PC blocks. The extra phase ensures that nobody commits while a live node is still unsure of the votes.":
-  "n2 发出了 DoAbort，双方都中止。2PC 正是在这种局面下阻塞的。多出的阶段保证了：只要还有存活的节点不清楚投票结果，就没有节点会提交。"
+"n2 has sent DoAbort, and both abort. The extra phase ensures that nobody commits while a live node is still unsure of the votes.":
+  "n2 发出了 DoAbort，双方都中止。多出的阶段保证了：只要还有存活的节点不清楚投票结果，就没有节点会提交。"
 "There are limits. 3PC costs a third round trip. If all nodes crash, the others must wait until the one that crashed last is back. And 3PC assumes that a silent node is dead.":
   "3PC 也有局限。它多花一次往返。如果所有节点都崩溃，先恢复的节点必须等待最后崩溃的那个。而且，3PC 假定没有回音的节点确实已经宕机。"
+"The same crash with both protocols. 3PC has aborted, and zoe can read her account. In 2PC, n1 may have committed, so n2 and n3 stay in doubt, and zoe waits.":
+  "同样的崩溃，两种协议。3PC 已经中止，zoe 可以读自己的账户。在 2PC 中，n1 可能已经提交，所以 n2 和 n3 悬而未决，zoe 只能等。"

@@ -18,7 +18,7 @@ run e3pc: "使用法定人数，多数派可以采纳较晚的尝试"
   "原因：沉默的节点可能已经宕机，也可能只是被隔离。若必须有法定人数才能决定，最多只有一方做得到。"
 "The partition is healed.":
   "链路恢复。"
-"Try in `step`: compare the runs (R); or cut n3 off (P) before anybody has precommitted. How does it end?":
+"Try in `step`: compare the runs (R); or cut n3 off (p) before anybody has precommitted. How does it end?":
   "在 `step` 里试试：比较各个运行（R）；或者在有人预提交之前用 P 隔离 n3。结局如何？"
 "Each side believes that the other is dead, and decides alone: n1 and n2 commit, n3 aborts.":
   "各方都以为对方已经宕机，于是自行决定：n1 和 n2 提交，n3 中止。"

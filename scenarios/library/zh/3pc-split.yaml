@@ -28,9 +28,11 @@ run quorum: "带法定人数的 3PC"
   "n3 也超时了，于是接任协调者。它发送 Poll 询问其他节点的状态，但 Poll 过不了断开的链路。"
 "n3 takes the others for dead. It has not precommitted, so it aborts. kim has paid 30 that zoe never gets: one transaction has ended in two ways.":
   "n3 认定其他节点都已宕机。它没有预提交，所以中止。kim 付出了 30，zoe 却永远收不到：同一个事务有了两种结局。"
-"The same partition, with a new rule: a decision needs a quorum, here two of the three nodes. n1 and n2 have precommitted, so they commit.":
-  "同样的分区，但换了规则：作决定需要法定人数，这里是三个节点中的两个。n1 和 n2 都已预提交，所以它们提交。"
+"The same partition, with a new rule on the right: a decision needs a quorum, here two of the three nodes. n1 and n2 have precommitted, so they commit.":
+  "同样的分区，右边采用新规则：做决定需要法定人数，这里是三个节点中的两个。n1 和 n2 已经预提交，所以它们提交。"
 "n3 has polled in vain. Alone it is no quorum, so it decides nothing, and keeps zoe's account locked.":
   "n3 的询问没有回音。它自己不够法定人数，所以不作任何决定，继续锁着 zoe 的账户。"
 "The partition heals, and n3 learns of the commit. The outcome is the same everywhere, but n3 was blocked, as in 2PC. No commit protocol can guarantee that both sides of a partition decide, and decide alike.":
   "网络恢复连通，n3 得知事务已提交。各处的结局一致了，但 n3 曾被阻塞，和 2PC 一样。没有哪种提交协议能保证分区的两边都作出决定，而且决定相同。"
+"On the left, n3 has given up waiting and aborted: 30 have vanished. On the right it is still in doubt.":
+  "在左边，n3 不再等待，已经中止：30 凭空消失了。在右边，它仍然悬而未决。"

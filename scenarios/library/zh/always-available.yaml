@@ -30,7 +30,7 @@ run cut-off: "一个节点被隔开"
   "定理要求 n1 自己为她服务。"
 "n2 and n3 are a majority, and answer quickly.":
   "n2 和 n3 构成多数派，很快就能回答。"
-"n1 has refused, and n2 has served ann in time. She has noticed nothing, yet for the theorem this system is not available.":
-  "n1 拒绝了，n2 按时为 ann 提供了服务。她毫无察觉，但按定理的标准，这个系统不可用。"
+"n1 could not serve ann, so she has turned to n2, which has answered in time. She has noticed nothing, yet for the theorem this system is not available.":
+  "n1 无法为 ann 服务，于是她转向 n2，并及时得到了回答。她什么也没察觉，但按定理的标准，这个系统是不可用的。"
 "So a CP system can be highly available. Google's Spanner is CP and offers 99.999%: partitions in its network are rare, and most users still reach a majority.":
   "所以 CP 系统也可以是高可用的。Google 的 Spanner 是 CP 系统，却提供 99.999% 的可用性：它的网络很少分区，即使分区，多数用户仍能连到多数派。"

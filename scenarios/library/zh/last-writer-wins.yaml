@@ -6,8 +6,8 @@ run clock: "时间戳来自时钟"
 run counter: "时间戳来自计数器"
 "ann writes x=A through n1, which stamps it with the time on its clock: 12 s. All three replicas store A.":
   "ann 通过 n1 写入 x=A，n1 用自己时钟上的时间给它打上时间戳：12 秒。三个副本都存下了 A。"
-"Three seconds later bob writes x=B through n2, whose clock says 5 s. n2 sends Store with B and that timestamp. What happens to the write?":
-  "三秒后 bob 通过 n2 写入 x=B，n2 的时钟显示 5 秒。n2 发出带有 B 和这个时间戳的 Store。这次写入会怎样？"
+"Three seconds later bob writes x=B through n2, whose clock says 5 s. n2 sends B to the replicas with that timestamp. What happens to the write?":
+  "三秒后 bob 通过 n2 写入 x=B，而 n2 的时钟显示 5 秒。n2 把 B 连同这个时间戳发给各副本。这次写入会怎样？"
 "It replaces A":
   "它取代 A"
 "Replicas compare timestamps, not the order of arrival.":
@@ -24,9 +24,9 @@ run counter: "时间戳来自计数器"
   "副本确认了这次写入，却保留 A，因为 12 大于 5。bob 得到了 ok。"
 "bob reads A. His write is lost without any crash or partition. This rule, \"last writer wins\", is only as good as the clocks.":
   "bob 读到 A。没有崩溃，也没有分区，他的写入却丢了。这条“最后写入者胜”的规则是否可靠，全看时钟准不准。"
-"Now the timestamp is a counter, and A has number 1. Before it writes B, n2 sends Fetch to learn the highest number in a quorum.":
-  "现在时间戳是一个计数器，A 的编号是 1。写入 B 之前，n2 先发送 Fetch，了解一个法定人数中最大的编号。"
-"n2 adds one, and sends Store with B and number 2. Quorums overlap, so this is higher than the number of every completed write.":
-  "n2 把它加一，发出带有 B 和编号 2 的 Store。法定人数彼此相交，所以这个编号大于每一次已完成写入的编号。"
-"bob reads B. Such a counter is called a logical clock. It costs a round trip for each write, and needs no real clock.":
-  "bob 读到 B。这样的计数器叫逻辑时钟。它让每次写入多花一个来回，但不需要真实的时钟。"
+"On the right, the timestamp is a counter, and A has number 1. Before it writes B, n2 asks a quorum for the highest number.":
+  "在右边，时间戳是一个计数器，A 的编号是 1。写入 B 之前，n2 先向法定人数询问最大的编号。"
+"n2 adds one, and sends B with number 2. Quorums overlap, so this is higher than the number of every completed write.":
+  "n2 把编号加一，发出编号为 2 的 B。法定人数相互重叠，所以它比任何已完成写入的编号都大。"
+"On the right, bob reads B. Such a counter is called a logical clock. It costs a round trip for each write, and needs no real clock.":
+  "在右边，bob 读到 B。这样的计数器叫逻辑时钟。它让每次写入多一个来回，但不需要真实的时钟。"

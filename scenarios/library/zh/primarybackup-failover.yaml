@@ -5,8 +5,8 @@ conclusion: "已确认的写入要想在故障切换后仍然存在，备节点�
 run async: "异步复制"
 run sync: "同步复制"
 run cut-off: "旧的主节点回来了"
-"n1 has just lost its network. It stores 200, sends it to the backups in Append, and answers ok without waiting for them. Redis and MySQL do so by default.":
-  "n1 的网络刚刚断了。它存下 200，用 Append 发给备份节点，不等它们答复就回答 ok。Redis 和 MySQL 默认就是这样做的。"
+"n1 has just lost its network. It stores 200, sends it to the backups, and answers ok without waiting for them. Redis and MySQL do so by default.":
+  "n1 刚刚断网。它存下 200，发给各个备份，不等它们就回答 ok。Redis 和 MySQL 默认就是这样。"
 "n1 has crashed for good, and a backup takes over. The writer was told ok. What will a reader get?":
   "n1 彻底崩溃了，一个备份节点接管。写入方已经得到了 ok。读取方会读到什么？"
 "The only copy of 200 is on n1's disk.":
@@ -15,24 +15,24 @@ run cut-off: "旧的主节点回来了"
   "一个错误"
 "The new primary cannot know that something is missing.":
   "新的主节点无从知道少了东西。"
-"Append never arrived.":
-  "Append 根本没有送到。"
+"The write never reached a backup.":
+  "这次写入从未到达任何备份。"
 "The reader gets 100. An acknowledged write is lost, and nobody is told.":
   "读取方得到 100。一次已确认的写入丢失了，而且没有人得到通知。"
-"The same failure, but now n1 answers only when both backups have the write on disk. It sends Append and waits.":
-  "同样的故障，但现在 n1 要等两个备份节点都把写入存盘才回答。它发出 Append，然后等待。"
-"n1 crashes, and the writer gets no answer. What can the writer conclude about its write?":
-  "n1 崩溃了，写入方没有得到答复。关于这次写入，它能得出什么结论？"
+"The same failure, side by side. On the right, n1 answers only when both backups have the write on disk. It sends them 200 and waits.":
+  "同样的故障，并排来看。在右边，只有两个备份都把写入存盘后 n1 才回答。它把 200 发给它们，然后等待。"
+"n1 crashes. On the right, the writer gets no answer. What can it conclude about its write?":
+  "n1 崩溃了。在右边，写入方没有得到回答。关于这次写入，它能得出什么结论？"
 "It failed":
   "写入失败了"
-"Had Append arrived just before the crash, the writer would have seen the same.":
-  "假如 Append 恰在崩溃前送到，写入方看到的也完全一样。"
+"Had the write reached the backups just before the crash, the writer would have seen the same.":
+  "假如写入恰好在崩溃前到达了备份，写入方看到的也一样。"
 "Nothing":
   "得不出结论"
 "The write may or may not have reached the backups.":
   "写入可能到达了备份节点，也可能没有。"
-"The reader gets 100 again, but no promise is broken: the writer was never told ok. That safety costs a round trip for every write.":
-  "读取方得到的还是 100，但没有违背任何承诺：写入方从未得到 ok。这份安全的代价是每次写入都要多一个来回。"
+"Both readers get 100, but on the right no promise is broken: the writer was never told ok. That safety costs a round trip for every write.":
+  "两边的读取方都得到 100，但右边没有违背任何承诺：写入方从未收到 ok。这份安全的代价是每次写入多一个来回。"
 "Replication is asynchronous again. n1 has acknowledged 200, and is only cut off. A backup takes over in a new term, or period of office. What happens to 200 when n1 returns?":
   "又回到异步复制。n1 已经确认了 200，这次它只是被隔开了。一个备份节点在新的任期接管。n1 回来以后，200 会怎样？"
 "n1 deletes it":

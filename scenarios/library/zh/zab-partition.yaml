@@ -19,8 +19,8 @@ run five-nodes: "五个节点：少数派是领导者和一个跟随者"
   "原因：法定人数最多只有一个，而且它的纪元更高。再没有人跟随旧领导者。"
 "The partition is healed. The old leader joins as a follower and is brought up to date.":
   "链路恢复。旧领导者作为跟随者加入，补齐数据。"
-"Try in `step`: go back to 8.1 s and heal the link (H) at once. Is there a second leader then?":
-  "在 `step` 里试试：退回 8.1 秒，马上恢复链路（H）。还会有第二个领导者吗？"
+"Try in `step`: go back to 8.1 s and heal the link (h) at once. Is there a second leader then?":
+  "在 `step` 里试试：退回 8.1 秒，马上恢复链路（h）。还会有第二个领导者吗？"
 "Five nodes elect a leader. Any three of them are a quorum.":
   "五个节点选出领导者。任何三个就是法定人数。"
 "The leader and one follower are cut off from the other three.":
@@ -33,5 +33,5 @@ run five-nodes: "五个节点：少数派是领导者和一个跟随者"
   "另外三个节点选出新领导者，开始服务。可能有两个节点自以为是领导者，但只有一个拥有法定人数。"
 "The partition is healed. The two catch up: a snapshot from the leader replaces their logs.":
   "链路恢复。那两个节点补齐：领导者的快照取代了它们的日志。"
-"Try in `step`: cut off one more node of the majority (P). Who serves now?":
+"Try in `step`: cut off one more node of the majority (p). Who serves now?":
   "在 `step` 里试试：用 P 从多数派中再隔离一个节点。现在谁还能服务？"

@@ -16,8 +16,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/reports/guides"
 	"quorumlab/reports/site"
 	"quorumlab/reports/sitebuild"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
@@ -155,9 +157,16 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 	if err != nil {
 		return err
 	}
-	base, err := l.siteBase(ctx, source)
+	chapters, err := c.Chapters(l.Lab, course.English)
+	if err != nil {
+		return cli.InternalError(err) // The course has been checked.
+	}
+	base, err := l.siteBase(ctx, source, chapters)
 	if err != nil {
 		return err
+	}
+	if err := guides.CheckCode(base, chapters); err != nil {
+		return cli.UsageError("correct the lesson's key `code`, or name a checkout of quorumlab that has the function with --lab", "%w", err)
 	}
 	l.Progress.Show("preparing the lessons, and comparing the protocols")
 	files, err := sitebuild.Files(ctx, l.Lab, c, base)
@@ -174,7 +183,7 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 }
 
 // siteBase returns the simulator and the guides of the site beside this program, or else compiles them. source is the value of --lab.
-func (l *lab) siteBase(ctx context.Context, source string) (sitebuild.Base, error) {
+func (l *lab) siteBase(ctx context.Context, source string, chapters []course.Chapter) (sitebuild.Base, error) {
 	if shipped := shippedSite(); source == "" && shipped != "" {
 		base, err := sitebuild.Reuse(os.DirFS(shipped))
 		if err != nil {
@@ -194,7 +203,7 @@ func (l *lab) siteBase(ctx context.Context, source string) (sitebuild.Base, erro
 		return nil, cli.UsageError("site needs a checkout of quorumlab; name its folder with --lab", "%s has quorumlab's code, but not its documents", source)
 	}
 	l.Progress.Show("building the simulator for browsers")
-	base, err := sitebuild.Compile(ctx, source)
+	base, err := sitebuild.Compile(ctx, source, chapters)
 	if err != nil {
 		return nil, cli.UsageError("check that `go build .` works in that folder", "%s: %w", source, err)
 	}

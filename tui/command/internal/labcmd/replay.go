@@ -87,6 +87,7 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	l.PrintResult(report, func() {
 		fmt.Fprintln(l.Out, l.Paint.Strong(report.Scenario))
 		l.printRuns(report, math.MaxInt)
+		l.printCounts(report)
 		l.printLine(i18n.New("command.replay.same", "Steps", labcli.Count("command.count.steps", report.Steps)))
 		if name != "-" {
 			l.printFirstStepCommand(report, name)

@@ -232,11 +232,12 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 		if err != nil {
 			return nil, err
 		}
-		rows := reports.ScenarioRows(scenario, flags.protocols)
-		if len(rows) == 0 {
-			return nil, cli.UsageError("", "no run of %s is one of %s", scenario.Name, strings.Join(flags.protocols, ", "))
+		for _, name := range flags.protocols {
+			if reports.ScenarioRows(scenario, []string{name}) == nil {
+				return nil, cli.UsageError("", "no run of %s is one of %s", scenario.Name, name)
+			}
 		}
-		return rows, nil
+		return reports.ScenarioRows(scenario, flags.protocols), nil
 	}
 	for _, name := range flags.protocols {
 		if !slices.Contains(reports.ConfigurationNames(l.Lab), name) {

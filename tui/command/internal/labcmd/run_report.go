@@ -42,7 +42,7 @@ func (l *lab) addRunOutputFlags(cmd *cobra.Command) {
 }
 
 // printReport prints the title of a scenario, followed by the events and verdicts of each of its
-// runs.
+// runs. A lesson that went as it is written ends with its conclusion, and any other scenario with the counts of its checks.
 func (l *lab) printReport(scenario *spec.Scenario, report *runner.Report) {
 	fmt.Fprintln(l.Out, l.title(scenario.Name, scenario.Title))
 	if scenario.Source != "" && l.Verbose {
@@ -51,10 +51,16 @@ func (l *lab) printReport(scenario *spec.Scenario, report *runner.Report) {
 	l.printLessonIntroduction(scenario, report)
 	l.printRuns(report, maxListedOperations)
 	last := &report.Runs[len(report.Runs)-1]
-	if scenario.Conclusion != "" && report.Passed() && followsNarration(last) && len(report.Runs) == len(scenario.Runs) {
-		fmt.Fprintln(l.Out)
-		labcli.PrintParagraph(l.Out, "", "", scenario.Conclusion)
+	if scenario.Conclusion == "" || !report.Passed() || !followsNarration(last) || len(report.Runs) != len(scenario.Runs) {
+		l.printCounts(report)
+		return
 	}
+	if l.Verbose || report.Inconclusive() {
+		l.printCounts(report)
+		fmt.Fprintln(l.Out)
+	}
+	labcli.PrintParagraph(l.Out, "", "", scenario.Conclusion)
+	fmt.Fprint(l.Out, tui.FormatCode(scenario.Code, l.Lang))
 }
 
 // printLessonIntroduction prints the preface to a lesson, which is a scenario with commentary for
@@ -295,8 +301,7 @@ func (l *lab) printClientErrors(result *runner.Result) {
 	}
 }
 
-// printSummary prints the closing lines after all runs of a scenario have been printed. The last
-// says whether every result was as expected.
+// printSummary prints the closing lines after all runs of a scenario have been printed.
 func (l *lab) printSummary(report *runner.Report) {
 	fmt.Fprintln(l.Out)
 	runs, steps, duration := labcli.Count("command.count.runs", len(report.Runs)), labcli.Count("command.count.steps", report.Steps), fromSeconds(report.VirtualSeconds)
@@ -314,6 +319,10 @@ func (l *lab) printSummary(report *runner.Report) {
 		return slices.ContainsFunc(report.Runs, func(r runner.Result) bool { return r.Run.Name == u.Run })
 	}
 	l.printUnchecked(slices.DeleteFunc(slices.Clone(report.Unchecked), wasExecuted), true)
+}
+
+// printCounts prints how many checks of a scenario's runs were not shown, and whether every result was as expected.
+func (l *lab) printCounts(report *runner.Report) {
 	var omitted []verdict.Verdict
 	for i := range report.Runs {
 		for _, v := range report.Runs[i].Verdicts {

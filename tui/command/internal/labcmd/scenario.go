@@ -140,6 +140,9 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 	if err != nil {
 		return nil, err
 	}
+	if scenario.Seed != nil && !l.Command.Flags().Changed("seed") {
+		p.seed = *scenario.Seed
+	}
 	l.markRequiredExpectations(scenario, p)
 	mode := p.modeFor(scenario)
 	if scenario, err = l.Variant(scenario, mode, p.seed); err != nil {

@@ -139,6 +139,7 @@ func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string)
 	l.PrintResult(shrinkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out, scenarioFile}, func() {
 		labcli.PrintParagraph(l.Out, "", "", l.Text(describeShrinking(shrunk)))
 		l.printRuns(report, math.MaxInt)
+		l.printCounts(report)
 		if scenarioFile != "" {
 			l.printStepCommand(f.Verdict, out)
 			l.printEditCommand(f, scenarioFile)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/reports/site"
 	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
@@ -38,14 +39,15 @@ type stepFlags struct {
 func newStep(l *lab) *cobra.Command {
 	var flags stepFlags
 	cmd := &cobra.Command{
-		Use:   "step [SCENARIO|FILE.yaml|TRACE|DIR|MODEL|COURSE]",
+		Use:   "step [SCENARIO|FILE.yaml|LINK|TRACE|DIR|MODEL|COURSE]",
 		Short: "Walk through a run step by step, intervene, and see the consequences",
 		Long: "Step opens a run in the terminal. The argument may be a scenario, a trace from run, sweep or\n" +
 			"check, the trace of a real node, or the folder of a real cluster. The name of a model opens\n" +
 			"its initial state, and you choose the steps. Without an argument, step opens the course, and\n" +
 			"remembers which lessons you have completed. The folder of a lecturer's course opens that course.\n\n" +
-			"The argument playground opens a cluster in which you make all requests and faults, and can replay\n" +
-			"them on another design. Its menus, or --set, choose the protocol, the nodes and the parameters.\n\n" +
+			"The argument playground opens two designs side by side, in which you make all requests and faults.\n" +
+			"The key d, or --set, chooses the designs (protocol and versus), the nodes and the parameters.\n" +
+			"A saved experiment opens there again, and so does a link from the site.\n\n" +
 			"Every intervention creates a branch, which continues with the same seed. The key e saves a\n" +
 			"branch as a trace for replay. If standard input or output is not a terminal, step prints the\n" +
 			"run with one line for each step, beginning at the step that --at selects.\n\n",
@@ -110,9 +112,15 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 		}
 		return l.showScreen(ctx, "", flags, tui.Options{Source: &stepper.Source{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}, Step: start})
 	}
+	if isLink(target) {
+		return l.followLink(ctx, target, flags, onScreen)
+	}
 	opened, err := l.openSource(target, &flags.scenarioFlags)
 	if err != nil {
 		return err
+	}
+	if onScreen && opened.IsSimulated() && !opened.IsPlayground() && opened.Verify == nil && l.ChangedFlags("mutant", "mode", "refine", "run", "at", "branch") == nil {
+		opened = cmp.Or(stepper.OpenExperiment(l.Lab, opened.Scenario, opened.Seed), opened)
 	}
 	first, all, err := opened.SelectRuns(flags.run, start)
 	if flags.at != "" { // A step belongs to one run.
@@ -146,7 +154,10 @@ func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, o
 	}
 	options.ReopenCommand = func(t *stepper.Tree) string {
 		if t.IsPlayground() {
-			return l.playgroundCommand(t)
+			return cli.CommandLine(append([]string{"step", site.PlaygroundAddress(t)}, l.ChangedFlags("lang")...)...)
+		}
+		if t.Scenario == options.Source.Scenario && isLink(target) {
+			return ""
 		}
 		name, branch, step := target, t.Branch(), t.Step()
 		if t.Scenario != options.Source.Scenario { // The user chose another scenario in the stepper.
@@ -238,11 +249,7 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 		fmt.Fprintln(l.Out, l.title(s.Name, s.Title))
 		labcli.PrintParagraph(l.Out, "", "", s.About)
 	}
-	for _, run := range runs {
-		t, err := stepper.NewCheckedTree(ctx, source, run)
-		if err != nil {
-			return err
-		}
+	printRun := func(t *stepper.Tree) error {
 		result := t.Branch().Result()
 		report.Runs, report.Verdicts = append(report.Runs, *result), append(report.Verdicts, result.Verdicts...)
 		from := l.firstPrintedStep(t.Branch(), start)
@@ -253,9 +260,25 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 		} else if result.Failure != nil {
 			labcli.PrintStack(l.Out, result.Failure.Stack)
 		}
+		return nil
 	}
-	l.PrintResult(printed, func() {}) // The text has been printed already.
-	return cli.ExitWith(labcli.ExitCodeOf(report))
+	for _, run := range runs {
+		t, err := stepper.NewCheckedTree(ctx, source, run)
+		if err == nil {
+			err = printRun(t)
+		}
+		if err == nil && t.IsPlayground() && t.Beside() != nil {
+			err = printRun(t.Beside())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	l.PrintResult(printed, func() {})                                                              // The text has been printed already.
+	if code := labcli.ExitCodeOf(report); code != cli.ExitInconclusive || !source.IsPlayground() { // A playground need not exercise anything.
+		return cli.ExitWith(code)
+	}
+	return nil
 }
 
 // firstPrintedStep returns the number of the step with which the printed form of a run begins.

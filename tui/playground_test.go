@@ -1,0 +1,80 @@
+package tui
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/scenarios/stepper"
+)
+
+// keysToStaleRead cuts off n4 and n5, writes at n1 and reads at n5.
+var keysToStaleRead = []string{"p", "4", "5", "enter", "w", "1", "r", "5"}
+
+func showPlayground(t rapid.TB, p stepper.Playground) *screen {
+	t.Helper()
+	made, err := lab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	source, _ := p.Source(made, 1)
+	s := &screen{t, NewModel(context.Background(), Options{Source: source})}
+	s.hashPending = true // No test waits for the hash of a large world.
+	s.run(s.open())
+	return s
+}
+
+func TestPlaygroundScreens(t *testing.T) {
+	s := showPlayground(t, stepper.DefaultPlayground()).press(keysToStaleRead...).press("w", "5", "h")
+	s.golden("playground_lost_write")
+	s.press("left", "left", "m").golden("playground_messages")
+}
+
+// TestLostWriteStaysOnTheScreen makes more requests than the table has lines.
+func TestLostWriteStaysOnTheScreen(t *testing.T) {
+	s := showPlayground(t, stepper.DefaultPlayground()).press(keysToStaleRead...).press("w", "5", "h", strings.Repeat("r1", 8))
+	s.says(`write x=A at n1 +<playground.answer.lost>`)
+}
+
+// TestVotesOfAMinorityAreFolded checks that the diagram shows a write, although the other side holds elections all the time.
+func TestVotesOfAMinorityAreFolded(t *testing.T) {
+	s := showPlayground(t, stepper.Playground{Protocol: "zab", Nodes: 5}).press("p", "1", "2", "enter", "w", "5", "m")
+	s.says(`PROPOSAL(?s:.*)<stepper.repetitions>`)
+}
+
+func TestTabMovesAClient(t *testing.T) {
+	s := showPlayground(t, stepper.DefaultPlayground()).press("p", "4", "5", "enter", "w", "1", "r", "tab", "5")
+	s.showsAll("read-your-writes")
+}
+
+func TestLeavingAsksFirst(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, keys := range [][]string{{"q"}, {"d", "7", "1"}} {
+		s := showPlayground(t, stepper.DefaultPlayground()).press("w", "1").press(keys...)
+		s.says("<page.unsaved>")
+		if s.press("1", "1", "enter").press(keys...); s.overlay != nil || s.tree() != nil && len(s.tree().NodeNames()) == 5 {
+			t.Errorf("after saving, %v leads to:\n%s", keys, s.text())
+		}
+	}
+}
+
+// TestValuesShowNoMessages goes through the first lesson, which explains what a node is.
+func TestValuesShowNoMessages(t *testing.T) {
+	s := showLesson(t, "one-application", 80, 24)
+	for jargon := regexp.MustCompile(`epoch|phase|[A-Z]{5}`); !s.tree().IsFinished(); s.press("n") {
+		if text := s.text(); jargon.MatchString(text) {
+			t.Errorf("the lesson shows:\n%s", text)
+		}
+	}
+}
+
+// TestKeysWaitForAnAction types a second request before the first has been executed.
+func TestKeysWaitForAnAction(t *testing.T) {
+	s := showPlayground(t, stepper.DefaultPlayground())
+	slow := s.do(stepper.Command{Name: stepper.Write, Node: 1})
+	s.press("r", "2").run(slow)
+	s.says(`write x=A at n1.*\n.*read x at n2`)
+}
