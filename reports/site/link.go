@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -88,6 +89,9 @@ func (l *Link) UnmarshalJSON(data []byte) error {
 func (l *Link) setParts(parts map[string]string) error {
 	type plainLink Link // This type has no UnmarshalJSON method.
 	for _, name := range slices.Sorted(maps.Keys(parts)) {
+		if strings.ContainsFunc(name+parts[name], func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }) {
+			return malformedLink(url.QueryEscape(name), url.QueryEscape(parts[name])) // A terminal would obey them in an error.
+		}
 		part, _ := json.Marshal(map[string]string{name: parts[name]}) // Encoding strings cannot fail.
 		decoder := json.NewDecoder(bytes.NewReader(part))
 		if decoder.DisallowUnknownFields(); decoder.Decode((*plainLink)(l)) != nil {
@@ -145,7 +149,7 @@ func Follow(lab *scenarios.Lab, chapters []course.Chapter, address, lang string)
 }
 
 // maxLinkedSteps limits the runs of a link, which may come from anybody.
-const maxLinkedSteps = 500_000
+const maxLinkedSteps = 150_000
 
 // openScenario returns a new debugger at the moment of the run that a link names.
 func (s *Session) openScenario(link *Link) (*stepper.Controller, error) {

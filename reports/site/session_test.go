@@ -218,3 +218,15 @@ func FuzzBranch(f *testing.F) {
 		}
 	})
 }
+
+func TestErrorsRepeatNoControlCharacters(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, part := range []string{"scenario=%1B]0%07", "protocol=raft&requests=%1B]0%07", "%1B=1"} {
+		if _, err := site.Follow(lab, nil, "#"+part, "en"); err == nil || strings.ContainsAny(err.Error(), "\x1b\a") {
+			t.Errorf("%s: %q", part, err)
+		}
+	}
+}

@@ -179,9 +179,13 @@ func (t *Tree) explainStaleRead(read *action) (cause, remark i18n.Message) {
 	if at < 0 {
 		return cause, remark
 	}
+	isLost := func(a *action) bool { return a.request.outcomeAt(read.step) == Lost }
+	if lost := slices.IndexFunc(changes[at:], isLost); lost > 0 && changes[at].request.operation.Kind == history.Transfer {
+		at += lost // A transfer does not replace the ones before it.
+	}
 	missed := changes[at].request.operation
 	id := "playground.cause.not-yet"
-	if changes[at].request.outcomeAt(read.step) == Lost {
+	if isLost(changes[at]) {
 		id = "playground.cause.discarded"
 	} else if t.areSeparated(t.nodeOf(read), t.nodeOf(changes[at]), changes[at].step, read.step) {
 		id = "playground.cause.cut-off"

@@ -149,7 +149,7 @@ func TestCausesAreTrue(t *testing.T) {
 	}{
 		{"async-primary-backup", []stepper.Command{alone, write(1), healAll, read(1)}, "“write x=A” has been thrown away"},
 		{"async-primary-backup", []stepper.Command{halves, write(1), healAll, halves, write(4), healAll}, "Only the side of n4 knew"},
-		{"async-primary-backup", []stepper.Command{halves, write(1), write(5), read(1)}, "Zab had not accepted “write x=B”"},
+		{"async-primary-backup", []stepper.Command{halves, write(1), write(5), read(1)}, "Zab had not acknowledged “write x=B”"},
 		{"async-primary-backup", []stepper.Command{ring, atNode(stepper.Crash, 2), write(3)}, "n3 reaches only 2 of the 5"},
 		{"sloppy-quorum", []stepper.Command{alone, write(1), read(1)}, "n1 reaches only 1 of the 5 copies of x: Zab refused"},
 		{"sloppy-quorum", []stepper.Command{halves, write(1), write(4), healAll}, "Both sides of the partition changed x"},

@@ -59,7 +59,7 @@ function sideElement(side) {
 function valueNode(node) {
   const lines = node.Lines.length ? node.Lines : [node.Status === "down" ? "✕" : ""], key = view.Values.Key;
   const value = element("span", { class: classes("value", node.HasFacts && "has-facts", node.Shade > 0 && "written colour" + (node.Shade - 1) % 6) },
-    key && node.Lines.length > 0 && !node.HasFacts && element("small", {}, key + " ="), ...lines.map((line) => element("b", {}, line)));
+    key && node.Lines.length > 0 && !node.HasFacts && element("small", {}, key + " ="), ...lines.map((line) => element("b", {}, ...line.split(/(?<==)/).flatMap((part) => [part, element("wbr")]))));
   const control = element("button", {
     type: "button", class: node.Status, "data-node": node.ID, disabled: !canIntervene() && "",
     onclick: () => control.wasDragged || openActions(control, node.Name, { node: node.ID }), onpointerdown: (e) => dragNode(e, control, node),

@@ -125,6 +125,6 @@ playground.verdict.split-decision: "✗ 放弃了原子性：有的提交，有�
 playground.the-cluster: "集群"
 playground.cause.discarded: "“{{.Write}}”已被丢弃"
 playground.cause.no-leader: "{{.Node}} 联系不上任何领导者"
-playground.remark.unaccepted: "{{.Design}}当时没有接受“{{.Write}}”。"
+playground.remark.unaccepted: "{{.Design}}当时没有确认“{{.Write}}”。"
 playground.answer.applied: "? 无应答，但已生效"
 playground.no-copy: "无副本"
