@@ -121,7 +121,7 @@ type nodeCost struct {
 	// applied is the last slot that the node has delivered or restored, and appliedAt is when it did so.
 	applied   uint64
 	appliedAt time.Duration
-	// isJoining is true from a change of the node's role until it leads or is synchronized.
+	// isJoining is true from a change of the node's role until it leads, is synchronized or delivers.
 	isJoining bool
 }
 
@@ -147,6 +147,7 @@ func (n *nodeCost) observeEffect(effect protocols.Effect, servers int, now time.
 		switch e.Kind {
 		case protocols.Delivered, protocols.Restored:
 			n.applied, n.appliedAt = e.Slot, now
+			n.isJoining = n.isJoining && e.Kind == protocols.Restored
 		case protocols.Role, protocols.Synchronized, protocols.Leading:
 			n.isJoining = e.Kind == protocols.Role
 		}

@@ -83,7 +83,7 @@
 // clock. A new disk or an older copy does not know the generations that the node has had. So every Hello carries the
 // highest one of which its sender has heard, as in a Lamport clock, and a node whose disk is new to a peer continues
 // well above that. If no peer in reach has heard of its last disk, its generation may be too low until it reaches one that has
-// seen that disk, or else until its next start.
+// seen that disk, or else until its next start. Its writes then time out or are refused.
 //
 // # What cannot be detected
 //

@@ -44,7 +44,7 @@ type IdleTracker struct {
 	Now uint64
 	// LastActive holds, for each client with a session, the value of Now when the client was last
 	// active.
-	LastActive map[protocols.ClientID]uint64
+	LastActive map[protocols.ClientID]uint64 `cost:"client"`
 	// Expiring lists the sessions in the last command of Tick.
 	Expiring []EndedSession `cost:"256"` // This is maxExpired.
 }

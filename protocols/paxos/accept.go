@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/catchup"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/support/grayfailure"
 )
@@ -17,7 +18,7 @@ import (
 // message delays: Accept and Accepted.
 //
 // Commands travel in batches, up to MaxBatchesInFlight at a time. Below that limit a command is
-// sent at once; at the limit it waits for the next batch.
+// sent at once; at the limit it waits for the next batch, or for the next heartbeat if disks or links are slow.
 //
 // This file follows "Paxos Made Simple": takeBatch and sendAccept are phase 2(a) of section 2.2,
 // Accept.handle is phase 2(b), and Accepted.handle is the distinguished learner of section 2.3.
@@ -48,7 +49,7 @@ func (n *Node) propose(now time.Duration, out *protocols.Effects) (sent bool) {
 func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 	proposer := &n.Proposer
 	var values []protocols.Record
-	for slot, bytes := proposer.Next, 0; slot <= lastSlot && len(values) < n.Options.MaxBatchSize && bytes < maxBatchBytes; slot++ {
+	for slot, bytes := proposer.Next, 0; slot <= lastSlot && len(values) < n.Options.MaxBatchSize && bytes < flow.MaxBatchBytes; slot++ {
 		switch {
 		case len(proposer.Inherited) > 0 && proposer.Inherited[0].Slot == slot:
 			values = append(values, proposer.Inherited[0].Value)
@@ -67,7 +68,7 @@ func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 		default:
 			return values
 		}
-		bytes += sizeOf(values[len(values)-1])
+		bytes += catchup.SizeOf(values[len(values)-1])
 	}
 	return values
 }
@@ -89,7 +90,7 @@ func (n *Node) sendAccept(now time.Duration, values []protocols.Record, out *pro
 		out.Note(protocols.Note{Kind: protocols.Broadcast, Slot: slot, Value: value})
 		n.accept(slot, proposer.Ballot, value)
 		proposer.Open = append(proposer.Open, OpenSlot{})
-		proposer.OpenBytes += sizeOf(value)
+		proposer.OpenBytes += catchup.SizeOf(value)
 	}
 	proposer.Next += uint64(len(values))
 	proposer.Batches = append(proposer.Batches, proposer.Next-1)
@@ -173,7 +174,7 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 		n.applyNext(now, out)
 		n.onValueApplied(n.Log.entryAt(n.Chosen).Value)
 	}
-	proposer.releaseBatches(n.Chosen)
+	proposer.Batches = slices.DeleteFunc(proposer.Batches, func(last uint64) bool { return last <= n.Chosen })
 	for to := range proposer.Peers {
 		n.sendBacklog(now, to, out) // This comes first, because afterApply may compact the slots.
 	}

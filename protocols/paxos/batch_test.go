@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -32,7 +33,7 @@ func TestBatchesOfLargeValues(t *testing.T) {
 		if most != c.batch || int(cluster.nodes[1].Chosen) < c.commands {
 			t.Errorf("%d values of %d bytes: up to %d a message, want %d; %d are chosen", c.commands, c.size, most, c.batch, cluster.nodes[1].Chosen)
 		}
-		learned := cluster.nodes[1].newLearn(cluster.nodes[1].Log.First, maxBatchBytes)
+		learned := cluster.nodes[1].newLearn(cluster.nodes[1].Log.First, flow.MaxBatchBytes)
 		if len(learned.Values) != c.learned {
 			t.Errorf("%d values of %d bytes are in one Learn", len(learned.Values), c.size)
 		}

@@ -98,14 +98,18 @@ func (n *Node) prepareForWrites(now time.Duration, out *protocols.Effects) {
 }
 
 // handle queues a forwarded command at the leader, unless the command was already executed or the
-// queue is full.
+// queue is full. The queue waits until the leader is established.
 func (m Forward) handle(n *Node, _ time.Duration, _ int, _ *protocols.Effects) {
-	if !n.isLeader() || len(n.Proposer.Queue) >= maxQueueLength {
-		return
-	}
-	if _, answered, obsolete := n.Sessions.CachedResult(m.Client, m.Request); !answered && !obsolete {
+	if n.Proposer.Stage >= Recovering && len(n.Proposer.Queue) < maxQueueLength && !n.isExecuted(Command(m)) {
 		n.enqueue(Command(m))
 	}
+}
+
+// isExecuted reports whether value is a command whose session has executed it, or a later one.
+func (n *Node) isExecuted(value protocols.Record) bool {
+	c, _ := value.(Command)
+	_, answered, obsolete := n.Sessions.CachedResult(c.Client, c.Request)
+	return answered || obsolete
 }
 
 // enqueue adds c to the leader's queue of values to propose, unless c is already queued or in
@@ -172,8 +176,9 @@ func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 	interval := n.Options.duration(1)
 	n.finishExecutedWrites(out)
 	n.Writes.Tick(now, interval, out)
-	n.readsOnTick(out)
+	n.Reads.Tick(interval, n.Writes.WaitMax, n.Leader != 0, out)
 	if !n.isLeader() {
+		n.Reads.Repeat()
 		for w := range n.Writes.Overdue(interval) {
 			if n.hasWayToLeader() {
 				n.submit(w, out)

@@ -13,9 +13,9 @@
 // These functions take the steps of "Paxos Made Simple". Package simplepaxos has the same steps and nothing else, so read that first.
 //
 //	step        rule                                                 function
-//	phase 1(a)  choose a ballot, and send Prepare                    prepare
+//	phase 1(a)  choose a ballot, and send Prepare                    prepare, protocols.Ballot.After
 //	phase 1(b)  promise no lower ballot, and report the votes        Prepare.handle, tryPromise, newPromise
-//	phase 2(a)  adopt the value of the highest ballot                Promise.handle, inheritVote
+//	phase 2(a)  adopt the value of the highest ballot                Promise.handle, mergeVotes, inheritVote
 //	            with a quorum, send Accept for it, or for any value  continueAttempt, takeBatch, sendAccept
 //	phase 2(b)  accept, unless a higher ballot has been promised     Accept.handle
 //	learning    a value that a quorum has accepted is chosen         Accepted.handle, learnCommit
@@ -43,7 +43,7 @@
 //   - Reads (read.go): by a round of heartbeats (heartbeat.go), by the
 //     leader's lease (lease.go), as a command in the log, or locally.
 //   - Members (membership.go): a command in slot i that changes the members takes
-//     effect from slot i+alpha on. Other nodes follow as learners.
+//     effect from slot i+alpha on (lastProposableSlot). Other nodes follow as learners.
 //   - Gray failures (gray_failure.go): a node whose disk has stalled is silent, and a leader
 //     that is heard but gets no value chosen steps down.
 //   - Recovery (recovery.go, lost_disks.go): a node continues with the contents of its disk. With

@@ -19,12 +19,11 @@ import (
 const maxBackoffDoublings = 6
 
 // attemptTimeout returns how long the node's next attempt to become leader may wait for a quorum,
-// in heartbeat intervals. After the first three failed attempts, each further failure doubles the
-// timeout, up to a limit. The reason is that a round trip may be longer than the election timeout
+// in heartbeat intervals. Each failed attempt doubles the timeout, up to a limit. The reason is that
+// a round trip with its fsync may be longer than the election timeout
 // (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM 1988).
 func (n *Node) attemptTimeout() uint64 {
-	const enough = 3
-	return n.Options.ElectionTimeout << (max(min(n.FailedAttempts, maxBackoffDoublings), enough) - enough)
+	return n.Options.ElectionTimeout << min(n.FailedAttempts, maxLeaderlessDoublings)
 }
 
 // follow makes this node treat n.Nodes[from] as the leader, and restarts the election timeout. The
@@ -160,6 +159,9 @@ func (n *Node) retryElection(now time.Duration, out *protocols.Effects) {
 // leader has been silent for the election timeout.
 func (n *Node) electionOnTick(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
+	if (n.Leader == 0 || proposer.Stage == Recovering) && n.Storage.Writing { // The node's own fsync does not count against an election.
+		return
+	}
 	if proposer.Stage != 0 && proposer.Stage != Established {
 		proposer.Age++
 		if proposer.Age > n.stageTimeout() {
@@ -198,7 +200,7 @@ func (n *Node) requestChosenFromAll(out *protocols.Effects) {
 }
 
 // maxLeaderlessDoublings is the maximum number of times that a node that hears no leader doubles
-// the upper limit of its random election delay. It is low so that a leader is elected soon after a
+// its random election delay, and the timeout of an attempt. It is low so that a leader is elected soon after a
 // long outage ends.
 const maxLeaderlessDoublings = 3
 

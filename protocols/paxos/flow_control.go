@@ -85,7 +85,7 @@ func (n *Node) isCaughtUp(position int) bool {
 	return isResponsive && p.Received+1 >= n.Log.First && catchup.IsCaughtUp(n.Log.valuesBetween(p.Received, n.Chosen), &p.Window)
 }
 
-// issueReceipt returns the receipt for the next heartbeats, and handles it for the leader's own clients.
+// issueReceipt returns the receipt for the next heartbeats.
 func (n *Node) issueReceipt(now time.Duration) pending.Receipt {
 	proposer := &n.Proposer
 	c := n.configurationAt(n.Chosen + 1)
@@ -99,20 +99,11 @@ func (n *Node) issueReceipt(now time.Duration) pending.Receipt {
 	}
 	slices.Sort(received)
 	last := received[len(received)-n.phase2Quorum(c)]
-	proposer.releaseBatches(last)
-	receipt := n.Writes.NewReceipt(n.Log.valuesBetween(max(proposer.LastReceipted, n.Chosen), last))
+	receipt := n.Writes.IssueReceipt(now, n.Log.valuesBetween(max(proposer.LastReceipted, n.Chosen), last))
 	if receipt != nil {
 		proposer.LastReceipted = last
-		n.Writes.OnReceipt(now, receipt)
 	}
 	return receipt
-}
-
-// releaseBatches makes room in the pipeline, because the slots up to last have reached a quorum.
-func (proposer *Proposer) releaseBatches(last uint64) {
-	for len(proposer.Batches) > 0 && proposer.Batches[0] <= last {
-		proposer.Batches = proposer.Batches[1:]
-	}
 }
 
 // sendBacklog sends n.Nodes[to] the slots that it has not been sent, as far as its window allows. An
@@ -203,12 +194,19 @@ type Subject struct {
 	Ballot Ballot
 	// Slot is the first slot of the votes or values, or the last slot of the snapshot.
 	Slot uint64
+	// Values is the number of chosen values in the reply.
+	Values uint64
 	// Part is the number of the snapshot's part, from 1, or 0.
 	Part uint32
 }
 
 // isPromise reports whether the peer has asked for a promise.
 func (s Subject) isPromise() bool { return s.Ballot != 0 }
+
+// covers reports whether the reply about s has the first thing that next asks for.
+func (s Subject) covers(next Subject) bool {
+	return s.Ballot == next.Ballot && s.Part == next.Part && s.Slot <= next.Slot && next.Slot < s.Slot+max(s.Values, 1)
+}
 
 // LargeReply is the last large reply to a peer, which repeats its request until the reply arrives. A
 // candidate asks for a promise and for chosen values at the same time, so it may have one of each.
@@ -255,14 +253,14 @@ func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int,
 		r = &n.LargeReplies[len(n.LargeReplies)-1]
 	}
 	switch {
-	case r.Subject != subject:
+	case !r.Subject.covers(subject):
 		r.Window.Ack(now, 0, n.Options.electionTimeout())
 		r.Window.Add(now, 0, bytes)
-		r.Subject = subject
 	case r.MayBeInLink: // A promise waits for the disk, and the probe must not overtake it.
-		n.sendWhenDurable(to, Probe{Subject: subject, Copy: r.Copy}, nil, out)
+		n.sendWhenDurable(to, Probe{Subject: r.Subject, Copy: r.Copy}, nil, out)
 		return false
 	}
+	r.Subject = subject
 	r.Copy++
 	r.MayBeInLink = true
 	return true

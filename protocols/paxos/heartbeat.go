@@ -22,7 +22,7 @@ func (n *Node) sendHeartbeats(now time.Duration, roundsBehind uint64, receipt pe
 	proposer.AckedRound[n.Position], proposer.AckedDisk[n.Position] = proposer.Round, n.Incarnation.Disk
 	n.grantOwnLease(now)
 	for to, id := range n.Nodes {
-		if to != n.Position && proposer.Round-proposer.AckedRound[to] <= roundsBehind {
+		if to != n.Position && proposer.Round-proposer.AckedRound[to] <= roundsBehind && !n.mustPacePadding(to) {
 			chosen := min(n.Chosen, proposer.Peers[to].Next-1) // The peer would ask for the slots that wait for its window.
 			out.Send(id, Heartbeat{Ballot: proposer.Ballot, Round: proposer.Round, Chosen: chosen, Lineage: n.lineageAt(chosen), Padding: proposer.Padding, Receipt: receipt})
 		}
@@ -93,6 +93,7 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 		n.stepDownWithoutQuorum("no contact with a quorum", out)
 		return
 	}
+	proposer.Batches = nil
 	receipt := n.issueReceipt(now)
 	n.proposeReadmissions(now, out)
 	n.resendAccepts(now, out)

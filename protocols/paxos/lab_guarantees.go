@@ -62,8 +62,6 @@ func messages() []protocols.Message {
 		Handover{},
 		Prepare{},
 		Promise{},
-		PromisePart{},
-		ContinuePrepare{},
 		Reject{},
 		Accept{},
 		Accepted{},

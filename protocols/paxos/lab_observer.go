@@ -1,6 +1,7 @@
 package paxos
 
 import (
+	"cmp"
 	"math/bits"
 	"reflect"
 	"slices"
@@ -305,8 +306,6 @@ func (o *observer) isStale(message protocols.Message) bool {
 		return m.Ballot < b.promised
 	case Prepare:
 		return m.Ballot < b.promised
-	case ContinuePrepare:
-		return m.Ballot < b.promised
 	case Handover:
 		return m.Ballot < b.promised
 	case Accepted:
@@ -314,8 +313,6 @@ func (o *observer) isStale(message protocols.Message) bool {
 	case HeartbeatReply:
 		return m.Ballot != b.ballot
 	case Promise:
-		return m.Ballot != b.ballot
-	case PromisePart:
 		return m.Ballot != b.ballot
 	case PreVoteReply:
 		return m.Ballot != b.ballot
@@ -373,8 +370,6 @@ func (o *observer) recordMessage(from protocols.NodeID, message protocols.Messag
 	case Accept:
 		o.checkAccept(&m)
 	case Promise:
-		o.replies.Of(Member{from, m.Disk}).recordPromise(m.Chosen)
-	case PromisePart:
 		if m.Next == 0 {
 			o.replies.Of(Member{from, m.Disk}).recordPromise(m.Chosen)
 		}
@@ -419,7 +414,7 @@ func (o *observer) checkPromise(m Prepare) {
 		steprule.Require(s, steprule.Election, promise.LostVotes == n.LostVotes, "steprule.election.vote-omitted", n.LostVotes.Slot, n.LostVotes.Ballot)
 	}
 	votes := promise.Accepted
-	for slot := max(m.From, n.Chosen+1); slot < n.Log.nextSlot(); slot++ {
+	for slot := max(m.From, n.Chosen+1); slot < cmp.Or(promise.Next, n.Log.nextSlot()); slot++ {
 		for len(votes) > 0 && votes[0].Slot < slot {
 			votes = votes[1:]
 		}

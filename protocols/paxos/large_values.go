@@ -2,36 +2,14 @@ package paxos
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/kv"
+	"quorumlab/protocols/internal/catchup"
 )
 
 // A few large commands can keep links and disks busy for seconds. So few are in progress at a time,
 // and an attempt to lead is given the time it needs.
 
-// maxBatchBytes is the total size of commands at which a message takes no more of them, so that it
-// fits in a transport frame.
-const maxBatchBytes = 256 << 10
-
-// sizeOf returns the approximate size of a value in bytes.
-func sizeOf(value protocols.Record) int {
-	if carrier, ok := value.(protocols.CommandCarrier); ok {
-		return kv.SizeOf(carrier.ClientCommand())
-	}
-	return 0
-}
-
 // maxOpenBytes limits the total size of the values that are proposed but not yet applied. At this size the leader stops proposing.
 const maxOpenBytes = 16 << 20
-
-// openBytes returns the total size of the values that this node has accepted but not yet applied.
-func (n *Node) openBytes() (bytes int) {
-	for slot := max(n.Chosen+1, n.Log.First); slot < n.Log.nextSlot(); slot++ {
-		if e := n.Log.entryAt(slot); e != nil {
-			bytes += sizeOf(e.Value)
-		}
-	}
-	return bytes
-}
 
 // stageTimeout returns how many heartbeat intervals a candidate may spend on one stage of becoming
 // the leader (pre-vote, phase 1, or finishing earlier leaders' slots).
@@ -39,7 +17,7 @@ func (n *Node) stageTimeout() uint64 { return n.Proposer.Timeout + n.Grace.Inter
 
 // extendGrace lengthens the timeouts for a new ballot, if it has to transmit large values.
 func (n *Node) extendGrace() {
-	n.Grace.Observe(n.openBytes())
+	n.Grace.Observe(catchup.Bytes(n.Log.valuesBetween(n.Chosen, n.Log.nextSlot()-1)))
 	n.Grace.Extend(n.Options.ElectionTimeout, n.Options.duration(1))
 }
 
@@ -60,6 +38,6 @@ func (n *Node) silenceTimeout() uint64 { return n.Options.ElectionTimeout + n.Gr
 // It also restarts the timeout within which a new leader must finish the slots that earlier leaders left
 // undecided. The next ballot would have to collect their values again.
 func (n *Node) onValueApplied(value protocols.Record) {
-	n.Proposer.OpenBytes -= sizeOf(value)
+	n.Proposer.OpenBytes -= catchup.SizeOf(value)
 	n.Proposer.Age = 0
 }

@@ -14,6 +14,7 @@ func TestCandidateStepsDownWhenItLearnsOfAHigherBallot(t *testing.T) {
 	s := newPromiseCluster(t, 1)
 	n := s.nodes[1]
 	for n.Proposer.Stage != Preparing {
+		s.sync(1)
 		s.tick()
 	}
 	higher := n.Proposer.Ballot.After(2)

@@ -96,7 +96,7 @@ func TestLargeReplyIsRepeatedOnlyAfterItHasLeftTheLink(t *testing.T) {
 			c.receive(2, 3, LearnRequest{From: 1})
 			c.receive(2, 3, Prepare{Ballot: ballot, From: 1 + i%2})
 		}
-		parts, batches := sentOf[PromisePart](c), sentOf[Learn](c)
+		parts, batches := sentOf[Promise](c), sentOf[Learn](c)
 		if len(parts) != copies || len(batches) != copies || len(parts[0].Accepted) != 1 {
 			t.Fatalf("%d parts and %d batches are sent, want %d each, with one value", len(parts), len(batches), copies)
 		}

@@ -66,7 +66,7 @@ type Handover struct {
 type Prepare struct {
 	// Ballot is the candidate's ballot.
 	Ballot Ballot
-	// From is the first slot that the sender does not know to be chosen.
+	// From is the first slot for which the sender needs the votes.
 	From uint64
 }
 
@@ -83,33 +83,13 @@ type Promise struct {
 	// LostVotes is an upper bound on the slots and ballots of the votes that the sender may have
 	// lost to disk damage.
 	LostVotes VoteBound
-	// Accepted are the sender's votes for the slots after Chosen.
-	Accepted []Vote
-}
-
-// PromisePart (phase 1b) is one part of a promise whose votes do not fit in one message.
-type PromisePart struct {
-	// Ballot is the promised ballot.
-	Ballot Ballot
-	// Disk is the serial number of the sender's disk, which identifies the acceptor: a node whose
-	// disk was replaced counts as a different acceptor.
-	Disk uint64
-	// Chosen is the slot up to which the sender knows all slots to be chosen.
-	Chosen uint64
-	// LostVotes is an upper bound on the slots and ballots of the votes that the sender may have
-	// lost to disk damage.
-	LostVotes VoteBound
-	// First is the first slot that this part covers.
+	// First is the Prepare.From that this promise answers.
 	First uint64
-	// Next is the first slot of the next part, or 0 if this part is the last.
+	// Next is 0, unless the votes from this slot on did not fit in the message (promise_parts.go).
 	Next uint64
-	// Accepted are the sender's votes for the slots that this part covers.
+	// Accepted are the sender's votes for the slots after Chosen, from First on.
 	Accepted []Vote
 }
-
-// ContinuePrepare (phase 1a) requests the next part of a promise that is too large for one message.
-// Its From field is the slot at which that part begins.
-type ContinuePrepare Prepare
 
 // Reject is an acceptor's reply to a message whose ballot is lower than the promised ballot.
 type Reject struct {
@@ -361,19 +341,6 @@ func (m Prepare) CheckDurable(durable protocols.Disk) i18n.Message {
 // and the votes that m reports. It returns a description of what is missing, or an empty text.
 func (m Promise) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
-}
-
-// CheckDurable verifies that durable, the fsynced part of the acceptor's disk, holds the promise
-// and the votes that m reports. It returns a description of what is missing, or an empty text.
-func (m PromisePart) CheckDurable(durable protocols.Disk) i18n.Message {
-	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
-}
-
-// CheckDurable verifies that durable, the fsynced part of the candidate's disk, holds its own
-// promise of m.Ballot, so that it cannot reuse that ballot after a restart. It returns a
-// description of what is missing, or an empty text.
-func (m ContinuePrepare) CheckDurable(durable protocols.Disk) i18n.Message {
-	return checkPromiseDurable(durable, m.Ballot)
 }
 
 // CheckDurable verifies that durable, the fsynced part of the acceptor's disk, holds its votes for

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/support/grayfailure"
 )
 
@@ -41,7 +42,7 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 	n.Proposer = n.newProposer(now, ballot)
 	n.Leader = 0
 	n.raisePromise(ballot)
-	n.deferMessage(n.Position, n.newPromise(Prepare{Ballot: ballot, From: n.Chosen + 1}), nil)
+	n.deferMessage(n.Position, n.newPromise(Prepare{Ballot: ballot, From: n.Chosen + 1}, math.MaxInt), nil)
 	voters := n.openSlotVoters()
 	for p := range n.Nodes {
 		if p != n.Position && voters&bit(p) != 0 {
@@ -56,7 +57,9 @@ func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 	if !n.tryPromise(now, from, m.Ballot, out) {
 		return
 	}
-	n.sendPromise(now, from, m, out)
+	if promise := n.newPromise(m, n.replyBytes(from, true)); n.admitPromise(now, from, promise.Accepted, out) {
+		n.sendWhenDurable(from, promise, nil, out)
+	}
 	if n.Options.AllPropose && n.Writes.Len() > 0 {
 		n.retryElection(now, out)
 	}
@@ -79,12 +82,14 @@ func (n *Node) tryPromise(now time.Duration, from int, ballot Ballot, out *proto
 	return true
 }
 
-// newPromise returns the Promise that answers m, with all of the node's votes from the slot m.From
-// on.
-func (n *Node) newPromise(m Prepare) Promise {
+// newPromise returns the Promise that answers m, with the node's votes from the slot m.From on, up to maxBytes.
+func (n *Node) newPromise(m Prepare, maxBytes int) Promise {
 	protocols.Assert(m.Ballot == n.Promised, "an acceptor reports its votes only for the ballot that it has promised last")
-	p := Promise{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes()}
-	p.Accepted, _ = n.votesFrom(m.From, math.MaxInt, 0)
+	p := Promise{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes(), First: m.From}
+	if p.Accepted, p.Next = n.votesFrom(m.From, maxBytes, 0); p.Next != 0 {
+		// The candidate knows its own proposals. With them, the parts would not end while it leads.
+		p.Accepted, p.Next = n.votesFrom(m.From, maxBytes, m.Ballot)
+	}
 	return p
 }
 
@@ -93,10 +98,15 @@ func (n *Node) newPromise(m Prepare) Promise {
 func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	n.Grace.Observe(sizeOfVotes(m.Accepted))
 	proposer := &n.Proposer
-	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.stepDownIfBehind(m.Chosen, out) {
+	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.stepDownIfBehind(m.Chosen, out) || n.followsGap(from, &m) {
 		return
 	}
 	n.mergeVotes(from, m.Chosen, m.Accepted, out)
+	if m.Next != 0 {
+		n.requestNextPart(from, &m, out)
+		return
+	}
+	delete(proposer.PartialPromises, n.Nodes[from])
 	proposer.recordPromiser(from, m.Disk, m.LostVotes)
 	n.continueAttempt(now, out)
 }
@@ -167,8 +177,8 @@ func (n *Node) requestPromises(out *protocols.Effects) {
 	proposer := &n.Proposer
 	missing := n.openSlotVoters() &^ proposer.Responders
 	for p, id := range n.Nodes {
-		if p != n.Position && missing&bit(p) != 0 && !n.requestNextPart(p, out) {
-			out.Send(id, Prepare{Ballot: proposer.Ballot, From: n.Chosen + 1})
+		if p != n.Position && missing&bit(p) != 0 {
+			out.Send(id, Prepare{Ballot: proposer.Ballot, From: max(n.Chosen+1, proposer.PartialPromises[id].Next)})
 		}
 	}
 }
@@ -213,7 +223,7 @@ func (n *Node) votesFrom(firstSlot uint64, maxBytes int, skipBallot Ballot) (vot
 		}
 		if e := n.Log.entryAt(slot); e != nil && e.Ballot != skipBallot {
 			votes = append(votes, Vote{Slot: slot, Ballot: e.Ballot, Value: e.Value, Chosen: settled})
-			bytes += voteBytes + sizeOf(e.Value)
+			bytes += catchup.SizeOf(e.Value)
 		}
 	}
 	return votes, 0
@@ -256,6 +266,7 @@ func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 	n.FailedAttempts = 0
 	n.QuorumLossReported = false
 	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(proposer.Ballot)})
+	proposer.Queue = slices.DeleteFunc(proposer.Queue, n.isExecuted)
 	n.resubmit()
 	n.propose(now, out)
 }

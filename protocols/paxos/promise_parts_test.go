@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -87,7 +88,7 @@ func TestPromisesInParts(t *testing.T) {
 // TestPromiseCountsWhenAllPartsArrived checks that a promise counts only when all its parts have
 // arrived from the same acceptor.
 func TestPromiseCountsWhenAllPartsArrived(t *testing.T) {
-	type parts []PromisePart
+	type parts []Promise
 	for name, test := range map[string]struct {
 		parts  parts
 		counts bool
@@ -109,6 +110,7 @@ func TestPromiseCountsWhenAllPartsArrived(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newPromiseCluster(t, 1)
 			for s.nodes[1].Proposer.Stage != Preparing {
+				s.sync(1)
 				s.tick()
 			}
 			for len(s.writes[1]) > 0 {
@@ -132,6 +134,7 @@ func TestPromiseCountsWhenAllPartsArrived(t *testing.T) {
 func TestArrivingPartsExtendTheAttempt(t *testing.T) {
 	s := newPromiseCluster(t, 1)
 	for s.nodes[1].Proposer.Stage != Preparing {
+		s.sync(1)
 		s.tick()
 	}
 	ballot := s.nodes[1].Proposer.Ballot
@@ -142,7 +145,7 @@ func TestArrivingPartsExtendTheAttempt(t *testing.T) {
 		for range s.nodes[1].stageTimeout() - 1 {
 			s.tick()
 		}
-		s.step(1, protocols.Received{From: 2, Message: PromisePart{Ballot: ballot, First: part + 1, Next: part + 2}})
+		s.step(1, protocols.Received{From: 2, Message: Promise{Ballot: ballot, First: part + 1, Next: part + 2}})
 	}
 	if proposer := s.nodes[1].Proposer; proposer.Ballot != ballot {
 		t.Errorf("ballot %v was given up for %v", ballot, proposer.Ballot)
@@ -236,14 +239,13 @@ func (s *promiseCluster) checkSent(id protocols.NodeID, message protocols.Messag
 		}
 	}
 	var votes []Vote
-	switch m := message.(type) {
-	case Promise:
+	if m, ok := message.(Promise); ok {
 		votes = m.Accepted
-	case PromisePart:
-		votes = m.Accepted
-		s.parts++
+		if m.First > 1 || m.Next != 0 {
+			s.parts++
+		}
 	}
-	if len(votes) > 0 && sizeOfVotes(votes[:len(votes)-1]) >= maxBatchBytes {
+	if len(votes) > 0 && sizeOfVotes(votes[:len(votes)-1]) >= flow.MaxBatchBytes {
 		s.t.Fatalf("node %d tells %d votes at once", id, len(votes))
 	}
 }

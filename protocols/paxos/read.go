@@ -78,10 +78,11 @@ func (n *Node) isConfirmed(r *pending.IndexRequest) bool {
 	proposer := &n.Proposer
 	c := n.configurationAt(n.Chosen + 1)
 	if r.Index+1 < c.From {
-		// The members of that slot have been replaced and may never answer. The read starts again, as if
-		// it had arrived only now.
-		r.Index = n.Chosen
-		r.Round = proposer.Round + 1
+		// The members of that slot have been replaced and may never answer. The reads start again, as if
+		// they had arrived only now.
+		for i := range proposer.Reads {
+			proposer.Reads[i].Index, proposer.Reads[i].Round = n.Chosen, proposer.Round+1
+		}
 		return false
 	}
 	count := 0
@@ -115,17 +116,5 @@ func (n *Node) sendReadIndex(now time.Duration, r pending.IndexRequest, out *pro
 func (m ReadIndexReply) handle(n *Node, _ time.Duration, _ int, _ *protocols.Effects) {
 	if m.Incarnation == n.Incarnation && m.Number <= n.Reads.Count {
 		n.Reads.OnIndex(m.Number, m.Index)
-	}
-}
-
-// readsOnTick refuses the reads that have timed out, and has the request for a read index repeated.
-func (n *Node) readsOnTick(out *protocols.Effects) {
-	waitMax := n.Writes.WaitMax
-	if n.Leader != 0 { // The answer may only be slow: it takes two round trips.
-		waitMax *= 8
-	}
-	n.Reads.Tick(n.Options.duration(1), waitMax, out)
-	if !n.isLeader() {
-		n.Reads.Repeat()
 	}
 }

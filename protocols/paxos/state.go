@@ -160,7 +160,7 @@ type Options struct {
 	Alpha uint64
 	// MaxBatchSize is the maximum number of values in an Accept.
 	MaxBatchSize int
-	// MaxBatchesInFlight is the maximum number of batches of commands that are not chosen yet.
+	// MaxBatchesInFlight limits the length of Proposer.Batches.
 	MaxBatchesInFlight int
 	// Q1 is the size of a phase 1 quorum, or 0 for a majority.
 	Q1 int
@@ -267,7 +267,7 @@ type Proposer struct {
 	MaxVoteChosen uint64
 	// PartialPromises tracks, for each node, how much has arrived of a promise that is too large
 	// for one message. It is nil if no such promise has begun to arrive.
-	PartialPromises []PartialPromise
+	PartialPromises map[protocols.NodeID]PartialPromise
 	// MaxPromiseChosen is the highest slot up to which any promise says that the log is chosen. The
 	// candidate must learn the slots up to it before it proposes.
 	MaxPromiseChosen uint64
@@ -288,7 +288,7 @@ type Proposer struct {
 	Open []OpenSlot
 	// OpenBytes is the total size of the values that are proposed but not yet applied.
 	OpenBytes int
-	// Batches holds the last slot of each Accept message that has not reached a quorum yet.
+	// Batches holds the last slot of each batch since the last heartbeat that is not chosen yet.
 	Batches []uint64
 	// Peers holds what has been sent to each node. It is nil until phase 1 is complete.
 	Peers []Peer

@@ -16,11 +16,7 @@ func (n *Node) isWellFormed(message protocols.Message) bool {
 	switch m := message.(type) {
 	case Prepare:
 		return n.isPeerBallot(m.Ballot)
-	case ContinuePrepare:
-		return n.isPeerBallot(m.Ballot)
 	case Promise:
-		return areWellFormed(m.Accepted)
-	case PromisePart:
 		return areWellFormed(m.Accepted)
 	case Accept:
 		return n.isPeerBallot(m.Ballot) && m.First <= lastValidSlot

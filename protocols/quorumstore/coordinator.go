@@ -110,6 +110,11 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 	case !n.Ready:
 		n.EarlyRequests = append(n.EarlyRequests, r)
 		return
+	case n.Damaged && n.Settings.Conflicts == conflictsSiblings && command.Op != kv.Get:
+		// A real node may number its requests too low until it has met all peers (package bootstrap). Its
+		// earlier writes would then supersede this one. The repair of the disk meets them all.
+		out.Refuse(r.Client, r.Request, protocols.NoQuorum)
+		return
 	}
 	n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request}
 	n.admit(now, r, out)

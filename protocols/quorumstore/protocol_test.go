@@ -135,3 +135,23 @@ func TestWriteThatReplicasWouldDiscardIsNotAcknowledged(t *testing.T) {
 		}
 	}
 }
+
+func TestNewDiskTakesNoWriteThatItsEarlierOnesCouldSupersede(t *testing.T) {
+	for conflicts, want := range map[string]bool{"siblings": true, "lww": false} {
+		node, err := Protocol().New(configOf(1, 3, map[string]string{"n": "3", "r": "1", "w": "1", "conflicts": conflicts}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out protocols.Effects
+		node.Step(0, protocols.Recovered{Disk: protocols.Disk{Serial: 1}}, &out)
+		node.Step(0, protocols.Persisted{Mark: 1}, &out)
+		node.Step(0, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x", Value: "1"}}, &out)
+		isRefused := slices.ContainsFunc(out, func(effect protocols.Effect) bool {
+			reply, _ := effect.(protocols.Reply)
+			return reply.Refusal == protocols.NoQuorum
+		})
+		if isRefused != want {
+			t.Errorf("conflicts=%s: refused is %v", conflicts, isRefused)
+		}
+	}
+}

@@ -22,11 +22,13 @@
 //	append entries only after a matching one          onAppendEntries, appendEntries
 //	after a rejection, try an earlier index           onAppendReply
 //	commit what a majority has from this term         advanceCommit
+//	a follower commits as far as its log matches      onAppendEntries
 //	apply the committed entries in order              commitTo
 //
 // The files follow the thesis too:
 //
-//   - election.go: terms, votes, pre-vote and check-quorum (sections 3.4, 3.6.1, 6.2, 9.6).
+//   - election.go: terms, votes, pre-vote and check-quorum (sections 3.4, 3.6.1, 6.2, 9.6). Pre-vote takes the
+//     place of section 4.2.3: a node ignores RequestVote while it hears a leader only with reads=lease.
 //   - replication.go, log.go: AppendEntries and the commit rule (sections 3.5, 3.6.2).
 //   - flow_control.go: batching and pipelining, as fast as each link allows (section 10.2).
 //   - storage.go: what must be on disk before which message (section 3.8).

@@ -11,9 +11,10 @@ import (
 // The leader sends each follower the log as fast as that follower's link carries it (section 10.2.2), so a thin link holds
 // up no other. Replies to AppendEntries wait for the disk, so a follower whose disk is busy reports the arrival of entries first.
 
-// hasRoom reports whether the link to the follower p takes another batch.
+// hasRoom reports whether the link to the follower p takes another batch. MaxInFlight lets entries gather in
+// batches. It applies only until the next heartbeat, or it would leave the link idle whenever replies are slow.
 func (n *Node) hasRoom(p *Progress) bool {
-	return len(p.Window.InFlight) < n.Options.MaxInFlight && !p.Window.IsFull()
+	return min(len(p.Window.InFlight), p.Batches) < n.Options.MaxInFlight && !p.Window.IsFull()
 }
 
 // sendHeartbeat sends the follower p a heartbeat, which it rejects if a batch was lost. It would also
@@ -25,7 +26,8 @@ func (n *Node) sendHeartbeat(now time.Duration, p *Progress, receipt pending.Rec
 		prevIndex = p.Match
 	}
 	m := n.newAppend(p, prevIndex, nil)
-	m.WantsArrival = p.Window.Bytes*len(n.Nodes) > flow.LightLoad || !n.hasRoom(p) || p.MissedHeartbeats > n.Options.ElectionTicks/2
+	isLoaded := p.Window.Bytes*len(n.Nodes) > flow.LightLoad
+	m.WantsArrival = isLoaded || p.MissedHeartbeats > n.Options.ElectionTicks/2 || p.Server.Node == n.Leadership.Transferee
 	m.Receipt = receipt
 	out.Send(p.Server.Node, m)
 }
@@ -53,7 +55,7 @@ func (n *Node) onArrival(now time.Duration, from protocols.NodeID, m Arrival) {
 	}
 }
 
-// issueReceipt returns the receipt for the next heartbeats, and handles it for the leader's own clients.
+// issueReceipt returns the receipt for the next heartbeats.
 func (n *Node) issueReceipt(now time.Duration) pending.Receipt {
 	l := &n.Leadership
 	after := max(l.LastReceipted, n.CommitIndex)
@@ -63,10 +65,9 @@ func (n *Node) issueReceipt(now time.Duration) pending.Receipt {
 		}
 		return max(p.Match, p.Received)
 	})
-	receipt := n.Writes.NewReceipt(n.Log.valuesBetween(after, last))
+	receipt := n.Writes.IssueReceipt(now, n.Log.valuesBetween(after, last))
 	if receipt != nil {
 		l.LastReceipted = last
-		n.Writes.OnReceipt(now, receipt)
 	}
 	return receipt
 }

@@ -143,7 +143,7 @@ func parameters() []protocols.Parameter {
 			Help: "joint: every change of members goes through a joint configuration; single: adding or removing one server takes a single entry",
 		},
 		{Name: "batch", Default: "64", SwarmValues: []string{"1"}, Help: "maximum number of entries in a message"},
-		{Name: "pipeline", Default: "8", SwarmValues: []string{"1"}, Help: "maximum number of unacknowledged batches per follower"},
+		{Name: "pipeline", Default: "8", SwarmValues: []string{"1"}, Help: "unacknowledged batches at which entries wait for a reply or for the next heartbeat"},
 		{Name: "snapshot", Default: "10000", SwarmValues: []string{"3"}, Help: "entries between two snapshots"},
 		{Name: "retain", Default: "500", SwarmValues: []string{"0"}, Help: "entries before a snapshot that stay in memory, for followers that lag behind"},
 		{Name: "chunk", Default: "65536", SwarmValues: []string{"100"}, Help: "size in bytes of the chunks in which a snapshot is sent"},
@@ -174,7 +174,7 @@ type Options struct {
 	LocalReads bool
 	// MaxBatchEntries is the maximum number of entries in one AppendEntries.
 	MaxBatchEntries int
-	// MaxInFlight is the maximum number of unacknowledged batches per follower.
+	// MaxInFlight is the maximum number of unacknowledged batches that a follower has been sent since the last heartbeat.
 	MaxInFlight int
 	// ChunkBytes is the size of the chunks in which a snapshot is sent.
 	ChunkBytes int

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/catchup"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/grayfailure"
 )
 
@@ -43,6 +44,7 @@ func (n *Node) replicate(now time.Duration, out *protocols.Effects) {
 			n.sendAppend(p, p.Next-1, entries, out)
 			p.Next += uint64(len(entries))
 			p.Window.Add(now, p.Next-1, bytes)
+			p.Batches++
 		}
 		known := p.Match
 		if !p.Probing {
@@ -74,6 +76,7 @@ func (n *Node) onAppendEntries(now time.Duration, m AppendEntries, out *protocol
 		reply.Rejected = m.Prev.Index
 		reply.Match, _ = n.Log.findConflictByTerm(m.Prev)
 	case len(entries) > 0:
+		n.IncomingSnapshot = kv.Assembly{}
 		n.appendEntries(entries, out)
 		reply.Match = entries[len(entries)-1].At
 	}
@@ -83,7 +86,11 @@ func (n *Node) onAppendEntries(now time.Duration, m AppendEntries, out *protocol
 	if n.CommitIndex >= m.Commit {
 		n.checkDiskAccepted(out)
 	}
-	n.sendWhenDurable(n.Leader, reply, out)
+	if acked := n.Storage.Acked; reply.Rejected == 0 && acked.Term == m.Term && acked.Index >= reply.Match.Index {
+		out.Send(n.Leader, reply) // It claims nothing new. Reads need not wait for the fsync of later entries.
+	} else {
+		n.sendWhenDurable(n.Leader, reply, out)
+	}
 }
 
 // onAppendReply records, at the leader, how far a follower's log matches. After a rejection the

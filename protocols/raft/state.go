@@ -153,6 +153,8 @@ type Progress struct {
 	Next uint64
 	// Window holds the batches that may still be in the link, each under its last index.
 	Window flow.Window
+	// Batches counts those that were sent since the last heartbeat.
+	Batches int
 	// Probing is true while the leader is still searching for the point up to which the server's
 	// log matches its own. No entries are sent until the server confirms a match.
 	Probing bool

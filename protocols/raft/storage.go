@@ -20,6 +20,8 @@ type Storage struct {
 	DurableMark uint64
 	// Deferred lists, in order, the messages that wait for writes to be fsynced.
 	Deferred []DeferredMessage
+	// Acked has the term and the index of the latest successful AppendReply that has waited for the disk.
+	Acked Position
 	// Offset converts a log index to the number of the entry's record on disk: record number =
 	// index + Offset. It becomes nonzero when a snapshot from a leader is installed.
 	Offset int64
@@ -71,12 +73,15 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	s := &n.Storage
 	s.DurableMark = mark
 	n.DiskHealth.OnPersisted(out)
-	if n.Leader == 0 && len(s.Deferred) > 0 { // An election takes two fsyncs in a row, which together may outlast the timeout.
+	if n.Leader == 0 && len(s.Deferred) > 0 { // The node's own fsync does not count against an election.
 		n.resetElectionTimer(out)
 	}
 	for len(s.Deferred) > 0 && s.Deferred[0].Mark <= mark {
 		held := s.Deferred[0]
 		s.Deferred = queue.DropFirst(s.Deferred)
+		if reply, ok := held.Message.(AppendReply); ok && reply.Rejected == 0 {
+			s.Acked = Position{reply.Term, reply.Match.Index}
+		}
 		if held.To == n.Self.Node {
 			n.receive(now, held.To, held.Message, out)
 		} else {

@@ -52,7 +52,9 @@ func (n *Node) tickTransfer() {
 // sends it TimeoutNow and steps down. The leader must not keep serving reads under its lease,
 // because TimeoutNow lets the successor win an election before that lease ends.
 func (n *Node) finishTransfer(out *protocols.Effects) {
-	if p := n.progressOf(n.Leadership.Transferee); p != nil && p.Match == n.Log.last().Index {
+	p, last := n.progressOf(n.Leadership.Transferee), n.Log.last().Index
+	isLastTick := n.Leadership.TransferTicksLeft == 0 // A slow disk would make every attempt fail.
+	if p != nil && (p.Match == last || p.Received == last && isLastTick) {
 		out.Send(p.Server.Node, TimeoutNow{Term: n.Meta.Term})
 		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: reasonTransfer})
 		n.becomeRole(Follower, out)

@@ -32,8 +32,6 @@ type testCluster struct {
 	corruptsDisks bool
 	// diskMax is the maximum duration of one write.
 	diskMax time.Duration
-	// window, if set, is the SnapWindow of all nodes.
-	window uint32
 }
 
 // host is a node of a testCluster with its disk and timers.
@@ -158,9 +156,6 @@ func (w *testCluster) boot(id protocols.NodeID) {
 		panic(err)
 	}
 	h.node, h.alive, h.timers = node.(*Node), true, map[protocols.Timer]int{}
-	if w.window > 0 {
-		h.node.Options.SnapWindow = w.window
-	}
 	h.incarnation++
 	w.step(id, protocols.Recovered{Disk: copyDisk(h.disk)})
 }

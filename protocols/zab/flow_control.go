@@ -57,7 +57,7 @@ func (n *Node) trackCatchUp(l *Learner) bool {
 	return l.CatchUp.IsHeld
 }
 
-// issueReceipt returns the receipt for the next pings, and handles it for the leader's own clients.
+// issueReceipt returns the receipt for the next pings.
 func (n *Node) issueReceipt() pending.Receipt {
 	leading := &n.Leading
 	after := max(leading.LastReceipted, leading.Committed)
@@ -68,10 +68,9 @@ func (n *Node) issueReceipt() pending.Receipt {
 			last = zxid
 		}
 	}
-	receipt := n.Writes.NewReceipt(n.History.transactionsBetween(after, last))
+	receipt := n.Writes.IssueReceipt(n.Now, n.History.transactionsBetween(after, last))
 	if receipt != nil {
 		leading.LastReceipted = last
-		n.Writes.OnReceipt(n.Now, receipt)
 	}
 	return receipt
 }

@@ -138,9 +138,6 @@ type Snap struct {
 	Nonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
-	// Window is the number of parts that the leader sends ahead of the acknowledgements. It is 0 if the leader runs
-	// an older version.
-	Window uint32
 }
 
 // SnapPart carries one part of the snapshot that a Snap message announced.
@@ -159,8 +156,8 @@ func (m SnapPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 
 // SnapNext acknowledges parts of a snapshot and requests more. ZooKeeper leaves this flow control
 // to TCP and to a thread for each follower or observer. Without SnapNext, the leader would have to
-// queue the entire snapshot at once. A learner also sends it at each tick at which more of the snapshot
-// or of the history has arrived.
+// queue the entire snapshot at once. A learner also sends it at each tick while the snapshot or the
+// history arrives.
 type SnapNext struct {
 	// Attempt is the sequence number of the sender's attempt to join the leader. Messages of
 	// earlier attempts are dropped.

@@ -191,14 +191,14 @@ func (n *Node) expectsFromLearner(l *Learner, message learnerMessage) bool {
 }
 
 // checkFromLeader reports whether sender is this node's current leader and epoch is that leader's
-// epoch. If so, it restarts the timeout after which this node would give up on the leader.
+// epoch. Any message of the leader restarts the timeout after which this node would give it up.
 func (n *Node) checkFromLeader(sender protocols.NodeID, epoch Epoch) bool {
 	f := &n.Following
-	if !n.isLearner() || sender != f.Leader || epoch != f.Epoch || epoch == 0 {
+	if !n.isLearner() || sender != f.Leader {
 		return false
 	}
 	f.SilentTicks = 0
-	return true
+	return epoch == f.Epoch && epoch != 0
 }
 
 // checkFromLearner validates a message that the leader has received from a learner (a follower or

@@ -51,7 +51,7 @@ func Protocol() protocols.Protocol {
 			DeepCheckModels:     deepCheckModels(),
 			Settings:            []string{"reads"},
 			SweepValues:         sweepValues(),
-			SweepTransferValues: map[string]string{"snapChunk": "128", "snapWindow": "1 2", "counterMax": "4294967295"},
+			SweepTransferValues: map[string]string{"snapChunk": "128", "counterMax": "4294967295"},
 			Guarantees:          guarantees,
 			Messages:            messages(),
 			Blackboard:          blackboard(),
@@ -176,7 +176,6 @@ func parameters() []protocols.Parameter {
 		{Name: "commitLogCount", Default: "500", SwarmValues: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
 		{Name: "sessionTimeout", Default: "600", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
 		{Name: "snapChunk", Default: "16384", SwarmValues: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
-		{Name: "snapWindow", Default: strconv.Itoa(defaultSnapWindow), Help: "maximum number of unacknowledged parts of a snapshot"},
 		{Name: "readWindow", Default: "16", Help: "maximum number of a follower's unanswered requests to confirm reads; further reads share one"},
 	}
 }
@@ -221,7 +220,6 @@ func parseOptions(r *protocols.ParameterReader) Options {
 		SnapCount:      r.Between("snapCount", 0, maxValue),
 		CommitLogCount: r.Between("commitLogCount", 0, maxValue),
 		SnapChunk:      int(r.Between("snapChunk", 128, maxValue)),
-		SnapWindow:     uint32(r.Between("snapWindow", 1, maxValue)),
 		ReadWindow:     int(r.Between("readWindow", 1, maxValue)),
 		SessionTimeout: r.Between("sessionTimeout", 0, maxValue),
 	}

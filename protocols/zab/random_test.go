@@ -294,7 +294,6 @@ func runSchedule(t *testing.T, seed uint64, size int) *testCluster {
 		w.diskMax = 200 * time.Millisecond
 	}
 	w.corruptsDisks = size >= 3
-	w.window = uint32(seed % 5) // Zero keeps the default window.
 	w.bootAll()
 	c := newClientGroup(w, 4)
 	end := 6 * time.Second

@@ -76,6 +76,8 @@ func (n *Node) ping(roundsBehind uint64, receipt pending.Receipt, out *protocols
 	for p := range leading.Learners {
 		l := &leading.Learners[p]
 		switch {
+		case l.Stage == FollowerInfoReceived && leading.Epoch != 0: // It waits for this node's disk, and does not answer.
+			out.Send(n.Nodes[p], plain)
 		case l.Stage < NewLeaderSent:
 		case l.PaddedRound < leading.Probe.Round:
 			l.PaddedRound = leading.Round

@@ -175,8 +175,6 @@ type Options struct {
 	CommitLogCount uint64
 	// SnapChunk is the size in bytes of the parts in which a snapshot is sent.
 	SnapChunk int
-	// SnapWindow is the maximum number of unacknowledged parts of a snapshot.
-	SnapWindow uint32
 	// ReadWindow is the maximum number of a learner's unanswered requests for a read index.
 	ReadWindow int
 	// SessionTimeout is the number of ticks after which a leader expires the session of a silent
@@ -358,9 +356,10 @@ type Learner struct {
 	// Diverged is true if the follower or observer has asked for a snapshot because its log
 	// conflicts with the leader's.
 	Diverged bool
-	// Chunks holds the unsent parts of the snapshot that is being sent to this follower or
-	// observer.
+	// Chunks holds the snapshot that is being sent to this follower or observer.
 	Chunks []kv.Chunk `cost:"data"`
+	// Transfer says which of them have been sent.
+	Transfer catchup.Transfer
 	// CatchUp says up to which zxid the learner has received the log, and whether it keeps up.
 	CatchUp catchup.Progress
 	// IsSyncing is true from the learner's first report of progress until it acknowledges NEWLEADER.

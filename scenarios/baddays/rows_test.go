@@ -108,6 +108,17 @@ var rows = []row{
 		families: all, bandwidth: 40 * kB, clients: 20, size: 2000, at: "n2",
 	},
 	{
+		name: "thin-long-links-slow-disks", about: "The links carry 100 kB/s, their round trip takes 200 ms, and every fsync 0.1 timeouts. 100 clients write at a follower, and the other is down.",
+		families: logs, bandwidth: 100 * kB, delay: 0.1, slowDisks: "n1, n2", fsync: 0.1, needsN2: true, clients: 100, size: 2000, at: "n2", length: 40,
+	},
+	{
+		name: "links-become-thin", about: "100 clients at a follower have filled long, fast links, which then carry only 40 kB/s. Then 10 clients write there.",
+		families: logs, bandwidth: 40 * kB, delay: 0.05, size: 2000, at: "n2", length: 40,
+		lacks: 200 * kB, isNeeded: true, // Their writes are in the link.
+		others: []load{{at: "n2", clients: 100, from: -12, until: -3, generator: "rate: 1/s, keys: 100, size: 2000, mix: {write: 1}"}},
+		events: []event{{-14, "links: {delay: 50ms}"}},
+	},
+	{
 		name: "overload", about: "The links carry 40 kB/s, and the clients offer ten times as much.",
 		families: all, bandwidth: 40 * kB, clients: 100, rate: 2, size: 2000,
 	},
@@ -198,6 +209,17 @@ var rows = []row{
 		name: "failover-with-slow-disks", about: "The leader crashes while every fsync takes 0.9 timeouts.",
 		families: elected, slowDisks: "n1, n2, n3", fsync: 0.9, at: "n2", losesLeader: true, clients: 4,
 		events: []event{{5, "crash: n1"}},
+	},
+	{
+		name: "failover-beyond-timeout", about: "The leader crashes while every fsync takes 1.2 timeouts.",
+		families: elected, slowDisks: "n1, n2, n3", fsync: 1.2, at: "n2", losesLeader: true, clients: 4,
+		events: []event{{5, "crash: n1"}},
+	},
+	{
+		name: "leader-removed-with-slow-disks", about: "The leader, which has clients of its own for 50 s, is removed while every fsync takes 1.2 timeouts.",
+		families: elected, cluster: "nodes: 4", slowDisks: "n1, n2, n3, n4", fsync: 1.2, at: "n2", losesLeader: true, clients: 4,
+		others: []load{{at: "n1", clients: 3, until: 50, generator: "rate: 10/s, keys: 3, mix: {write: 1}"}},
+		events: []event{{5, "reconfigure: {remove: n1}"}},
 	},
 	{
 		name: "lasting-cuts", about: "Three of five nodes reach each other. The leader and the fifth node each reach only one of them in both directions.",

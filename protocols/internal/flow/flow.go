@@ -26,8 +26,8 @@ const (
 	LightLoad = minLimit / 4
 	// maxQueueDelay is the longest time that a message should wait behind others, however long the timeout is.
 	maxQueueDelay = 500 * time.Millisecond
-	// maxBatchBytes keeps a message within a frame of the transport.
-	maxBatchBytes = 256 << 10
+	// MaxBatchBytes keeps a message within a frame of the transport.
+	MaxBatchBytes = 256 << 10
 )
 
 // Window tracks the unacknowledged messages on one path. The zero value is an empty window. The
@@ -65,7 +65,7 @@ func (w *Window) IsFull() bool { return w.Bytes >= w.Capacity() }
 
 // BatchBytes returns the size at which a message should take no more entries. The receiver hears
 // nothing while a message is being transmitted, so that must take much less than the timeout.
-func (w *Window) BatchBytes() int { return min(w.Capacity()/2, maxBatchBytes) }
+func (w *Window) BatchBytes() int { return min(w.Capacity()/2, MaxBatchBytes) }
 
 // Add records that a message has been sent.
 func (w *Window) Add(now time.Duration, id uint64, bytes int) {

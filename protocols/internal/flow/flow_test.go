@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -55,11 +56,11 @@ func TestLateAcknowledgementLowersTheLimitAndDelaysResending(t *testing.T) {
 func TestWindowStaysWithinItsLimits(t *testing.T) {
 	w := Window{Limit: 1}
 	w.Add(0, 1, minLimit-1)
-	if w.IsFull() || w.IsStuck(time.Hour, timeout) || w.BatchBytes() != minLimit/2 {
+	if w.IsFull() || w.BatchBytes() != minLimit/2 {
 		t.Errorf("below the smallest limit: %+v", w)
 	}
 	w.Add(time.Second, 2, 1)
-	if !w.IsFull() || w.IsStuck(time.Second+4*timeout, timeout) || !w.IsStuck(time.Second+5*timeout, timeout) {
+	if !w.IsFull() {
 		t.Errorf("at the smallest limit: %+v", w)
 	}
 	w.AckThrough(time.Second, 2, timeout)
@@ -72,8 +73,23 @@ func TestWindowStaysWithinItsLimits(t *testing.T) {
 		t.Errorf("after an outage: %+v", w)
 	}
 	w.Limit = 1 << 30
-	if w.BatchBytes() != maxBatchBytes {
+	if w.BatchBytes() != MaxBatchBytes {
 		t.Errorf("on a fast link a batch has %d bytes", w.BatchBytes())
+	}
+}
+
+func TestFullWindowAdmitsOneWriteAtGrowingIntervals(t *testing.T) {
+	w := Window{RoundTrip: timeout / 4}
+	w.Add(0, 0, 1<<20)
+	var admitted []time.Duration
+	for now := time.Duration(0); now < 16*timeout; now += timeout / 10 {
+		if w.MakeRoom(now, timeout) {
+			w.Add(now, uint64(now), 1<<20)
+			admitted = append(admitted, 10*now/timeout)
+		}
+	}
+	if want := []time.Duration{6, 19, 46, 87, 128}; !slices.Equal(admitted, want) || len(w.InFlight) != 1 {
+		t.Errorf("writes were admitted after %d tenths of the timeout, and %d are in flight", admitted, len(w.InFlight))
 	}
 }
 

@@ -33,11 +33,21 @@ func (w *Window) IsOverdue(waited time.Duration, bytes int, timeout time.Duratio
 	return waited >= withWrite.ResendDelay(timeout)
 }
 
-// IsStuck reports whether the window has been full for so long that its messages must be lost. Nobody
-// repeats a write that has no session, or that its client has abandoned.
-func (w *Window) IsStuck(now, timeout time.Duration) bool {
-	const timeouts = 4
-	return w.IsFull() && (now-w.InFlight[len(w.InFlight)-1].SentAt).Abs() > timeouts*timeout
+// MakeRoom reports whether one more write may be sent. A full window admits one when its newest is overdue, as TCP's tail
+// loss probe does, because nobody repeats a write that has no session or whose client has given up. The answer to that
+// write acknowledges all before it.
+func (w *Window) MakeRoom(now, timeout time.Duration) bool {
+	if !w.IsFull() {
+		return true
+	}
+	waited := (now - w.InFlight[len(w.InFlight)-1].SentAt).Abs()
+	if waited <= w.ResendDelay(timeout) {
+		return false
+	}
+	w.RoundTrip = min(waited, 2*timeout) // The link may have become thinner, so the next one waits twice as long.
+	w.Bytes -= w.InFlight[0].Bytes
+	w.InFlight = w.InFlight[1:]
+	return true
 }
 
 // Overload tells a burst of requests, which wait for room in a window, from a lasting overload, in which they are soon

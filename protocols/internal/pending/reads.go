@@ -96,8 +96,12 @@ func (q *Reads) Answer(applied uint64, sessions *kv.Sessions, out *protocols.Eff
 	}
 }
 
-// Tick refuses the reads that have waited for longer than waitMax. A node calls it once in each interval.
-func (q *Reads) Tick(interval, waitMax time.Duration, out *protocols.Effects) {
+// Tick refuses the reads that have waited for longer than waitMax for a leader. With a leader the answer may only be slow, and a read
+// waits until its client has long given up. A node calls Tick once in each interval.
+func (q *Reads) Tick(interval, waitMax time.Duration, hasLeader bool, out *protocols.Effects) {
+	if hasLeader {
+		waitMax *= abandonmentTimeouts
+	}
 	for i := range q.List {
 		q.List[i].Age += interval
 	}

@@ -17,8 +17,9 @@ import (
 // Receipt lists the flow.WriteID of writes that a quorum has received, and that wait only for disks.
 type Receipt []uint64
 
-// NewReceipt returns the receipt for the given entries of the log. It returns nil if they are too small to matter.
-func (q *Writes) NewReceipt(values iter.Seq[protocols.Record]) (r Receipt) {
+// IssueReceipt returns the receipt for the given entries of the leader's log, and handles it for the leader's own clients.
+// It returns nil if they are too small to matter.
+func (q *Writes) IssueReceipt(now time.Duration, values iter.Seq[protocols.Record]) (r Receipt) {
 	bytes := 0
 	for value := range values {
 		if carrier, ok := value.(protocols.CommandCarrier); ok {
@@ -30,6 +31,7 @@ func (q *Writes) NewReceipt(values iter.Seq[protocols.Record]) (r Receipt) {
 	if bytes <= flow.LightLoad {
 		return nil
 	}
+	q.OnReceipt(now, r)
 	return r
 }
 

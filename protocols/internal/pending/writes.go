@@ -181,7 +181,7 @@ const (
 func (q *Writes) Submit(now time.Duration, send func(Write) Outcome) {
 	for at := 0; at < len(q.Backlog); {
 		w := q.Backlog[at]
-		if w.isThrottled() && q.Window.IsFull() {
+		if w.isThrottled() && !q.Window.MakeRoom(now, q.Timeout) {
 			return
 		}
 		switch send(w) {
@@ -265,9 +265,6 @@ func (q *Writes) Abandon(out *protocols.Effects) {
 
 // Tick gives up the writes that have been in the backlog for too long. A node calls it once in each interval.
 func (q *Writes) Tick(now, interval time.Duration, out *protocols.Effects) {
-	if q.Window.IsStuck(now, q.Timeout) {
-		q.Window.Clear()
-	}
 	q.Overload.Update(now, q.Window.IsFull(), q.Timeout)
 	for i := range q.Backlog {
 		q.Backlog[i].Age += interval

@@ -166,24 +166,24 @@ until: 12s
 }
 
 // TestPaxosCostOfAPipeline checks that with pipeline=p and batch=1, p commands are in flight at a time,
-// so that sixteen concurrent commands take 16/p rounds of two message delays and an fsync.
+// so that sixteen concurrent commands take 16/p rounds of two message delays and an fsync. They end before the next heartbeat.
 func TestPaxosCostOfAPipeline(t *testing.T) {
 	const round = 12 * time.Millisecond // 2 × 5 ms and 2 ms
 	script := ""
 	for i := range 16 {
-		script += fmt.Sprintf("    - {at: 5013ms, client: a%d, write: k%d, value: v}\n", i+1, i+1)
+		script += fmt.Sprintf("    - {at: 30013ms, client: a%d, write: k%d, value: v}\n", i+1, i+1)
 	}
 	document := `
 name: pipeline
 title: sixteen sessions write at one instant
 protocol: paxos
 parameters: {batch: 1}
-cluster: {nodes: 3, disk: {latency: {constant: 2ms}}}
+cluster: {nodes: 3, tick: 1s, disk: {latency: {constant: 2ms}}}
 links: {delay: {constant: 5ms}}
 clients: [{name: a, at: %s, count: 16, timeout: 2s}]
 workload:
   script:
-` + script + "until: 8s\n"
+` + script + "until: 33s\n"
 	// Who leads is the seed's choice: where the leader is asked it takes least.
 	last := func(pipeline int) time.Duration {
 		least := time.Hour

@@ -24,10 +24,9 @@ func diskWithLargeSnapshot(sessions int) protocols.Disk {
 
 // leadWithSnapshot returns node 3 as the leader of node 1, just after it has begun to send a large
 // snapshot to node 2.
-func leadWithSnapshot(t *testing.T, window uint32) *nodeDriver {
+func leadWithSnapshot(t *testing.T) *nodeDriver {
 	t.Helper()
 	p := newNodeDriver(t, 3, diskWithLargeSnapshot(200), map[string]string{"snapChunk": "128", "snapCount": "10", "commitLogCount": "2"})
-	p.node.Options.SnapWindow = window
 	p.finishWrite()
 	p.electLeader(3)
 	p.receive(1, FollowerInfo{Attempt: 7, AcceptedEpoch: 2})
@@ -62,22 +61,22 @@ func (p *nodeDriver) commitWrite(counter uint32) {
 // TestSnapshotFlowControl checks that a leader sends only the requested parts of a snapshot, and
 // afterwards sends the later transactions once.
 func TestSnapshotFlowControl(t *testing.T) {
-	p := leadWithSnapshot(t, 4)
-	if len(sent[Snap](p)) != 1 || len(sent[SnapPart](p)) != 4 || len(sent[NewLeader](p)) != 0 {
+	p := leadWithSnapshot(t)
+	if len(sent[Snap](p)) != 1 || len(sent[SnapPart](p)) != 1 || len(sent[NewLeader](p)) != 0 {
 		t.Fatalf("it begins with %#v", p.out)
 	}
 	total := sent[SnapPart](p)[0].Chunk.Total
 	for counter := range uint32(30) { // more than snapCount: the log is needed from the snapshot on
 		p.commitWrite(counter + 1)
 	}
-	position := uint32(4)
-	for received := uint32(2); len(sent[NewLeader](p)) == 0; received += 2 {
+	position := uint32(1)
+	for received := uint32(1); len(sent[NewLeader](p)) == 0; received++ {
 		if received > total {
 			t.Fatal("there is no end")
 		}
 		p.receive(2, SnapNext{Attempt: 8, Epoch: 3, Received: received})
 		for _, part := range sent[SnapPart](p) {
-			if position++; part.Chunk.Position != position || position > received+4 {
+			if position++; part.Chunk.Position != position || position > received+1 {
 				t.Fatalf("part %d comes after %d have come", part.Chunk.Position, received)
 			}
 		}
@@ -91,36 +90,10 @@ func TestSnapshotFlowControl(t *testing.T) {
 	}
 }
 
-// A leader of an older version announces no window, and has the default one.
-func TestLearnerFollowsTheAnnouncedWindow(t *testing.T) {
-	for announced, want := range map[uint32]uint32{4: 2, 16: 8} {
-		p := newNodeDriver(t, 1, diskOf(1, 1), nil)
-		p.node.Options.SnapWindow = 8
-		p.finishWrite()
-		p.electLeader(3)
-		attempt := p.node.Following.Attempt
-		p.receive(3, LeaderInfo{Attempt: attempt, Epoch: 3})
-		p.finishWrite()
-		p.receive(3, Snap{Attempt: attempt, Epoch: 3, Zxid: makeZxid(2, 40), Window: announced})
-		snapshot, _ := chunkedSnapshot(p)
-		var received uint32
-		for _, chunk := range p.node.Sessions.Split(snapshot, 1) {
-			p.receive(3, SnapPart{Attempt: attempt, Epoch: 3, Chunk: chunk})
-			if requests := sent[SnapNext](p); len(requests) > 0 {
-				received = requests[0].Received
-				break
-			}
-		}
-		if received != want {
-			t.Errorf("with the window %d, the first acknowledgement is of %d parts, want %d", announced, received, want)
-		}
-	}
-}
-
 // A learner whose link loses every part starts again and again. Only its latest attempt needs the log.
 func TestAbandonedTransfersHoldNoLog(t *testing.T) {
 	const writesPerAttempt = 30
-	p := leadWithSnapshot(t, 4)
+	p := leadWithSnapshot(t)
 	for counter := range uint32(10 * writesPerAttempt) {
 		if counter%writesPerAttempt == 0 {
 			attempt := uint64(9 + counter)
@@ -142,7 +115,7 @@ func TestAbandonedTransfersHoldNoLog(t *testing.T) {
 // TestSlowReceiver checks that a leader keeps its log for a learner that makes no progress on its
 // snapshot, but only until it has waited for initLimit.
 func TestSlowReceiver(t *testing.T) {
-	p := leadWithSnapshot(t, 4)
+	p := leadWithSnapshot(t)
 	waitMax := uint32(p.node.maxSyncStallTicks(&p.node.Leading.Learners[1]))
 	for tick := range waitMax + 2 {
 		p.commitWrite(tick + 1)
@@ -153,7 +126,7 @@ func TestSlowReceiver(t *testing.T) {
 			p.node.dropLearner(1, new(protocols.Effects))
 		}
 	}
-	p = leadWithSnapshot(t, 4)
+	p = leadWithSnapshot(t)
 	p.receive(2, SnapNext{Attempt: 8, Epoch: 3, Received: 5}) // which was not sent
 	if len(sent[Close](p)) != 1 {
 		t.Fatalf("the node did not stop: %#v", p.out)
@@ -162,7 +135,7 @@ func TestSlowReceiver(t *testing.T) {
 
 func TestTransferKeepsNoLogThatIsLargerThanTheState(t *testing.T) {
 	const stateBytes = 256 << 20
-	p := leadWithSnapshot(t, 4)
+	p := leadWithSnapshot(t)
 	h := &p.node.History
 	h.Compaction.SnapshotSize = stateBytes
 	for _, h.DeliveredBytes = range []int{stateBytes / 2, stateBytes + 1} {
@@ -182,7 +155,7 @@ func (m expensiveMachine) TakeExtraBytes() int { return m.extraBytes }
 
 func TestHistoryKeepsNoMoreWorkThanAFollowerCanReplay(t *testing.T) {
 	const writes, affordable = 20, 5
-	p := leadWithSnapshot(t, 4)
+	p := leadWithSnapshot(t)
 	p.receive(2, Close{Attempt: 8})
 	p.node.Options.CommitLogCount = writes
 	h := &p.node.History
@@ -198,7 +171,7 @@ func TestHistoryKeepsNoMoreWorkThanAFollowerCanReplay(t *testing.T) {
 // TestSnapshotProgressExtendsTimeout checks that a learner may exceed the time to join as long as
 // it requests parts of a snapshot, and is dropped once it stops.
 func TestSnapshotProgressExtendsTimeout(t *testing.T) {
-	p := leadWithSnapshot(t, 4)
+	p := leadWithSnapshot(t)
 	limit := p.node.Options.InitLimit + p.node.Options.SyncLimit
 	tick := func() (closed bool) {
 		for range 2 {
@@ -208,11 +181,11 @@ func TestSnapshotProgressExtendsTimeout(t *testing.T) {
 		}
 		return closed
 	}
-	received := uint32(2)
+	received := uint32(1)
 	for n := range 3 * limit {
 		if n%limit == limit-1 {
 			p.receive(2, SnapNext{Attempt: 8, Epoch: 3, Received: received})
-			received += 2
+			received++
 		}
 		if tick() {
 			t.Fatalf("given up after %d ticks, with %d parts", n, received)
@@ -227,12 +200,11 @@ func TestSnapshotProgressExtendsTimeout(t *testing.T) {
 }
 
 // TestLargeSnapshotInCluster checks that a follower that is needed for the quorum can rejoin
-// through a large snapshot sent in small windows.
+// through a large snapshot sent in small parts.
 func TestLargeSnapshotInCluster(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newTestCluster(seed, 3, map[string]string{"snapChunk": "128", "snapCount": "20", "commitLogCount": "2"})
-			w.window = uint32(seed + 1)
 			maxSeen := 0
 			asked := 0
 			w.onSend = func(_ protocols.NodeID, send protocols.Send) bool {
@@ -257,7 +229,7 @@ func TestLargeSnapshotInCluster(t *testing.T) {
 			if !w.runUntil(20*time.Second, func() bool { return w.nodes[1].node.isServing() && w.nodes[3].node.isServing() }) {
 				t.Fatal("no epoch with a node that was away")
 			}
-			if maxSeen <= int(w.window) || asked == 0 {
+			if maxSeen < 5 || asked == 0 {
 				t.Fatalf("%d parts at most, asked for %d times", maxSeen, asked)
 			}
 		})
