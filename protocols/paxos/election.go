@@ -23,7 +23,7 @@ const maxBackoffDoublings = 6
 // a round trip with its fsync may be longer than the election timeout
 // (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM 1988).
 func (n *Node) attemptTimeout() uint64 {
-	return n.Options.ElectionTimeout << min(n.FailedAttempts, maxLeaderlessDoublings)
+	return n.Options.ElectionTimeout << min(n.FailedAttempts, maxTimeoutDoublings)
 }
 
 // follow makes this node treat n.Nodes[from] as the leader, and restarts the election timeout. The
@@ -199,17 +199,17 @@ func (n *Node) requestChosenFromAll(out *protocols.Effects) {
 	}
 }
 
-// maxLeaderlessDoublings is the maximum number of times that a node that hears no leader doubles
+// maxTimeoutDoublings is the maximum number of times that a node that hears no leader doubles
 // its random election delay, and the timeout of an attempt. It is low so that a leader is elected soon after a
 // long outage ends.
-const maxLeaderlessDoublings = 3
+const maxTimeoutDoublings = 3
 
 // scheduleElection sets the election timer to a random delay, after which the node tries to lead.
 func (n *Node) scheduleElection(now time.Duration, out *protocols.Effects) {
 	n.ElectionTimerSet = true
 	longest := n.Options.Tick / 2 * time.Duration(n.Options.ElectionTimeout)
 	if n.Options.Backoff {
-		longest <<= min(n.FailedAttempts, maxLeaderlessDoublings)
+		longest <<= min(n.FailedAttempts, maxTimeoutDoublings)
 	}
 	n.setElectionTimer(now, longest, out)
 }

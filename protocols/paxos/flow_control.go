@@ -194,10 +194,10 @@ type Subject struct {
 	Ballot Ballot
 	// Slot is the first slot of the votes or values, or the last slot of the snapshot.
 	Slot uint64
-	// Values is the number of chosen values in the reply.
-	Values uint64
 	// Part is the number of the snapshot's part, from 1, or 0.
 	Part uint32
+	// Values is the number of chosen values in the reply.
+	Values uint64
 }
 
 // isPromise reports whether the peer has asked for a promise.

@@ -107,8 +107,8 @@ func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
 	}
 }
 
-// mustPacePadding reports whether n.Nodes[to] gets no heartbeat now. Padded ones go out only four times in a timeout, or they
-// would fill a thin link.
+// mustPacePadding reports whether n.Nodes[to] gets no heartbeat now. A silent peer gets only four padded ones in a timeout,
+// or they would fill a thin link.
 func (n *Node) mustPacePadding(to int) bool {
 	silence := n.Proposer.Silence[to]
 	return n.Proposer.Padding != "" && (silence == 0 || (silence-1)%max(n.Options.ElectionTimeout/4, 1) != 0)

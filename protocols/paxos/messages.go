@@ -83,12 +83,12 @@ type Promise struct {
 	// LostVotes is an upper bound on the slots and ballots of the votes that the sender may have
 	// lost to disk damage.
 	LostVotes VoteBound
+	// Accepted are the sender's votes for the slots after Chosen, from First on.
+	Accepted []Vote
 	// First is the Prepare.From that this promise answers.
 	First uint64
 	// Next is 0, unless the votes from this slot on did not fit in the message (promise_parts.go).
 	Next uint64
-	// Accepted are the sender's votes for the slots after Chosen, from First on.
-	Accepted []Vote
 }
 
 // Reject is an acceptor's reply to a message whose ballot is lower than the promised ballot.

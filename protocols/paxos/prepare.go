@@ -158,6 +158,7 @@ func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 			return
 		}
 		proposer.Stage = Recovering
+		proposer.Timeout = min(proposer.Timeout, max(2*proposer.Age, n.Options.ElectionTimeout))
 		proposer.Age = 0
 		proposer.Next = n.Chosen + 1
 		proposer.Progress = grayfailure.Watchdog{}

@@ -242,12 +242,12 @@ type Proposer struct {
 	// whose disk was restored from a backup may reuse a ballot number, and the nonce tells the two
 	// uses apart; see divergence.go.
 	Nonce protocols.Nonce
-	// Age counts the heartbeat intervals since the candidate last made progress in its Stage or on its disk. It
-	// stops counting once the leader is established.
+	// Age counts the heartbeat intervals since the candidate last made progress in its Stage, without those in
+	// which it waits for its own disk. It stops counting once the leader is established.
 	Age uint64
 	// Timeout is the number of half ticks (heartbeat intervals) that a candidate may spend on one
 	// stage of becoming the leader, such as phase 1. A leader waits equally long for replies from a
-	// quorum.
+	// quorum, but beyond the election timeout only if its phase 1 was slow.
 	Timeout uint64
 	// Responders is the set of nodes that have granted the pre-vote or, in later stages, promised
 	// Ballot. Bit i stands for Node.Nodes[i].
@@ -265,7 +265,7 @@ type Proposer struct {
 	// MaxVoteChosen is the highest slot up to which a vote reported in phase 1 says that the log
 	// was chosen (see Vote.Chosen). The leader must not fill a hole up to that slot with a no-op.
 	MaxVoteChosen uint64
-	// PartialPromises tracks, for each node, how much has arrived of a promise that is too large
+	// PartialPromises says, by sender, how much has arrived of a promise that is too large
 	// for one message. It is nil if no such promise has begun to arrive.
 	PartialPromises map[protocols.NodeID]PartialPromise
 	// MaxPromiseChosen is the highest slot up to which any promise says that the log is chosen. The

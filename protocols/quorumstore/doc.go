@@ -75,7 +75,7 @@
 //     replica, hint or message that was away for longer may bring the deleted value back,
 //     as in Cassandra with gc_grace_seconds.
 //   - A node whose disk was replaced (even by an older copy), or has lost records, its
-//     snapshot or its metadata, answers no fetch until it has caught up
+//     snapshot or its metadata, answers no fetch, and with conflicts=siblings coordinates no write, until it has caught up
 //     with N-W+1 other owners of each key: that many must include one that has any write
 //     kept by W owners. Before that, all nodes must have heard of the loss, so that no
 //     coordinator counts on what the node has forgotten. If fewer are left (too many disks

@@ -10,7 +10,7 @@ import (
 
 // Recovery must restore every version that the node has acknowledged, and detect when it cannot. A
 // node with a damaged or lost disk must not be part of a read quorum until anti-entropy has
-// repaired it, but it can store new writes. The metadata holds the disk's serial number, so an
+// repaired it, but it can store other nodes' writes. The metadata holds the disk's serial number, so an
 // older copy of the disk also counts as lost.
 
 // onRecovered restores the node's keys and undelivered hints from its disk at startup, and writes

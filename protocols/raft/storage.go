@@ -20,7 +20,7 @@ type Storage struct {
 	DurableMark uint64
 	// Deferred lists, in order, the messages that wait for writes to be fsynced.
 	Deferred []DeferredMessage
-	// Acked has the term and the index of the latest successful AppendReply that has waited for the disk.
+	// Acked has the term and the index of the highest successful AppendReply that has waited for the disk.
 	Acked Position
 	// Offset converts a log index to the number of the entry's record on disk: record number =
 	// index + Offset. It becomes nonzero when a snapshot from a leader is installed.
@@ -80,7 +80,7 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 		held := s.Deferred[0]
 		s.Deferred = queue.DropFirst(s.Deferred)
 		if reply, ok := held.Message.(AppendReply); ok && reply.Rejected == 0 {
-			s.Acked = Position{reply.Term, reply.Match.Index}
+			s.Acked = maxPosition(s.Acked, Position{reply.Term, reply.Match.Index})
 		}
 		if held.To == n.Self.Node {
 			n.receive(now, held.To, held.Message, out)

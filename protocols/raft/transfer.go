@@ -53,8 +53,12 @@ func (n *Node) tickTransfer() {
 // because TimeoutNow lets the successor win an election before that lease ends.
 func (n *Node) finishTransfer(out *protocols.Effects) {
 	p, last := n.progressOf(n.Leadership.Transferee), n.Log.last().Index
-	isLastTick := n.Leadership.TransferTicksLeft == 0 // A slow disk would make every attempt fail.
-	if p != nil && (p.Match == last || p.Received == last && isLastTick) {
+	if p == nil {
+		return
+	}
+	// A leader that was removed must go, even if the successor's disk is too slow for every attempt.
+	mustGo := n.Leadership.TransferTicksLeft == 0 && !n.configuration().hasVoter(n.Self)
+	if p.Match == last || p.Received == last && mustGo {
 		out.Send(p.Server.Node, TimeoutNow{Term: n.Meta.Term})
 		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: reasonTransfer})
 		n.becomeRole(Follower, out)

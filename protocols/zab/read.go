@@ -75,10 +75,9 @@ func (n *Node) ping(roundsBehind uint64, receipt pending.Receipt, out *protocols
 	var plain protocols.Message = Ping{Epoch: leading.Epoch, Round: leading.Round, Receipt: receipt}
 	for p := range leading.Learners {
 		l := &leading.Learners[p]
+		awaitsEpoch := l.Stage == FollowerInfoReceived && leading.Epoch != 0 // It waits for this node's disk, and does not answer.
 		switch {
-		case l.Stage == FollowerInfoReceived && leading.Epoch != 0: // It waits for this node's disk, and does not answer.
-			out.Send(n.Nodes[p], plain)
-		case l.Stage < NewLeaderSent:
+		case l.Stage < NewLeaderSent && !awaitsEpoch:
 		case l.PaddedRound < leading.Probe.Round:
 			l.PaddedRound = leading.Round
 			out.Send(n.Nodes[p], Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: padding, Receipt: receipt})
