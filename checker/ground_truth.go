@@ -94,7 +94,7 @@ func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
 		key := requestAtNode{step.Node, e.Client, e.Request}
 		if _, isRetry := t.unanswered[key]; !isRetry && int(e.Client) <= t.clients {
 			t.unanswered[key] = len(t.truth.Requests)
-			t.truth.Requests = append(t.truth.Requests, measure.Request{At: int64(step.Time)})
+			t.truth.Requests = append(t.truth.Requests, measure.Request{At: int64(step.Time), Node: step.Node, Client: e.Client})
 		}
 	case protocols.Persisted, protocols.Recovered:
 		mayHaveChanged = true

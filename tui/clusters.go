@@ -2,6 +2,7 @@ package tui
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -60,8 +61,8 @@ func (m *Model) titleRule(title string, width int) string {
 func (m *Model) clusterTitles(width int) string {
 	return m.sideBySide(width, "┬", func(c *stepper.Cluster, width int) []string {
 		title := m.render(i18n.New("playground.design", "Title", c.Title, "Settings", c.CAP))
-		if settings := ": " + m.render(c.Settings); !c.Settings.IsZero() && Columns(title+settings) < width-3 {
-			title += settings
+		if settings := m.render(c.Settings); !strings.Contains(title, settings) && Columns(title+": "+settings) < width-3 {
+			title += ": " + settings
 		}
 		return []string{m.titleRule(title, width)}
 	})[0]
@@ -216,9 +217,15 @@ func (m *Model) valueStyle(n *stepper.ValueNode) lipgloss.Style {
 }
 
 // requestLabels returns a line with the requests below their nodes, and one with the answers. Where two would
-// overlap, the one with the worse answer stays.
+// overlap, the latest stays, or else the one with the worse answer.
 func (m *Model) requestLabels(nodes []placedNode, cell, width int) []spans {
-	slices.SortStableFunc(nodes, func(a, b placedNode) int { return cmp.Compare(b.Answer.Outcome.Gravity(), a.Answer.Outcome.Gravity()) })
+	rank := func(n placedNode) int {
+		if n.IsLatest {
+			return math.MaxInt
+		}
+		return n.Answer.Outcome.Gravity()
+	}
+	slices.SortStableFunc(nodes, func(a, b placedNode) int { return cmp.Compare(rank(b), rank(a)) })
 	const minRequestWidth = 13
 	var requests, answers spans
 	for _, n := range nodes {

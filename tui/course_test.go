@@ -49,7 +49,7 @@ func TestLessons(t *testing.T) {
 				s.to(s.tree().Branch().DecisiveStep())
 				for _, v := range s.tree().Violations()[:min(1, len(s.tree().Violations()))] {
 					checkTranslated(t, v.Line())
-					if !s.showsValues() {
+					if s.press("g", "v"); !s.showsValues() {
 						s.showsText(s.render(v.Line()))
 					}
 				}

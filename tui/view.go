@@ -235,10 +235,12 @@ func (m *Model) usefulKeys() []string {
 		keys = "s " + keys
 	case t.IsPlayground() && len(t.Branch().Interventions) == 0:
 		keys = "p w r c d m"
+	case t.IsPlayground() && len(t.Branch().FaultsAt(t.Step()).Down) > 0:
+		keys = "w r c h right e d m p"
 	case t.IsPlayground() && len(t.Branch().FaultsAt(t.Step()).Cut) > 0:
-		keys = "w r h right d m e p"
+		keys = "w r h right d m e p c"
 	case t.IsPlayground():
-		keys = "w r p right d m e c"
+		keys = "w r p right e d m c"
 	case m.showsValues():
 		keys = "n N m i"
 	case m.isSimple:
@@ -248,7 +250,7 @@ func (m *Model) usefulKeys() []string {
 		keys += " z"
 	}
 	return slices.DeleteFunc(strings.Fields(keys), func(key string) bool {
-		return key == "X" && !m.controller.CanPreventFault() || key == "m" && !t.HasValues()
+		return key == "X" && !m.controller.CanPreventFault() || key == "m" && !t.HasValues() || key == "h" && len(t.Branch().FaultsAt(t.Step()).Cut) == 0
 	})
 }
 
@@ -261,8 +263,8 @@ func (m *Model) keyHints() string {
 			name = "reveal"
 		case key == "m" && m.showsValues():
 			name = "messages"
-		case key == "p" && m.tree().Branch().Parent != nil: // The shorter word makes room for saving.
-			name = "cut"
+		case key == "c" && len(m.tree().Branch().FaultsAt(m.tree().Step()).Down) > 0:
+			name = "restart"
 		case key == "right":
 			key = "←→"
 		}

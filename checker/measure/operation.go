@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
+	"quorumlab/protocols"
 )
 
 // Operation is a client operation together with the time at which it was scheduled to start.
@@ -88,6 +89,10 @@ type ReplicaValue struct {
 type Request struct {
 	// At is the time at which the request arrived, in nanoseconds.
 	At int64
+	// Node is the node at which it arrived.
+	Node protocols.NodeID
+	// Client is the client that sent it.
+	Client protocols.ClientID
 	// Answered is true if the node replied with a result, and not with a refusal.
 	Answered bool
 	// Crashed is true if the node went down before it replied.

@@ -88,11 +88,11 @@ func Protocol() protocols.Protocol {
 			Blackboard:  blackboard(),
 			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
-				ID: "async-primary-backup", Title: "Primary-backup, asynchronous", CAP: "AP",
+				ID: "async-primary-backup", Title: "Asynchronous backups", CAP: "AP",
 				Parameters:  "replication: async, reads: local, takeover: timeout, takeover_after: 5",
 				Description: "Writes are acknowledged before they are shipped, every node answers reads from its own state, and a backup takes over when it has not heard from the primary for half a second.",
 			}, {
-				ID: "sync-primary-backup", Title: "Primary-backup, synchronous", CAP: "CP",
+				ID: "sync-primary-backup", Title: "Synchronous backups", CAP: "CP",
 				Parameters:  "replication: sync, wait: all, reads: confirmed, takeover: timeout, takeover_after: 5",
 				Description: "Writes are acknowledged once all backups have them on disk; the primary confirms what backups read.",
 			}},

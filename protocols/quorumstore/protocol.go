@@ -78,12 +78,12 @@ func Protocol() protocols.Protocol {
 			Blackboard:     blackboard(),
 			Mutants:        mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
-				ID: "sloppy-quorum", Title: "Quorum store, sloppy", CAP: "AP",
+				ID: "sloppy-quorum", Title: "Sloppy quorums", CAP: "AP",
 				Parameters:  "n: 3, r: 2, w: 2, sloppy: on, conflicts: lww, writeback: off",
 				Placement:   "three of the five nodes hold a key",
 				Description: "Two answers are enough, and those of fallback nodes count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
 			}, {
-				ID: "strict-quorum", Title: "Quorum store, strict", CAP: "CP",
+				ID: "strict-quorum", Title: "Strict quorums", CAP: "CP",
 				Parameters:  "n: 3, r: 2, w: 2, sloppy: off, conflicts: logical, writeback: on",
 				Placement:   "three of the five nodes hold a key",
 				Description: "Two owners of a key must answer, and reads write back what they found (ABD). Transfers and transactions are not offered.",

@@ -60,7 +60,7 @@ func Protocol() protocols.Protocol {
 				ID: "zab", Title: "Zab", CAP: "CP",
 				Description: "A quorum confirms each read (sync). ZooKeeper's own sync asks no quorum, so a read after it may be stale (ZOOKEEPER-1675).",
 			}, {
-				ID: "zab-local", Title: "Zab, local reads (ZooKeeper)", Parameters: "reads: local",
+				ID: "zab-local", Title: "Zab with local reads", Parameters: "reads: local",
 				Description: "Each server answers reads from its own copy for as long as it has a leader, as ZooKeeper does by default.",
 			}},
 		},

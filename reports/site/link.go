@@ -33,9 +33,6 @@ type Link struct {
 	Scenario string `json:"scenario"`
 	// Playground holds the playground's settings. It is the zero value if Scenario is set.
 	stepper.Playground
-	// Requests is a short form of reads and writes, for links that are written by hand. They follow Branch, and are
-	// separated by dots. For example, "w2-1500000000" is a write at node 2 at 1.5 s.
-	Requests string `json:"requests"`
 	// File is a scenario file that is not built in, packed like Branch, or "". It takes the place of Scenario.
 	File string `json:"file"`
 	// Beside is the name of the run that is shown beside Run, "-" for none, or "" for the scenario's choice.
@@ -98,8 +95,13 @@ func (l *Link) setParts(parts map[string]string) error {
 			return malformedLink(name, parts[name])
 		}
 	}
+	if l.Lang != "" && !slices.Contains(course.Languages(), l.Lang) {
+		return malformedLink("lang", l.Lang)
+	}
 	return nil
 }
+
+func (l *Link) isChallenge() bool { return l.Challenge+l.Moves+l.Hints+l.Student != "" }
 
 // malformedLink returns the error for an invalid parameter, with the given name and value, in a URL
 // of the web debugger.
@@ -109,10 +111,7 @@ func malformedLink(name string, value any) error {
 
 // openLink shows the step that a shared URL identifies. If it fails, the session stays as it was.
 func (s *Session) openLink(link *Link) error {
-	if link.Lang != "" && !slices.Contains(course.Languages(), link.Lang) {
-		return malformedLink("lang", link.Lang)
-	}
-	if link.Challenge+link.Moves+link.Hints+link.Student != "" {
+	if link.isChallenge() {
 		return s.openChallenge(link)
 	}
 	c, err := s.openScenario(link)
@@ -142,7 +141,7 @@ func Follow(lab *scenarios.Lab, chapters []course.Chapter, address, lang string)
 	if err := link.setParts(parts); err != nil {
 		return nil, err
 	}
-	if link.Challenge != "" {
+	if link.isChallenge() {
 		return nil, malformedLink("challenge", link.Challenge)
 	}
 	return (&Session{lab: lab, course: chapters, views: viewBuilder{lang: lang}}).openScenario(&link)
@@ -174,10 +173,9 @@ func (s *Session) openScenario(link *Link) (*stepper.Controller, error) {
 		return nil, c.Err
 	}
 	if link.Protocol == "" {
-		err = repeatChanges(c, link.Beside, interventions)
-	}
-	if err = cmp.Or(err, sendRequests(c, link.Requests)); err != nil {
-		return nil, err
+		if err := repeatChanges(c, link.Beside, interventions); err != nil {
+			return nil, err
+		}
 	}
 	c.Notice = i18n.Message{}
 	return c, goToMoment(c, link)
@@ -232,7 +230,7 @@ func goToMoment(c *stepper.Controller, link *Link) error {
 // A playground begins with the given interventions.
 func (s *Session) sourceOf(link *Link, interventions []trace.Intervention) (source *stepper.Source, run int, err error) {
 	if link.Playground != (stepper.Playground{}) {
-		if link.Ask+link.Scenario+link.File+link.Beside != "" {
+		if link.Ask+link.Scenario+link.File+link.Beside+link.Run != "" {
 			return nil, 0, malformedLink("protocol", link.Protocol)
 		}
 		source, reason := link.Source(s.lab, link.Seed, interventions...)
@@ -247,7 +245,7 @@ func (s *Session) sourceOf(link *Link, interventions []trace.Intervention) (sour
 		return nil, 0, err
 	}
 	seed := link.Seed
-	if link.File != "" && scenario.Seed != nil {
+	if link.File != "" && scenario.Seed != nil && seed <= 1 { // The seed 1 is the default.
 		seed = *scenario.Seed
 	}
 	if link.File != "" && link.Run+link.Branch == "" {

@@ -1,12 +1,8 @@
 package site
 
 import (
-	"fmt"
 	"slices"
-	"strings"
-	"time"
 
-	"quorumlab/protocols"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -32,30 +28,6 @@ func (b *viewBuilder) settings() (settings []Setting) {
 
 // isPlayground reports whether the page shows a playground. An exported one is a run like any other.
 func (b *viewBuilder) isPlayground() bool { return !b.isExport && b.controller.Tree.IsPlayground() }
-
-// sendRequests sends the requests that Link.Requests lists.
-func sendRequests(c *stepper.Controller, requests string) error {
-	const format = "%c%d-%d"
-	names := map[rune]stepper.CommandName{'r': stepper.Read, 'w': stepper.Write}
-	for text := range strings.FieldsFuncSeq(requests, func(r rune) bool { return r == '.' }) {
-		var kind rune
-		var node protocols.NodeID
-		var at time.Duration
-		if _, err := fmt.Sscanf(text, format, &kind, &node, &at); err != nil || fmt.Sprintf(format, kind, node, at) != text {
-			return malformedLink("requests", text)
-		}
-		c.Tree.GoToStep(c.Tree.Branch().StepAt(at))
-		position, interventions, reason := c.Tree.Translate(stepper.Command{Name: names[kind], Node: node})
-		if !reason.IsZero() || at <= position.Branch.Time(position.Step) {
-			return malformedLink("requests", text)
-		}
-		interventions[0].At = at
-		if stepper.RunTasks(c.Intervene(position, interventions...)); c.Err != nil {
-			return malformedLink("requests", text)
-		}
-	}
-	return nil
-}
 
 // resolveInPlayground is like resolve for a playground, whose stops are the moments at which it has come to rest.
 // Two clusters advance step by step, because they are shown as lists and not as animations.

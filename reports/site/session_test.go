@@ -73,7 +73,7 @@ func TestLesson(t *testing.T) {
 	if v.Link.Step != 0 || len(v.Branches) != 3 || !v.Branches[1].IsCurrent || len(v.Picture.Nodes) != 2 || v.Violations != nil {
 		t.Fatalf("at the start one sees %+v", v)
 	}
-	v = mustSend(t, s, request(stepper.Command{Name: "go", Number: v.Landmarks[len(v.Landmarks)-1].Step}))
+	v = mustSend(t, s, request(stepper.Command{Name: stepper.NextViolation}))
 	if len(v.Violations) != 1 || !strings.Contains(v.Violations[0], "V0") || len(v.Picture.Cut) != 2 {
 		t.Fatalf("at the violation one sees %+v", v)
 	}
@@ -148,8 +148,7 @@ func TestWrongCommands(t *testing.T) {
 		{openRequest(site.Link{Scenario: "cap-partition", Lang: "xx"}), "<page.link.malformed Name=lang>"},
 		{openRequest(playground("gossip", 3)), "<playground.no-protocol Protocol=gossip>"},
 		{openRequest(playground("raft", 99)), "<playground.size>"},
-		{openRequest(site.Link{Playground: stepper.Playground{Protocol: "raft", Nodes: 3}, Requests: "w4-1"}), "<page.link.malformed Name=requests>"},
-		{openRequest(site.Link{Playground: stepper.Playground{Protocol: "raft", Nodes: 3}, Requests: "w1-9000000000000000"}), "<page.link.malformed Name=requests>"},
+		{openRequest(site.Link{Playground: stepper.Playground{Protocol: "raft", Nodes: 3}, Run: "raft"}), "<page.link.malformed Name=protocol>"},
 		{openRequest(cap), ""},
 	} {
 		if _, problem := send(t, s, c.command); !rendertest.Says(problem, c.says) || (c.says == "") != (problem == "") {
@@ -224,7 +223,7 @@ func TestErrorsRepeatNoControlCharacters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, part := range []string{"scenario=%1B]0%07", "protocol=raft&requests=%1B]0%07", "%1B=1"} {
+	for _, part := range []string{"scenario=%1B]0%07", "protocol=raft&settings=%1B]0%07", "%1B=1"} {
 		if _, err := site.Follow(lab, nil, "#"+part, "en"); err == nil || strings.ContainsAny(err.Error(), "\x1b\a") {
 			t.Errorf("%s: %q", part, err)
 		}

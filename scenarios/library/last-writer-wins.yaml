@@ -50,7 +50,7 @@ runs:
             correct: true
             why: "It looks as if A had already overwritten it."
       - on: {return: bob, outcome: ok}
-        say: "The replicas acknowledge the write, but keep A, since 12 is more than 5. bob is told ok."
+        say: "The replicas acknowledge the write, but keep A: its timestamp of 12 s beats the 5 s that B has from the slow clock of n2. bob is told ok."
         shows: [{receive: StoreReply, node: n2}]
         state: {n1: {data: {x: A}}, n2: {data: {x: A}}, n3: {data: {x: A}}}
       - on: {return: bob, value: A}

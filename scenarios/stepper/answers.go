@@ -21,7 +21,7 @@ type Outcome string
 const (
 	Pending    Outcome = "pending"    // The client still waits.
 	Answered   Outcome = "answered"   // The request has succeeded.
-	Stale      Outcome = "stale"      // A read has missed a write that was acknowledged before it began.
+	Stale      Outcome = "stale"      // A read has missed a write that was acknowledged or read before it began.
 	Refused    Outcome = "refused"    // The request has certainly had no effect.
 	Unanswered Outcome = "unanswered" // The client has given up, and the request may still take effect.
 	Lost       Outcome = "lost"       // A write was acknowledged, and then thrown away; see checker.GroundTruth.
@@ -52,6 +52,8 @@ type finalOutcome struct {
 	// appliedStep is the step in which a replica first takes the value of a write.
 	appliedStep int
 	isStale     bool
+	// refusedBy names a node that refused the request before another one answered it, or is "".
+	refusedBy string
 	// deadline is the time after which an answer is late.
 	deadline time.Duration
 }
@@ -85,6 +87,9 @@ func (f *finalOutcome) answerAt(step int) Answer {
 		wait := time.Duration(op.Return - op.Invoke).Round(100 * time.Millisecond)
 		return Answer{outcome, i18n.New("playground.answer.late", "Value", op.DescribeResponse(), "Wait", wait)}
 	}
+	if outcome == Answered && f.refusedBy != "" {
+		return Answer{outcome, i18n.New("playground.answer.retried", "Value", op.DescribeResponse(), "Node", f.refusedBy)}
+	}
 	if outcome == Unanswered && f.appliedStep > 0 && step >= f.appliedStep {
 		return Answer{outcome, i18n.New("playground.answer.applied")}
 	}
@@ -109,22 +114,26 @@ func (b *Branch) outcomeOf(id int) *finalOutcome {
 	return b.outcomes[id]
 }
 
+// deadline returns the time after which an answer is late.
+func (b *Branch) deadline() time.Duration { return cmp.Or(b.Run.Deadline, time.Second) }
+
 // findOutcomes returns the outcomes of the operations of a checked run.
 func (b *Branch) findOutcomes() map[int]*finalOutcome {
 	outcomes, ops := map[int]*finalOutcome{}, b.result.History
 	for i, steps := range b.result.OperationSteps {
 		outcomes[ops[i].ID] = &finalOutcome{
-			operation: &ops[i], invokeStep: int(steps.Invoke), returnStep: int(steps.Return), deadline: cmp.Or(b.Run.Deadline, time.Second),
+			operation: &ops[i], invokeStep: int(steps.Invoke), returnStep: int(steps.Return), deadline: b.deadline(),
 			isStale: len(ops) <= maxLinearizedOperations && b.missesTransfer(&ops[i]),
 		}
 	}
 	for _, read := range measure.Staleness(append(checker.InitialWrites(b.Run.Initial), ops...)) {
 		if f := outcomes[read.ID]; f != nil {
-			f.isStale = read.K > 0
+			f.isStale = read.K > 0 || len(ops) <= maxLinearizedOperations && b.goesBack(f.operation)
 		}
 	}
 	if truth := b.result.GroundTruth; truth != nil {
 		for _, f := range outcomes {
+			f.refusedBy = b.findRefusal(f.operation)
 			isApplied := func(v measure.ReplicaValue) bool {
 				return v.Key == f.operation.Key && v.At >= f.operation.Invoke && v.Value == f.operation.In
 			}
@@ -142,6 +151,31 @@ func (b *Branch) findOutcomes() map[int]*finalOutcome {
 		}
 	}
 	return outcomes
+}
+
+// findRefusal returns the name of a node that refused an operation which another node then answered, or "".
+func (b *Branch) findRefusal(op *history.Operation) string {
+	if op.Outcome != history.OK || len(b.result.History) > maxLinearizedOperations {
+		return ""
+	}
+	for _, r := range b.result.GroundTruth.Requests {
+		isAttempt := b.Run.Clients[r.Client-1].Name == op.Client && op.Invoke <= r.At && r.At < op.Return
+		if name := b.Run.Cluster.Names()[r.Node-1]; isAttempt && r.Refusal != "" && name != op.Node {
+			return name
+		}
+	}
+	return ""
+}
+
+// goesBack reports whether a read has returned the initial value, although an earlier read had returned another.
+// The write of that one need not have been acknowledged yet.
+func (b *Branch) goesBack(read *history.Operation) bool {
+	initial, ops := history.Some(b.Run.Initial[read.Key]), b.result.History
+	hasSeenMore := func(op history.Operation) bool {
+		return op.Key == read.Key && op.Kind == history.Read && op.Outcome == history.OK && op.Return < read.Invoke && op.Out != initial
+	}
+	mayRestore := func(op history.Operation) bool { return op.Key == read.Key && op.MayWrite() && op.In == initial }
+	return read.Out == initial && slices.ContainsFunc(ops, hasSeenMore) && !slices.ContainsFunc(ops, mayRestore)
 }
 
 // missesTransfer reports whether a read has returned a balance that lacks an acknowledged transfer. The balance

@@ -347,6 +347,7 @@ func (c *Controller) goToViolation(command CommandName) {
 		c.Notice = i18n.New("stepper.notice.no-violation")
 	default:
 		c.Tree.GoToStep(c.Target(command))
+		c.soughtViolation = c.Tree.Position()
 	}
 }
 

@@ -62,6 +62,8 @@ type Controller struct {
 
 	// saved is the run whose interventions the user has last saved or opened.
 	saved *Branch
+	// soughtViolation is where the user has last gone to see a violation.
+	soughtViolation Position
 
 	ownView, otherView *Tree // These keep the cached states for Values.
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -33,6 +34,8 @@ func explain(clusters []Cluster, past []sharedAction) i18n.Message {
 	a := request[worst].request
 	cause, remark := clusters[worst].Tree.findCause(request[worst], outcomes[worst])
 	switch outcome := outcomes[worst]; {
+	case outcome != Answered && outcome != Lost && clusters[worst].Tree.wasDownFor(request[worst]):
+		return i18n.New("playground.why.down", "Node", a.operation.Node)
 	case outcome == Pending && !a.isLate(clusters[worst].Tree.Now()), outcome == Answered && a.operation.Out == request[other].request.operation.Out:
 		return i18n.Message{}
 	case outcome == Answered:
@@ -158,15 +161,28 @@ func (t *Tree) acknowledgedChanges(key string) (changes []*action) {
 	return changes
 }
 
+// wasDownFor reports whether the node to which a request went was down.
+func (t *Tree) wasDownFor(a *action) bool {
+	return slices.Contains(t.Branch().FaultsAt(a.step).Down, t.nodeOf(a))
+}
+
+// explainLoss names the write that has replaced a lost one across a partition, and the leader that never had it.
 func (t *Tree) explainLoss(write *action) i18n.Message {
-	op, node := write.request.operation, t.nodeOf(write)
-	for _, rival := range t.acknowledgedChanges(op.Key) {
-		if rival.request.outcomeAt(t.Step()) != Lost && t.areSeparated(node, t.nodeOf(rival), write.step, rival.step) {
-			return i18n.New("playground.cause.both-sides", "Key", op.Key)
+	b, op, leader := t.Branch(), write.request.operation, ""
+	for _, name := range leadersOf(b.worldAt(write.request.lostStep)) {
+		hasHeld := func(v measure.ReplicaValue) bool { return v.Node == name && v.Key == op.Key && v.Value == op.In }
+		id, step := protocols.NodeID(1+slices.Index(t.NodeNames(), name)), write.request.lostStep
+		if name != op.Node && !t.areSeparated(t.nodeOf(write), id, step, step) && !slices.ContainsFunc(b.result.GroundTruth.ReplicaValues, hasHeld) {
+			leader = name
 		}
 	}
-	if slices.Max(numberSides(len(t.NodeNames()), t.Branch().FaultsAt(write.step).Cut)) > 0 {
-		return i18n.New("playground.cause.one-side", "Node", op.Node)
+	for _, rival := range t.acknowledgedChanges(op.Key) {
+		if rival.request.outcomeAt(t.Step()) != Lost && t.areSeparated(t.nodeOf(write), t.nodeOf(rival), write.step, rival.step) {
+			return i18n.New("playground.cause.both-sides", "Key", op.Key, "Leader", leader)
+		}
+	}
+	if leader != "" {
+		return i18n.New("playground.cause.leader-lacks", "Node", leader)
 	}
 	return i18n.Message{}
 }
@@ -238,8 +254,6 @@ func (t *Tree) explainRefusal(a *action) i18n.Message {
 	switch {
 	case node == 0 || op.Error == protocols.Unsupported:
 		return i18n.Message{}
-	case slices.Contains(faults.Down, node):
-		return i18n.New("playground.cause.down", "Nodes", op.Node, "Count", 1)
 	case slices.Contains(faults.Paused, node):
 		return i18n.New("playground.cause.paused", "Node", op.Node)
 	}
@@ -276,12 +290,19 @@ func (t *Tree) holdersOf(keys ...string) (holders []protocols.NodeID) {
 	return holders
 }
 
-// writeOfOnlyOne returns the last write of a key that only one of two clusters has acknowledged, or nil.
+// writeOfOnlyOne returns the last write of a key that only one of two clusters has acknowledged. It returns nil if
+// there is none, or if both have acknowledged a later one.
 func writeOfOnlyOne(clusters []Cluster, past []sharedAction, key string) sharedAction {
 	for _, s := range slices.Backward(past) {
-		if request := s.first().request; request != nil && (request.operation.Key == key || request.operation.To == key) &&
-			clusters[0].Tree.isAcknowledged(s[0]) != clusters[1].Tree.isAcknowledged(s[1]) {
+		request := s.first().request
+		if request == nil || request.operation.Key != key && request.operation.To != key {
+			continue
+		}
+		switch left, right := clusters[0].Tree.isAcknowledged(s[0]), clusters[1].Tree.isAcknowledged(s[1]); {
+		case left != right:
 			return s
+		case left && request.operation.Kind == history.Write:
+			return nil
 		}
 	}
 	return nil
@@ -289,7 +310,16 @@ func writeOfOnlyOne(clusters []Cluster, past []sharedAction, key string) sharedA
 
 // explainDifferentValues names the write that makes two clusters give different answers to the last request, both of which are right.
 func explainDifferentValues(clusters []Cluster, past []sharedAction) i18n.Message {
-	if write := writeOfOnlyOne(clusters, past, past[len(past)-1].first().request.operation.Key); write != nil {
+	last := past[len(past)-1]
+	for i, c := range clusters {
+		read := last[i].request.operation
+		for _, a := range c.Tree.Branch().allActions() {
+			if a.request != nil && a.request.appliedStep > 0 && a.request.operation.Key == read.Key && a.request.operation.In == read.Out {
+				return i18n.New("playground.cause.late-effect", "Design", c.name(2), "Write", a.request.operation.DescribeRequest())
+			}
+		}
+	}
+	if write := writeOfOnlyOne(clusters, past, last.first().request.operation.Key); write != nil {
 		return i18n.New("playground.cause.one-design", "Write", write.first().request.operation.DescribeRequest())
 	}
 	return i18n.Message{}

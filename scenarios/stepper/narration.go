@@ -98,17 +98,6 @@ func (b *Branch) isAfterIntervention(step int) bool {
 	return len(b.Interventions) > 0 && step >= int(b.Interventions[0].After)
 }
 
-// StopAt returns the scenario's comment or question that is shown after the given step. That is the
-// first one attached to this step, or else the latest one from an earlier step. It returns false if
-// none is shown.
-func (b *Branch) StopAt(step int) (Stop, bool) {
-	stops := b.Stops()
-	if number := b.stopNumberAt(stops, step); number > 0 {
-		return stops[number-1], true
-	}
-	return Stop{}, false
-}
-
 // stopNumberAt returns which of the scenario's comments and questions, listed in `stops`, the
 // debugger shows after the given step. The result is a position in that list, counted from 1. It is
 // 0 if nothing is shown: before the first comment or question, after the user has changed the run
@@ -206,27 +195,32 @@ const maxKeyResponses = 40
 // and the outcomes, such as elections, are included too.
 //
 // An unchanged lesson (a scenario whose commentary is tied to events of the run) has fewer key
-// steps: the start, the steps with commentary or a question, the first violation and the end.
+// steps: the start, the steps with commentary or a question, and the end.
 func (b *Branch) KeySteps() []int {
 	steps := []int{0, b.Len()}
 	stops := b.Stops()
 	for _, stop := range stops {
 		steps = append(steps, stop.Step)
 	}
-	isLesson := stops != nil && b.Run.IsAnchored() && len(b.Interventions) == 0 && b.playback.Failure.IsZero()
+	isLesson := b.isUnchangedLesson()
 	for _, state := range b.faultStates {
 		if !isLesson && b.Time(state.Step) > 0 { // At time 0 the nodes start for the first time.
 			steps = append(steps, state.Step)
 		}
 	}
-	for i, v := range b.Violations() {
-		if !isLesson || i == 0 {
+	for _, v := range b.Violations() {
+		if !isLesson {
 			steps = append(steps, v.ViolatedAt)
 		}
 	}
 	steps = append(steps, b.keyStepsAfterDeparture()...)
 	slices.Sort(steps)
 	return slices.Compact(steps)
+}
+
+// isUnchangedLesson reports whether the narration describes the whole run.
+func (b *Branch) isUnchangedLesson() bool {
+	return b.Run.HasNarration() && b.Run.IsAnchored() && len(b.Interventions) == 0 && b.playback.Failure.IsZero() && (b.result == nil || !b.showsBug())
 }
 
 // keyStepsAfterDeparture returns the steps that take the place of the stops once the narration has ended.

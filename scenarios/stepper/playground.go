@@ -73,7 +73,7 @@ func (d *Design) Label() i18n.Message {
 	return i18n.New("playground.design", "Title", d.name(), "Settings", d.CAP)
 }
 
-func (d *Design) name() i18n.Message { return i18n.Lookup("playground.variant."+d.ID, d.Title) }
+func (d *Design) name() i18n.Message { return i18n.Lookup("report.variant."+d.ID+".title", d.Title) }
 
 // Designs returns the designs that the playground offers, which are the variants that a report compares.
 func Designs(lab *scenarios.Lab) (designs []Design) {

@@ -140,6 +140,7 @@ func TestClientMoves(t *testing.T) {
 // TestCausesAreTrue checks explanations for which a similar experiment has another cause.
 func TestCausesAreTrue(t *testing.T) {
 	write, read := func(n protocols.NodeID) stepper.Command { return atNode(stepper.Write, n) }, func(n protocols.NodeID) stepper.Command { return atNode(stepper.Read, n) }
+	crash := func(n protocols.NodeID) stepper.Command { return atNode(stepper.Crash, n) }
 	halves, alone := partition(0, 0, 0, 1, 1), partition(0, 1, 1, 1, 1)
 	ring := stepper.Command{Name: stepper.CutLinks, Links: network.Ring(5)}
 	for _, test := range []struct {
@@ -148,7 +149,11 @@ func TestCausesAreTrue(t *testing.T) {
 		want     string
 	}{
 		{"async-primary-backup", []stepper.Command{alone, write(1), healAll, read(1)}, "“write x=A” has been thrown away"},
-		{"async-primary-backup", []stepper.Command{halves, write(1), healAll, halves, write(4), healAll}, "Only the side of n4 knew"},
+		{"async-primary-backup", []stepper.Command{halves, write(1), healAll, halves, write(4), healAll}, "leads now, and never got the write"},
+		{"async-primary-backup", []stepper.Command{crash(1), write(2), atNode(stepper.Restart, 1)}, "n1 leads now, and never got the write"},
+		{"async-primary-backup", []stepper.Command{partition(0, 0, 0, 0, 1), crash(1), write(2), atNode(stepper.Restart, 1)}, "n1 leads now, and never got"},
+		{"async-primary-backup", []stepper.Command{crash(1), write(1)}, "n1 is down, so it cannot answer."},
+		{"sync-primary-backup", []stepper.Command{halves, write(5), healAll, read(1)}, "“write x=A” got no answer from Synchronous backups, but took effect later"},
 		{"async-primary-backup", []stepper.Command{halves, write(1), write(5), read(1)}, "Zab had not acknowledged “write x=B”"},
 		{"async-primary-backup", []stepper.Command{ring, atNode(stepper.Crash, 2), write(3)}, "n3 reaches only 2 of the 5"},
 		{"sloppy-quorum", []stepper.Command{alone, write(1), read(1)}, "n1 reaches only 1 of the 5 copies of x: Zab refused"},

@@ -407,11 +407,12 @@ func TestQuestionEndsAtNextKeyStep(t *testing.T) {
 	stops := branch.Stops()
 	question := stops[slices.IndexFunc(stops, stepper.Stop.IsQuestion)]
 	crash := branch.KeySteps()[slices.Index(branch.KeySteps(), question.Step)+1]
-	if stop, _ := branch.StopAt(crash - 1); stop.Text != question.Text {
-		t.Errorf("before the crash the stop is %+v", stop)
-	}
-	if stop, ok := branch.StopAt(crash); ok {
-		t.Errorf("at the crash the stop is %+v", stop)
+	c := stepper.NewController(t.Context(), stepper.Config{})
+	c.OpenTree(tree)
+	for step, want := range map[int]string{crash - 1: question.Text, crash: ""} {
+		if tree.GoToStep(step); c.Narration().Text != want {
+			t.Errorf("at step %d the narration is %q, want %q", step, c.Narration().Text, want)
+		}
 	}
 }
 

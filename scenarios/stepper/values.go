@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/history"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
@@ -81,6 +82,8 @@ type ValueNode struct {
 	Request i18n.Message
 	// Answer is the answer to Request.
 	Answer Answer
+	// IsLatest is true if Request is the last action that has happened.
+	IsLatest bool
 }
 
 // Action is a request or a fault in Values.
@@ -248,20 +251,18 @@ func (t *Tree) describeValueNode(id protocols.NodeID, key string) ValueNode {
 	w := t.World()
 	narrator, machine := narrate.Of(w.Setup()), &w.Nodes[id-1]
 	n, d := ValueNode{ID: id, Name: narrator.NodeName(id)}, narrator.DescribeNode(w, id)
-	state := d.Transaction
-	if state == "" && len(d.Log) > 0 {
-		state = d.Log[len(d.Log)-1].Transaction
-	}
-	switch status := t.NodeStatus(id); {
+	switch status, state := t.NodeStatus(id), transactionState(&d); {
 	case status == NodeDown || status == NodePaused:
 		n.Status, n.Note = status, status.Describe()
-	case state == display.VotedYes || state == display.Precommitted:
+	case isInDoubt(state):
 		n.Note = display.Word("in doubt")
+	case (state == display.Committed || state == display.Aborted) && !d.Leads && t.Branch().Run.HasNarration():
+		n.Note = display.Word(state)
 	case d.Leads && !d.IsEstablishing && w.Setup().Servers() > 1:
 		n.Status, n.Note = NodeLeader, display.Word(d.Role)
 	}
 	if machine.Up {
-		if t.addValues(&n, key, d.Facts); n.Lines == nil && key != "" && takesRequests(t.Branch().Run) {
+		if t.addValues(&n, key, d.Facts); n.Lines == nil && takesRequests(t.Branch().Run) {
 			n.Note = i18n.First(n.Note, i18n.New("playground.no-copy"))
 		}
 	}
@@ -269,23 +270,55 @@ func (t *Tree) describeValueNode(id protocols.NodeID, key string) ValueNode {
 	return n
 }
 
-// addValues sets the lines and the shade of a running node. One that holds none of the keys shows its facts.
+// transactionState returns the state of a node in its latest transaction, such as display.VotedYes, or "".
+func transactionState(d *display.Node) string {
+	if d.Transaction == "" && len(d.Log) > 0 {
+		return d.Log[len(d.Log)-1].Transaction
+	}
+	return d.Transaction
+}
+
+func isInDoubt(state string) bool { return state == display.VotedYes || state == display.Precommitted }
+
+// findBlockedNode returns the name of a running node that is in doubt, and was a deadline ago too, or "".
+func (t *Tree) findBlockedNode() string {
+	b := t.Branch()
+	if !t.World().Setup().Protocol.Sharded || t.Now() < b.deadline() {
+		return ""
+	}
+	inDoubt := func(w *sim.World) (names []string) {
+		for i := range w.Setup().Servers() {
+			if d := narrate.Of(w.Setup()).DescribeNode(w, w.Nodes[i].ID); w.Nodes[i].Up && isInDoubt(transactionState(&d)) {
+				names = append(names, t.NodeNames()[i])
+			}
+		}
+		return names
+	}
+	for _, name := range inDoubt(t.World()) {
+		if slices.Contains(inDoubt(b.worldAt(b.StepAt(t.Now()-b.deadline()))), name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// addValues sets the lines and the shade of a running node. Outside a playground, one that holds none of the keys shows its facts.
 func (t *Tree) addValues(n *ValueNode, onlyKey string, facts []display.Fact) {
 	run := t.Branch().Run
-	for _, key := range t.shownKeys() {
+	for i, key := range t.shownKeys() {
 		value := heldValue(t.World(), n.ID, key)
 		if value.IsZero() {
 			continue
 		}
 		if value.Text != cmp.Or(run.Initial[key], narrate.None) {
-			n.Shade += 1 + max(0, slices.IndexFunc(writtenValues(run), func(v string) bool { return v == value.Text }))
+			n.Shade += 1 + i + max(0, slices.IndexFunc(writtenValues(run), func(v string) bool { return v == value.Text }))
 		}
 		if onlyKey == "" {
 			value = i18n.New("playground.key-and-value", "Key", key, "Value", value)
 		}
 		n.Lines = append(n.Lines, value)
 	}
-	if n.Lines != nil && takesRequests(run) {
+	if n.Lines != nil && takesRequests(run) || t.IsPlayground() {
 		return
 	}
 	for _, fact := range facts {
@@ -313,30 +346,35 @@ func writtenValues(run *spec.Run) (values []string) {
 	return values
 }
 
-// addRequest sets the client of a node, and its request if no fault has come since or the request has been lost.
+// addRequest sets the client of a node, and its request if no fault has come since. A write that is lost or waits stays
+// for longer, and a refused one until the next request.
 func (t *Tree) addRequest(n *ValueNode) {
 	var hasMoved []string
-	isRecent := true
 	actions := t.Branch().allActions()
 	past, _ := slices.BinarySearchFunc(actions, t.Step()+1, func(a *action, step int) int { return cmp.Compare(a.step, step) })
-	for _, a := range slices.Backward(actions[max(0, past-maxPastActions):past]) {
+	actions = actions[max(0, past-maxPastActions):past]
+	isRecent := true
+	for i, a := range slices.Backward(actions) {
 		if a.request == nil {
 			isRecent = false
 			continue
 		}
-		op := a.request.operation
-		if op.Node != n.Name || t.Branch().firstContact(a.request) == "" && a.request.outcomeAt(t.Step()) == Pending {
+		op, answer := a.request.operation, a.request.answerAt(t.Step())
+		switch {
+		case a.request.refusedBy == n.Name && answer.Outcome != Pending:
+			answer = Answer{Refused, i18n.New("playground.answer.refused")}
+		case op.Node != n.Name || t.Branch().firstContact(a.request) == "" && answer.Outcome == Pending:
 			hasMoved = append(hasMoved, op.Client)
 			continue
+		case answer.Outcome == Answered && !a.request.isLate(t.Now()): // A node has little room.
+			answer.Text = i18n.New("playground.answer.brief", "Value", op.DescribeResponse())
 		}
 		if n.Client == "" && !slices.Contains(hasMoved, op.Client) {
 			n.Client = op.Client
 		}
-		if answer := a.request.answerAt(t.Step()); isRecent || answer.Outcome == Lost || answer.Outcome == Pending {
-			if answer.Outcome == Answered && !a.request.isLate(t.Now()) { // A node has little room.
-				answer.Text = i18n.New("playground.answer.brief", "Value", op.DescribeResponse())
-			}
-			n.Request, n.Answer = op.DescribeRequest(), answer
+		isLastRefusal := answer.Outcome == Refused && op.Kind != history.Read && i == len(actions)-2
+		if isRecent || isLastRefusal || answer.Outcome == Lost || answer.Outcome == Pending {
+			n.Request, n.Answer, n.IsLatest = op.DescribeRequest(), answer, i == len(actions)-1
 			return
 		}
 	}
@@ -355,7 +393,7 @@ func (t *Tree) Verdict() Verdict {
 		}
 	}
 	outcomes, unserved, cutOff := t.countOutcomes()
-	switch {
+	switch blocked := t.findBlockedNode(); {
 	case outcomes[Lost] > 0:
 		return Verdict{Lost, i18n.New("playground.verdict.lost")}
 	case outcomes[Stale] > 0:
@@ -367,16 +405,18 @@ func (t *Tree) Verdict() Verdict {
 	case slices.Contains(violated[true], property.Linearizable):
 		return Verdict{Stale, i18n.New("playground.verdict.inconsistent")}
 	case cutOff > 0:
-		return Verdict{Refused, i18n.New("playground.verdict.unavailable", "Count", unserved)}
+		return Verdict{Refused, i18n.New("playground.verdict.unavailable")}
+	case blocked != "":
+		return Verdict{Refused, i18n.New("playground.verdict.blocked", "Node", blocked)}
 	case unserved > 0:
-		return Verdict{Refused, i18n.New("playground.verdict.unserved", "Count", unserved)}
+		return Verdict{Refused, i18n.New("playground.verdict.unserved", "Count", unserved, "Deadline", RoundTime(t.Branch().deadline()))}
 	case violated[true] != nil:
 		return Verdict{Refused, i18n.New("playground.verdict.violated", "Property", verdict.PropertyName(violated[true][0]))}
 	}
 	return Verdict{Answered, i18n.New("playground.verdict.fine")}
 }
 
-// countOutcomes counts the outcomes of the requests so far. unserved counts those without a success by the deadline, and
+// countOutcomes counts the outcomes of the requests so far. unserved counts those that a node has not served by the deadline, and
 // cutOff those among them that went to a running node during a partition.
 func (t *Tree) countOutcomes() (outcomes map[Outcome]int, unserved, cutOff int) {
 	outcomes = map[Outcome]int{}
@@ -385,7 +425,9 @@ func (t *Tree) countOutcomes() (outcomes map[Outcome]int, unserved, cutOff int) 
 			continue
 		}
 		outcome := a.request.outcomeAt(t.Step())
-		if outcomes[outcome]++; outcome != Refused && outcome != Unanswered && !a.request.isLate(t.Now()) {
+		outcomes[outcome]++
+		isRetried := outcome != Pending && a.request.refusedBy != ""
+		if outcome != Refused && outcome != Unanswered && !a.request.isLate(t.Now()) && !isRetried {
 			continue
 		}
 		unserved++

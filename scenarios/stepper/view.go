@@ -157,8 +157,12 @@ func (c *Controller) stopOnSameStep(offset int) int {
 	return other
 }
 
-// NewViolations describes the properties that become violated at the step that the user is viewing.
+// NewViolations describes the properties that become violated at the step that the user is viewing. A lesson
+// has its own words for them, so there they are described only after the commands that go to a violation.
 func (c *Controller) NewViolations() (descriptions []i18n.Message) {
+	if c.Tree.Branch().isUnchangedLesson() && c.soughtViolation != c.Tree.Position() {
+		return nil
+	}
 	for _, v := range c.Tree.Violations() {
 		if v.ViolatedAt == c.Tree.Step() {
 			descriptions = append(descriptions, v.Line())
@@ -269,7 +273,7 @@ func (c *Controller) Ending() (summary i18n.Message, suggestions []MenuEntry) {
 		suggestions = append(suggestions, MenuEntry{Label: label, Command: Command{Name: command}})
 	}
 	if _, _, faultStep := t.Branch().PreventLastFault(t.Step()); faultStep > 0 {
-		suggest(PreventFault, i18n.New("stepper.ending.prevent", "Fault", t.Row(faultStep).Text))
+		suggest(PreventFault, i18n.New("stepper.ending.prevent"))
 	}
 	if !t.Branch().hasCrashByHand() {
 		suggest(Crash, i18n.New("stepper.ending.crash"))

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// stagePicture is the picture at the top of the README.
+// stagePicture is the picture of a lesson in the README.
 const stagePicture = "../../reports/site/stage.svg"
 
 // stageFrame is what the stage shows at one stop of a lesson.

@@ -79,7 +79,7 @@ func Protocol() protocols.Protocol {
 			},
 			Mutants: mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
-				ID: "3pc-quorum", Title: "Three-phase commit, quorum", CAP: "CP",
+				ID: "3pc-quorum", Title: "Three-phase commit", CAP: "CP",
 				Parameters:  "termination: quorum",
 				Description: "As two-phase commit, but a quorum of the participants can finish a transaction without its coordinator.",
 			}},

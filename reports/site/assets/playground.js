@@ -42,7 +42,7 @@ function settingMenu(setting, then) {
 
 const designHeading = (index) => element("div", { class: "design" },
   settingMenu(view.Settings.find((s) => s.Name === "protocol" && s.Cluster === index + 1)),
-  view.Values.Clusters[index].Settings && element("span", { class: "soft" }, view.Values.Clusters[index].Settings));
+  !view.Values.Clusters[index].Title.includes(view.Values.Clusters[index].Settings) && element("span", { class: "soft" }, view.Values.Clusters[index].Settings));
 
 function openSettings() {
   const form = element("div", { id: "all-settings" }), draw = () => replaceKeepingFocus(form, ...[1, 2, 0].map((cluster) => element("div", {},

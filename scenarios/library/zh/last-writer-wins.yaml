@@ -20,8 +20,8 @@ run counter: "时间戳来自计数器"
   "得到确认，却被丢弃"
 "It looks as if A had already overwritten it.":
   "看起来就像它早已被 A 覆盖了。"
-"The replicas acknowledge the write, but keep A, since 12 is more than 5. bob is told ok.":
-  "副本确认了这次写入，却保留 A，因为 12 大于 5。bob 得到了 ok。"
+"The replicas acknowledge the write, but keep A: its timestamp of 12 s beats the 5 s that B has from the slow clock of n2. bob is told ok.":
+  "副本确认了这次写入，却保留 A：它的时间戳是 12 秒，而 B 从 n2 的慢时钟得到的只有 5 秒。bob 得到了 ok。"
 "bob reads A. His write is lost without any crash or partition. This rule, \"last writer wins\", is only as good as the clocks.":
   "bob 读到 A。没有崩溃，也没有分区，他的写入却丢了。这条“最后写入者胜”的规则是否可靠，全看时钟准不准。"
 "On the right, the timestamp is a counter, and A has number 1. Before it writes B, n2 asks a quorum for the highest number.":

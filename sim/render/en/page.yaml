@@ -1,6 +1,6 @@
 # The texts of the web page that shows runs (reports/site)
 page.title: "See how consensus works"
-page.introduction: "Watch Paxos, Raft, Zab and two-phase commit message by message. Crash nodes, cut links, and share a link to the exact moment."
+page.introduction: "Partition a network, and see the CAP theorem happen. Then watch Paxos, Raft, Zab and two-phase commit message by message."
 page.minutes: "min"
 page.find-scenario: "Find a scenario"
 page.find-term: "Find a term"
@@ -127,7 +127,7 @@ page.event.timer.notification: "{{.Node}} has waited for votes, and still knows 
 page.event.timer.finalize: "{{.Node}} has waited for a better vote, and none has come"
 page.event.timer.sessions: "{{.Node}} checks whether a session has expired"
 page.event.sends: "{{.Event}}. It sends {{.Label}}"
-page.playground.idle: "Click a node to read, write or crash it. Drag it to change the partition."
+page.playground.idle: "Click a node to crash it, or to move a client there. Drag it to change the partition."
 
 page.demo.election: "Five Raft nodes elect a leader."
 page.demo.write: "A client writes A. The entry is committed once a majority has stored it."

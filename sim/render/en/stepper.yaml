@@ -150,7 +150,7 @@ stepper.notice.progress-not-saved: "Your progress could not be saved: {{.Error}}
 
 # The last page of a run
 stepper.ending.given-up: "Given up: {{.Guarantees}}"
-stepper.ending.prevent: "Replay without the last fault ({{.Fault}})"
+stepper.ending.prevent: "Replay without the last fault"
 stepper.ending.crash: "Crash a node. Who notices?"
 stepper.ending.partition: "Partition the nodes. Who still answers?"
 stepper.ending.next-run: "Next run: {{.Title}}"
@@ -230,7 +230,7 @@ stepper.countdown.range: "timeout {{.Min}}–{{.Max}}s"
 stepper.refusal.no-such-client: "there is no client {{.Client}} that could move"
 stepper.refusal.same-sides: "the nodes are on these sides already"
 stepper.refusal.not-repeatable: "another design cannot repeat what you did to a single message or timer, or to other nodes"
-stepper.notice.alone: "The other run cannot repeat that, so it is hidden. Undo brings it back."
-stepper.notice.later-actions: "This has replaced your later actions. Undo brings them back."
+stepper.notice.alone: "The other run cannot repeat that, so it is hidden. Undo (z) brings it back."
+stepper.notice.later-actions: "This has replaced your later actions. Undo (z) brings them back."
 stepper.notice.your-turn: "Nothing more happens until you act."
 stepper.notice.left-out: "What you did to single messages and timers is left out; z brings it back."

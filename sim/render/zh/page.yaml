@@ -1,6 +1,6 @@
 # The texts of the web page that shows runs (reports/site)
 page.title: "看见共识如何达成"
-page.introduction: "逐条消息地观看 Paxos、Raft、Zab 和两阶段提交。让节点崩溃，切断链路，再用一个链接分享那一刻。"
+page.introduction: "把网络分区，亲眼看到 CAP 定理；再逐条消息地观察 Paxos、Raft、Zab 和两阶段提交。"
 page.minutes: "分钟"
 page.find-scenario: "查找场景"
 page.find-term: "查找术语"
@@ -127,7 +127,7 @@ page.event.timer.notification: "{{.Node}} 等待选票后仍不知道谁是领�
 page.event.timer.finalize: "{{.Node}} 没有等到更优的选票"
 page.event.timer.sessions: "{{.Node}} 检查是否有会话过期"
 page.event.sends: "{{.Event}}，随即发送 {{.Label}}"
-page.playground.idle: "点击节点可以读、写或让它崩溃；拖动节点可以改变分区。"
+page.playground.idle: "点击节点可以让它崩溃，或把一个客户端移过去；拖动节点可以改变分区。"
 
 page.demo.election: "五个 Raft 节点选出一个领导者。"
 page.demo.write: "客户端写入 A。多数派节点保存之后，这个条目即被提交。"
