@@ -35,9 +35,15 @@ type recording struct {
 	Answers map[string][]Narration
 }
 
-// recordedCommands lists the debugger's navigation commands that work in a run that was exported as
-// a static web page, apart from jumping to a step by its number.
-var recordedCommands = []stepper.CommandName{Advance, stepper.Next, stepper.Previous, stepper.NextViolation}
+// recordedCommands returns the debugger's navigation commands that work without a simulator, apart from jumping to a
+// step by its number. The recording of a lesson holds no descriptions of violations.
+func (b *viewBuilder) recordedCommands() []stepper.CommandName {
+	commands := []stepper.CommandName{Advance, stepper.Next, stepper.Previous}
+	if b.isExport {
+		commands = append(commands, stepper.NextViolation)
+	}
+	return commands
+}
 
 // record moves a debugger through the part of a run that is being exported, and returns what the
 // web page shows at each step.
@@ -73,7 +79,7 @@ func (b *viewBuilder) record(commands iter.Seq[stepper.Command], adjust func(*Vi
 				r.Answers[view.Narration.Text] = append(r.Answers[view.Narration.Text], b.narration())
 			}
 		}
-		for _, name := range recordedCommands {
+		for _, name := range b.recordedCommands() {
 			targetSteps[name] = append(targetSteps[name], b.playback.target(c, name))
 		}
 	}

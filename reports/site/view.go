@@ -160,13 +160,17 @@ func (b *viewBuilder) view() *View {
 	c, t := b.controller, b.controller.Tree
 	branch, step := t.Branch(), t.Step()
 	summary, suggestions := c.Ending()
+	violations := c.NewViolations()
+	if b.isExport {
+		violations = t.NewViolations()
+	}
 	v := &View{
 		Link: b.link(), Title: b.render(t.Title()), RunTitle: branch.Run.Title, Source: b.render(t.Describe()),
 		Branches: b.menu(c.BranchMenu()), Notice: b.render(c.Notice),
 		StepCount: t.StepCount(), Time: stepper.FormatTime(branch.Time(step)), Stops: branch.KeySteps(),
 		ShowsRoutine: b.playback.showsRoutine, CanPreventFault: c.CanPreventFault(),
 		Event: b.render(b.event()), LastStep: b.render(t.DescribeLastStep()),
-		Violations: b.renderAll(c.NewViolations()), Narration: b.narration(),
+		Violations: b.renderAll(violations), Narration: b.narration(),
 		Summary: b.render(summary), Suggestions: b.menu(suggestions), IsFinished: t.IsFinished(),
 	}
 	if t.IsPlayground() {

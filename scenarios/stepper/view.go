@@ -157,14 +157,19 @@ func (c *Controller) stopOnSameStep(offset int) int {
 	return other
 }
 
-// NewViolations describes the properties that become violated at the step that the user is viewing. A lesson
-// has its own words for them, so there they are described only after the commands that go to a violation.
-func (c *Controller) NewViolations() (descriptions []i18n.Message) {
+// NewViolations is like Tree.NewViolations, but a lesson has its own words for a violation, so there it is
+// described only after the commands that go to one.
+func (c *Controller) NewViolations() []i18n.Message {
 	if c.Tree.Branch().isUnchangedLesson() && c.soughtViolation != c.Tree.Position() {
 		return nil
 	}
-	for _, v := range c.Tree.Violations() {
-		if v.ViolatedAt == c.Tree.Step() {
+	return c.Tree.NewViolations()
+}
+
+// NewViolations describes the properties that become violated at the step that the user is viewing.
+func (t *Tree) NewViolations() (descriptions []i18n.Message) {
+	for _, v := range t.Violations() {
+		if v.ViolatedAt == t.Step() {
 			descriptions = append(descriptions, v.Line())
 		}
 	}

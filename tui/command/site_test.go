@@ -187,6 +187,7 @@ func playsLessonByClicks(b *browser) {
 	// A violation is explained, and can be prevented.
 	b.goTo("scenario=cap-partition&run=stale-answer&seed=1&level=messages")
 	b.press("v")
+	b.waitFor("view.Violations.length")
 	b.shows("#caption .violated", linearizableViolated)
 	b.expect(`document.querySelector(".partition")`)
 	b.clickAndWait(`[data-does="prevent"]`)
@@ -465,6 +466,7 @@ func followsLinks(b *browser, page string) {
 	b.openSite(page + "#scenario=cap-partition&run=stale-answer&seed=1&lang=zh")
 	b.waitFor("view")
 	b.press("v")
+	b.waitFor("view.Violations.length")
 	b.showsIn("zh", "#values", `<playground.verdict.stale>`)
 	b.press("m")
 	b.showsIn("zh", "#caption", `<verdict.property.linearizable>`)
