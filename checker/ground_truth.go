@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
+	"quorumlab/sim/narrate"
 )
 
 // GroundTruth holds facts about a run that no client can observe, because they come from the
@@ -177,11 +178,10 @@ func (t *truthRecorder) recordCrash(step *sim.Step) {
 // values have changed since its last inspection.
 func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
 	machine := &w.Nodes[step.Node-1]
-	node, ok := protocols.As[protocols.Replica](machine.Node)
-	if !ok || !machine.Up {
+	if !machine.Up {
 		return
 	}
-	store, ok := node.StateMachine().(*kv.KV)
+	store, ok := narrate.StoreOf(machine.Node).(*kv.KV)
 	before := t.values[step.Node-1]
 	if !ok || before != nil && maps.Equal(before, store.Values) {
 		return

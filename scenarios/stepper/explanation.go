@@ -311,15 +311,19 @@ func writeOfOnlyOne(clusters []Cluster, past []sharedAction, key string) sharedA
 // explainDifferentValues names the write that makes two clusters give different answers to the last request, both of which are right.
 func explainDifferentValues(clusters []Cluster, past []sharedAction) i18n.Message {
 	last := past[len(past)-1]
+	write := writeOfOnlyOne(clusters, past, last.first().request.operation.Key)
 	for i, c := range clusters {
 		read := last[i].request.operation
 		for _, a := range c.Tree.Branch().allActions() {
-			if a.request != nil && a.request.appliedStep > 0 && a.request.operation.Key == read.Key && a.request.operation.In == read.Out {
-				return i18n.New("playground.cause.late-effect", "Design", c.name(2), "Write", a.request.operation.DescribeRequest())
+			if a.request == nil || a.request.appliedStep == 0 || write != nil && a.request.operation.Invoke < write.first().request.operation.Invoke {
+				continue
+			}
+			if late := a.request.operation; late.Key == read.Key && late.In == read.Out {
+				return i18n.New("playground.cause.late-effect", "Design", c.name(2), "Write", late.DescribeRequest())
 			}
 		}
 	}
-	if write := writeOfOnlyOne(clusters, past, last.first().request.operation.Key); write != nil {
+	if write != nil {
 		return i18n.New("playground.cause.one-design", "Write", write.first().request.operation.DescribeRequest())
 	}
 	return i18n.Message{}

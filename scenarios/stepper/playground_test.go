@@ -154,6 +154,8 @@ func TestCausesAreTrue(t *testing.T) {
 		{"async-primary-backup", []stepper.Command{partition(0, 0, 0, 0, 1), crash(1), write(2), atNode(stepper.Restart, 1)}, "n1 leads now, and never got"},
 		{"async-primary-backup", []stepper.Command{crash(1), write(1)}, "n1 is down, so it cannot answer."},
 		{"sync-primary-backup", []stepper.Command{halves, write(5), healAll, read(1)}, "“write x=A” got no answer from Synchronous backups, but took effect later"},
+		{"sync-primary-backup", []stepper.Command{halves, write(5), healAll, partition(0, 0, 0, 0, 1), write(2), read(2)}, "“write x=B”"},
+		{"paxos-commit", []stepper.Command{twoAgainstThree, write(1), healAll, read(1)}, "“write x=A” got no answer from Paxos Commit, but took effect later"},
 		{"async-primary-backup", []stepper.Command{halves, write(1), write(5), read(1)}, "Zab had not acknowledged “write x=B”"},
 		{"async-primary-backup", []stepper.Command{ring, atNode(stepper.Crash, 2), write(3)}, "n3 reaches only 2 of the 5"},
 		{"sloppy-quorum", []stepper.Command{alone, write(1), read(1)}, "n1 reaches only 1 of the 5 copies of x: Zab refused"},
@@ -163,6 +165,30 @@ func TestCausesAreTrue(t *testing.T) {
 		mustDo(t, c, test.commands...)
 		if got := render.English(c.Values().Explanation); !strings.Contains(got, test.want) {
 			t.Errorf("the explanation is %q, want %q", got, test.want)
+		}
+	}
+}
+
+// TestBlockedNeedsOneTransaction checks that a node which is briefly in doubt once per deadline is not called blocked.
+func TestBlockedNeedsOneTransaction(t *testing.T) {
+	controller, _ := openLesson(t, `
+name: regular
+protocol: twopc
+parameters: {ranges: "h,p"}
+cluster: {nodes: [n1, n2, n3]}
+initial: {anna: 100, john: 100}
+links: {delay: 20ms}
+clients: [{name: t, at: n3}]
+workload:
+  script:
+    - {at: 1s, client: t, transfer: {from: anna, to: john, amount: 1}}
+    - {at: 2s, client: t, transfer: {from: anna, to: john, amount: 1}}
+until: 4s
+`)
+	tree := controller.Tree
+	for step := range tree.StepCount() + 1 {
+		if tree.GoToStep(step); tree.Verdict().Outcome != stepper.Answered {
+			t.Fatalf("the verdict at step %d is %q", step, render.English(tree.Verdict().Text))
 		}
 	}
 }

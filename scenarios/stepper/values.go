@@ -263,7 +263,7 @@ func (t *Tree) describeValueNode(id protocols.NodeID, key string) ValueNode {
 	}
 	if machine.Up {
 		if t.addValues(&n, key, d.Facts); n.Lines == nil && takesRequests(t.Branch().Run) {
-			n.Note = i18n.First(n.Note, i18n.New("playground.no-copy"))
+			n.Note = i18n.First(n.Note, i18n.New("playground.spare"))
 		}
 	}
 	t.addRequest(&n)
@@ -280,26 +280,32 @@ func transactionState(d *display.Node) string {
 
 func isInDoubt(state string) bool { return state == display.VotedYes || state == display.Precommitted }
 
-// findBlockedNode returns the name of a running node that is in doubt, and was a deadline ago too, or "".
+// findBlockedNode returns the name of a running node that has been in doubt about a transaction for a deadline, or "".
 func (t *Tree) findBlockedNode() string {
 	b := t.Branch()
 	if !t.World().Setup().Protocol.Sharded || t.Now() < b.deadline() {
 		return ""
 	}
-	inDoubt := func(w *sim.World) (names []string) {
-		for i := range w.Setup().Servers() {
-			if d := narrate.Of(w.Setup()).DescribeNode(w, w.Nodes[i].ID); w.Nodes[i].Up && isInDoubt(transactionState(&d)) {
-				names = append(names, t.NodeNames()[i])
-			}
-		}
-		return names
-	}
-	for _, name := range inDoubt(t.World()) {
-		if slices.Contains(inDoubt(b.worldAt(b.StepAt(t.Now()-b.deadline()))), name) {
-			return name
+	now, then := t.World(), b.worldAt(b.StepAt(t.Now()-b.deadline()))
+	for i := range now.Setup().Servers() {
+		earlier := transactionsInDoubt(&then.Nodes[i])
+		if slices.ContainsFunc(transactionsInDoubt(&now.Nodes[i]), func(id uint64) bool { return slices.Contains(earlier, id) }) {
+			return t.NodeNames()[i]
 		}
 	}
 	return ""
+}
+
+// transactionsInDoubt returns the transactions whose locks a running node holds until it learns their outcome.
+func transactionsInDoubt(machine *sim.Machine) (ids []uint64) {
+	if resolver, ok := protocols.As[protocols.Resolver](machine.Node); ok && machine.Up {
+		for _, transaction := range resolver.ListInDoubt() {
+			if transaction.Guess == "" {
+				ids = append(ids, transaction.Transaction)
+			}
+		}
+	}
+	return ids
 }
 
 // addValues sets the lines and the shade of a running node. Outside a playground, one that holds none of the keys shows its facts.

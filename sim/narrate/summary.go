@@ -83,17 +83,23 @@ func (n *Narrator) SummarizeField(node protocols.Node, path string) string {
 	return n.formatValue(v, false)
 }
 
+// StoreOf returns the state machine that holds a node's data, or nil.
+func StoreOf(node protocols.Node) (store protocols.StateMachine) {
+	if replica, ok := protocols.As[protocols.Replica](node); ok {
+		return replica.StateMachine()
+	}
+	// A participant of a commit protocol has a store, but is not a replica.
+	if committed, err := FieldByPath(node, "Store.Committed"); err == nil && committed.CanAddr() {
+		store, _ = committed.Addr().Interface().(protocols.StateMachine)
+	}
+	return store
+}
+
 // StoredValue returns, for display, the value of a key in a node's key-value store, or a dash if
 // the key does not exist. It returns the zero Message if the node has no such store or is not
 // responsible for the key.
 func (n *Narrator) StoredValue(node protocols.Node, key string) i18n.Message {
-	var store protocols.StateMachine
-	if replica, ok := protocols.As[protocols.Replica](node); ok {
-		store = replica.StateMachine()
-	} else if committed, err := FieldByPath(node, "Store.Committed"); err == nil && committed.CanAddr() {
-		// A participant of a commit protocol has a store, but is not a replica.
-		store, _ = committed.Addr().Interface().(protocols.StateMachine)
-	}
+	store := StoreOf(node)
 	if shard, ok := protocols.As[protocols.ShardReplica](node); store == nil || ok && !shard.OwnsKey(key) {
 		return i18n.Message{}
 	}
