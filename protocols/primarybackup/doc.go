@@ -8,7 +8,8 @@
 // 1. A node that restarts as primary, or takes over, claims its own next term and writes
 // it to disk before it acts in it. A node that hears of a higher term follows its
 // primary, and discards whatever its own log has beyond the new primary's: with
-// replication=async this is where acknowledged writes are lost.
+// replication=async this is where acknowledged writes are lost. If backups take over, a restarted
+// primary first asks the others for their terms, and follows a successor of which it hears within takeover_after.
 //
 // For a write, the primary appends an entry, fsyncs it and ships it to the backups. Once the entry
 // is committed, it is applied and the client gets a reply. Committed means on the primary's disk

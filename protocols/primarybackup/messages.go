@@ -143,10 +143,11 @@ type IncompleteLog struct {
 }
 
 // Recovery tells a node that the sender has lost its disk, so that its earlier acknowledgements no longer count.
+// A restarted primary sends it too, because a node that knows of a successor answers with NewerTerm.
 type Recovery struct {
 	// Term is the sender's term.
 	Term uint64
-	// Disk is the serial number of the sender's new disk.
+	// Disk is the serial number of the sender's disk.
 	Disk uint64
 }
 

@@ -117,16 +117,16 @@ func TestAsyncFailoverLosesAnAcknowledgedWrite(t *testing.T) {
 	c.request(2, 2, 2, put("new"))
 	c.drain()
 
-	c.start(1) // it leads on, in a term of its own, with what it has
+	c.start(1)
 	c.request(1, 3, 1, get())
 	c.wantRead(3, 1, "lost")
 	c.drain()
-	c.healAndRestart()
+	c.wantRole(1, RoleBackup, 2)
 	c.wantConverged()
-	if kept := c.nodes[1].Sessions.Machine.(*kv.KV).Values["v"]; kept != "lost" {
-		t.Fatalf("the restarted primary claimed term 3, so its log wins, but v is %q", kept)
+	if kept := c.nodes[1].Sessions.Machine.(*kv.KV).Values["v"]; kept != "new" {
+		t.Fatalf("the restarted primary follows its successor, but v is %q", kept)
 	}
-	c.wantNote(2, protocols.Discarded, "applied entry discarded")
+	c.wantNote(1, protocols.Discarded, "applied entry discarded")
 }
 
 // TestSplitBrain checks that a partitioned primary and its successor both lead and both acknowledge

@@ -1,6 +1,7 @@
 package primarybackup
 
 import (
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -294,6 +295,11 @@ func (n *Node) leads() bool { return n.Role == RoleRecovering || n.Role == RoleP
 // primaryOf returns the only node that may lead a term. Terms rotate through the nodes.
 func (s Settings) primaryOf(term uint64) protocols.NodeID {
 	return s.Nodes[(term-1)%uint64(len(s.Nodes))]
+}
+
+// peers returns all nodes but this one.
+func (s Settings) peers() []protocols.NodeID {
+	return slices.DeleteFunc(slices.Clone(s.Nodes), func(id protocols.NodeID) bool { return id == s.Self })
 }
 
 // nextOwnTerm returns the first term after the given one in which this node may be the primary.

@@ -53,6 +53,9 @@ func (n *Node) enterTerm(term uint64) {
 	n.AwaitingSync = false
 	n.Following = false
 	n.Incoming = kv.Assembly{}
+	if n.LostUpTo == 0 { // A restarted primary has no more need to look for a successor.
+		n.Uninformed = nil
+	}
 }
 
 // claimTerm writes to disk that this node is the primary of the given term. The node must not

@@ -150,8 +150,8 @@ func TestCausesAreTrue(t *testing.T) {
 	}{
 		{"async-primary-backup", []stepper.Command{alone, write(1), healAll, read(1)}, "“write x=A” has been thrown away"},
 		{"async-primary-backup", []stepper.Command{halves, write(1), healAll, halves, write(4), healAll}, "leads now, and never got the write"},
-		{"async-primary-backup", []stepper.Command{crash(1), write(2), atNode(stepper.Restart, 1)}, "n1 leads now, and never got the write"},
-		{"async-primary-backup", []stepper.Command{partition(0, 0, 0, 0, 1), crash(1), write(2), atNode(stepper.Restart, 1)}, "n1 leads now, and never got"},
+		{"async-primary-backup", []stepper.Command{crash(1), write(2), alone, atNode(stepper.Restart, 1), write(1), healAll}, "n1 leads now, and never got the write"},
+		{"async-primary-backup", []stepper.Command{partition(0, 0, 0, 0, 1), crash(1), write(2), partition(0, 1, 1, 1, 2), atNode(stepper.Restart, 1), write(1), partition(0, 0, 0, 0, 1)}, "n1 leads now, and never got"},
 		{"async-primary-backup", []stepper.Command{crash(1), write(1)}, "n1 is down, so it cannot answer."},
 		{"sync-primary-backup", []stepper.Command{halves, write(5), healAll, read(1)}, "“write x=A” got no answer from Synchronous backups, but took effect later"},
 		{"sync-primary-backup", []stepper.Command{halves, write(5), healAll, partition(0, 0, 0, 0, 1), write(2), read(2)}, "“write x=B”"},
