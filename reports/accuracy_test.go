@@ -379,3 +379,23 @@ func TestBriefFiguresClaimNoFalseBound(t *testing.T) {
 		t.Errorf("the longest time is %s", got)
 	}
 }
+
+// A write waits for the k-th nearest backup, and so is served while at most three minus k of the backups are down.
+func TestAnyKBackupsAgreeWithRoundTripsAndCounting(t *testing.T) {
+	roundTrips := []float64{20, 60, 100}
+	for k := 1; k <= len(roundTrips); k++ {
+		for down, nodes := range []string{"[d]", "[c, d]"} {
+			row := summarizeScenario(t, fmt.Sprintf(`{name: any-k, protocol: primarybackup, parameters: {wait: %d, takeover: timeout},
+				regions: {a: 1, b: 1, c: 1, d: 1}, clients: [{at: a}], workload: {random: {from: 2s, rate: 2/s, keys: 100}},
+				round-trips: {a <-> b: 20ms, a <-> c: 60ms, a <-> d: 100ms, b <-> c: 60ms, b <-> d: 100ms, c <-> d: 100ms},
+				timeline: [{at: 10s, crash: %s}], until: 16s}`, k, nodes), 1).Rows[0]
+			writes := row.Phases[0].Regions[0].findKind(history.Write)
+			served := 0.0
+			if k+down+1 <= len(roundTrips) {
+				served = 100
+			}
+			wantNear(t, fmt.Sprint("latency with wait=", k), *writes.LatencyBefore.P50, roundTrips[k-1], 4)
+			wantNear(t, fmt.Sprint("writes with wait=", k, " without ", nodes), writes.Availability.Percent.Median, served, 3)
+		}
+	}
+}

@@ -13,7 +13,7 @@
 //
 // For a write, the primary appends an entry, fsyncs it and ships it to the backups. Once the entry
 // is committed, it is applied and the client gets a reply. Committed means on the primary's disk
-// (async, none) or on the disks of all nodes that the primary waits for (sync). A backup that
+// (async, none) or on the disks of as many nodes as the primary waits for (sync). A backup that
 // receives a write forwards it, and replies when it has applied the entry.
 //
 //	client.go       submitWrite, propose        a write reaches the primary, which appends it
@@ -23,6 +23,7 @@
 //	                applyCommitted              each node applies it, and one replies
 //	takeover.go     onPrimarySilent, claimTerm  a backup takes over
 //	                adoptTerm                   a node hears of a higher term
+//	election.go     Claim.handle                with wait=k, enough nodes accept the new primary
 //	replication.go  Follow.handle, Sync.handle  it gets the new primary's log
 //
 // The parameters select the mode:
@@ -30,7 +31,9 @@
 //	replication  async: answer first, ship afterwards. sync: ship first.
 //	             none: never ship; the backups stay as they are.
 //	wait         sync waits for all nodes, or only for those alive, that is
-//	             heard from within takeover_after (MySQL's "semi-sync").
+//	             heard from within takeover_after (MySQL's "semi-sync"), or, given a
+//	             number k, for any k backups (PostgreSQL's ANY k; like Kafka's
+//	             min.insync.replicas=k+1, but Kafka waits for all that are in sync).
 //	reads        local: every node answers from its own state, at once.
 //	             confirmed: a backup asks the primary how far the log is
 //	             committed, and answers when it has got as far.
@@ -46,6 +49,11 @@
 // With async or wait=alive a takeover may lose them, and a primary that is cut off rather
 // than dead continues to lead: no timeout can tell the two apart.
 //
+// With wait=k, acknowledged writes survive a takeover, because it needs all but k nodes and picks
+// the most recent of their logs. So a smaller k lets writes bear more failures, and a takeover fewer.
+// A deposed primary commits nothing, but unless k is all backups it may confirm stale reads. There
+// is no pre-vote: a backup that was cut off deposes the primary when it returns, which costs a takeover.
+//
 // In every mode, an acknowledgement follows the disk write that it refers to, each term has one
 // primary, and every log has a prefix of each term's entries.
 //
@@ -53,7 +61,7 @@
 // answers before it has got its log back from a primary (recovery.go; Liskov and Cowling,
 // "Viewstamped Replication Revisited", 2012, section 4.3). So with sync and wait=all an
 // acknowledged write survives as long as one disk does; with async it may be lost with the
-// primary's disk. With sync, wait=all and takeover, the repair waits until all nodes know of the loss.
+// primary's disk, and with wait=k with k+1 disks. With takeover and wait=all or k, the repair waits until all nodes know of the loss.
 //
 // Limits: with takeover=off, a primary that has lost its disk halts. With sync and wait=all a
 // takeover restores reads but not writes, which wait until the failed node is back. Consensus
@@ -73,7 +81,7 @@
 //   - A node never takes back its term: the step rule "monotonic-state".
 //   - A log has no gaps, and its entries are applied in the primary's order: a panic in appendEntries,
 //     "local-primary-order" and "global-primary-order".
-//   - An entry is committed only when all awaited backups have it: the step rule "commit-quorum".
+//   - An entry is committed only when enough backups have it: the step rule "commit-quorum".
 //   - A confirmed read waits for the primary's commit index: the step rule "read-quorum".
 //   - A restarted node knows what it wrote, or that it has lost it: the step rule "recovery".
 //   - A request is executed once: "exactly-once".

@@ -23,8 +23,15 @@ func configure(settings map[string]string, nodes int) protocols.Quorums {
 	if isSynchronous && settings["wait"] == waitAll {
 		q.Write = nodes
 	}
+	k := waitCount(settings)
+	if k > 0 {
+		q.Write = k + 1
+	}
 	if settings["takeover"] == takeoverTimeout {
 		q.Election = 1
+		if k > 0 {
+			q.Election = nodes - k
+		}
 	}
 	return q
 }

@@ -12,7 +12,7 @@ import (
 func sweepValues() map[string]string {
 	return map[string]string{
 		"replication":    "sync sync sync sync sync sync async async none",
-		"wait":           "all all all alive",
+		"wait":           "all all all all alive alive 1 1 1 2 3",
 		"reads":          "confirmed confirmed confirmed confirmed local",
 		"takeover":       "off timeout timeout",
 		"takeover_after": "2 3 5",
@@ -38,13 +38,13 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g.ToleratesOverload = true
 	value := config.Parameters
 	g.ForwardsRequests = value["replication"] != replicationNone
-	waitsForAll := value["replication"] == replicationSync && value["wait"] == waitAll
-	g.KeepsWrites = waitsForAll && value["empty_disk"] != emptyNew
+	s := readSettings(config.ReadParameters(nil))
+	g.KeepsWrites = s.Replication == replicationSync && s.Wait != waitAlive && !s.IgnoreDiskLoss
 	switch {
 	case value["replication"] == replicationNone:
 		g.Waived = []string{"linearizable", "strict-serializable", "convergence"}
 		g.ServesOnlyAtLeader = true
-	case value["reads"] == readsLocal, value["takeover"] == takeoverTimeout && !waitsForAll, value["empty_disk"] == emptyNew:
+	case value["reads"] == readsLocal, value["takeover"] == takeoverTimeout && !s.waitsForAll(), value["empty_disk"] == emptyNew:
 		g.Waived = []string{"linearizable", "strict-serializable"}
 	}
 	return g
@@ -66,5 +66,7 @@ func messages() []protocols.Message {
 		IncompleteLog{},
 		Recovery{},
 		RecoveryResponse{},
+		Claim{},
+		Promise{},
 	}
 }

@@ -1,13 +1,15 @@
 package primarybackup
 
 import (
+	"slices"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/steprule"
 )
 
 // observer checks each step of one incarnation of a node against the rules of package steprule. It
 // takes no part in the protocol. The quorum of this protocol is the primary and, with synchronous
-// replication, every backup that it waits for.
+// replication, as many backups as it waits for.
 type observer struct {
 	// before is the state of the node before the step.
 	before observedState
@@ -123,14 +125,8 @@ func (o *observer) checkLog(s *steprule.Step, n *Node, after *observedState) {
 		}
 		return
 	}
-	acknowledged := after.last.Index
-	counted := n.Durable
-	for _, backup := range n.Backups {
-		if n.Settings.Replication == replicationSync && (!backup.Silent || n.Settings.Wait != waitAlive) {
-			acknowledged = min(acknowledged, o.acked[backup.Node])
-			counted = min(counted, backup.Acked)
-		}
-	}
+	acknowledged := quorumIndex(n, after.last.Index, func(b Backup) uint64 { return o.acked[b.Node] })
+	counted := quorumIndex(n, n.Durable, func(b Backup) uint64 { return b.Acked })
 	if after.commit > b.commit {
 		disk := s.Durable()
 		snapshot, _ := disk.Snapshot.(Snapshot)
@@ -138,6 +134,21 @@ func (o *observer) checkLog(s *steprule.Step, n *Node, after *observedState) {
 		steprule.Require(s, steprule.CommitQuorum, after.commit <= acknowledged, "steprule.commit.no-quorum", after.commit, n.Term)
 	}
 	steprule.Require(s, steprule.CommitProgress, after.commit >= counted, "steprule.progress.commit", after.commit, counted)
+}
+
+// quorumIndex returns the highest index up to limit that all awaited backups have reached, or with wait=k any k.
+func quorumIndex(n *Node, limit uint64, indexOf func(Backup) uint64) uint64 {
+	var reached []uint64
+	for _, backup := range n.Backups {
+		if n.Settings.Replication == replicationSync && (!backup.Silent || n.Settings.Wait != waitAlive) {
+			reached = append(reached, indexOf(backup))
+		}
+	}
+	if k := n.Settings.WaitCount; k > 0 {
+		slices.Sort(reached)
+		reached = reached[len(reached)-k:]
+	}
+	return slices.Min(append(reached, limit))
 }
 
 // checkReads checks confirmed reads. A primary that serves clients needs no confirmation.

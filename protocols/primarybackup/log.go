@@ -51,7 +51,7 @@ func (n *Node) recordIndexOf(index uint64) uint64 {
 // log index, so that both can be marked as durable when the batch completes.
 func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
-	n.DiskWrites = append(n.DiskWrites, DiskWrite{Mark: n.Mark, Last: n.lastEntry().Index, Term: n.Term})
+	n.DiskWrites = append(n.DiskWrites, DiskWrite{Mark: n.Mark, Last: n.lastEntry().Index, Term: n.Term, LogTerm: n.LogTerm})
 	out.Persist(n.Mark, writes...)
 }
 
@@ -62,6 +62,7 @@ func (n *Node) markDurable(mark uint64) {
 	for done < len(n.DiskWrites) && n.DiskWrites[done].Mark <= mark {
 		n.Durable = n.DiskWrites[done].Last
 		n.DurableTerm = n.DiskWrites[done].Term
+		n.DurableLogTerm = n.DiskWrites[done].LogTerm
 		done++
 	}
 	n.DiskWrites = slices.Delete(n.DiskWrites, 0, done)

@@ -154,6 +154,36 @@ type Recovery struct {
 // RecoveryResponse is the reply to Recovery, whose Disk it repeats.
 type RecoveryResponse Recovery
 
+// Claim asks a node to promise a term to the sender, who wants to lead it. The reply is a Promise.
+type Claim struct {
+	// Term is the claimed term.
+	Term uint64
+	// LogTerm is the sender's Node.LogTerm.
+	LogTerm uint64
+	// Last is the last index of the sender's log.
+	Last uint64
+}
+
+// Promise tells a claimant that the sender will follow no earlier term.
+type Promise struct {
+	// Term is the claimed term.
+	Term uint64
+	// IsComplete is true if the sender's disk has lost no entries. Its log is then no more recent than the claimant's.
+	IsComplete bool
+}
+
+// CheckDurable verifies that durable, the fsynced part of the claimant's disk, holds the claimed term.
+// It returns a description of what is missing, or an empty text.
+func (m Claim) CheckDurable(durable protocols.Disk) i18n.Message {
+	return checkTermDurable(durable, m.Term)
+}
+
+// CheckDurable verifies that durable, the fsynced part of the backup's disk, holds the promised term.
+// It returns a description of what is missing, or an empty text.
+func (m Promise) CheckDurable(durable protocols.Disk) i18n.Message {
+	return checkTermDurable(durable, m.Term)
+}
+
 // CheckDurable verifies that durable, the fsynced part of the backup's disk, holds the term and the
 // entry that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
@@ -290,3 +320,9 @@ func (m Recovery) term() uint64 { return m.Term }
 
 // term returns the sender's term, by which the receiver detects a stale message or a new primary.
 func (m RecoveryResponse) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m Claim) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m Promise) term() uint64 { return m.Term }

@@ -3,6 +3,7 @@ package primarybackup
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
@@ -11,7 +12,7 @@ import (
 )
 
 // These are the allowed values of the parameters "replication", "wait", "reads", "takeover" and
-// "empty_disk", in that order.
+// "empty_disk", in that order. "wait" may also be a number.
 const (
 	replicationAsync = "async" // Acknowledge a write before the backups have it.
 	replicationSync  = "sync"  // Acknowledge a write once the backups have it on disk.
@@ -57,6 +58,8 @@ func Protocol() protocols.Protocol {
 			"primarybackup.Recovery":         Recovery{},
 			"primarybackup.RecoveryResponse": RecoveryResponse{},
 			"primarybackup.IncompleteLog":    IncompleteLog{},
+			"primarybackup.Claim":            Claim{},
+			"primarybackup.Promise":          Promise{},
 		}),
 		New: newFromConfig,
 		Lab: protocols.Lab{
@@ -131,8 +134,8 @@ func parameters() []protocols.Parameter {
 			Help: "acknowledge a write before it is shipped to the backups, after they have it on disk, or never ship it",
 		},
 		{
-			Name: "wait", Default: waitAll, Fixed: true, Choices: []string{waitAll, waitAlive},
-			Help: "sync replication waits for all backups, or only for those heard from within takeover_after",
+			Name: "wait", Default: waitAll, Fixed: true,
+			Help: "sync replication waits for all backups (all), for those heard from within takeover_after (alive), or for any k of them (a number)",
 		},
 		{
 			Name: "reads", Default: readsConfirmed, Choices: []string{readsLocal, readsConfirmed},
@@ -159,13 +162,17 @@ func parameters() []protocols.Parameter {
 
 // canProgress reports whether a cluster with these parameters is expected to keep completing
 // writes, given which members are healthy. With replication=sync and wait=all every node must be
-// healthy. Otherwise one healthy node that can be the primary is enough. If backups never take
-// over, that must be the first node.
+// healthy. With wait=k a write needs k+1 nodes, and a takeover all but k. Otherwise one healthy node that
+// can be the primary is enough. If backups never take over, that must be the first node.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	if parameters["replication"] == replicationSync && parameters["wait"] == waitAll {
 		return len(healthy) == len(members)
 	}
-	return parameters["takeover"] == takeoverTimeout || slices.Contains(healthy, members[0])
+	takesOver := parameters["takeover"] == takeoverTimeout
+	if k := waitCount(parameters); k > 0 && (len(healthy) <= k || takesOver && len(healthy) < len(members)-k) {
+		return false
+	}
+	return takesOver || slices.Contains(healthy, members[0])
 }
 
 // canRepair reports whether nodes that have lost their logs can be expected to get them back. That
@@ -177,23 +184,42 @@ func canRepair(parameters map[string]string, members, up, healthy []protocols.No
 		return false
 	case parameters["takeover"] == takeoverOff:
 		return slices.Contains(healthy, members[0])
-	case parameters["replication"] == replicationSync && parameters["wait"] == waitAll:
+	case parameters["replication"] == replicationSync && parameters["wait"] != waitAlive:
 		return len(up) == len(members) // See announceRecovery.
 	}
 	return len(healthy) > 0 || len(up) == len(members)
 }
 
+// waitCount returns the parameter "wait" as a number, or 0 if it is none.
+func waitCount(parameters map[string]string) int {
+	k, _ := strconv.Atoi(parameters["wait"]) // readSettings reports a bad value.
+	return k
+}
+
 // newFromConfig returns a primary-backup node for config, or an error if a parameter is invalid.
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
-	value := config.Parameters
+	settings := readSettings(r)
+	return r.Result(&Node{Settings: settings, Sessions: kv.SessionsFromConfig(r)})
+}
+
+// readSettings parses and validates the parameters. Errors are recorded in r.
+func readSettings(r *protocols.ParameterReader) Settings {
+	value := r.Parameters
 	settings := Settings{
-		Self: config.Self, Nodes: slices.Clone(config.Nodes), Tick: config.Tick,
+		Self: r.Self, Nodes: slices.Clone(r.Nodes), Tick: r.Tick, WaitCount: waitCount(value),
 		Replication: value["replication"], Wait: value["wait"], Reads: value["reads"], Takeover: value["takeover"],
 		TakeoverAfter: r.Ticks("takeover_after", 2), IgnoreDiskLoss: value["empty_disk"] == emptyNew, SnapshotEvery: r.Number("snapshot_every", 0),
 	}
 	if settings.Replication == replicationNone && settings.Reads == readsConfirmed {
 		r.Fail("reads", fmt.Sprintf("%q: without replication a backup never catches up with the primary", readsLocal), "replication")
 	}
-	return r.Result(&Node{Settings: settings, Sessions: kv.SessionsFromConfig(r)})
+	switch backups := len(r.Nodes) - 1; {
+	case settings.Wait == waitAll || settings.Wait == waitAlive:
+	case settings.WaitCount < 1 || settings.WaitCount > backups:
+		r.Fail("wait", fmt.Sprintf("%s, %s or a number of backups from 1, of which the cluster has %d", waitAll, waitAlive, backups))
+	case settings.Replication != replicationSync:
+		r.Fail("wait", "left out: only replication=sync waits for backups", "replication")
+	}
+	return settings
 }

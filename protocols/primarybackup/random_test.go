@@ -195,6 +195,9 @@ func TestGuaranteesOfEachMode(t *testing.T) {
 		{set{"takeover": "timeout"}, true, true, true, true},
 		{set{"takeover": "timeout", "reads": "local"}, false, true, true, true},
 		{set{"takeover": "timeout", "wait": "alive"}, false, false, false, true},
+		{set{"wait": "1"}, true, true, true, true},
+		{set{"takeover": "timeout", "wait": "1"}, false, true, true, true},
+		{set{"takeover": "timeout", "wait": "2"}, false, true, true, true},
 		{set{"replication": "async", "takeover": "timeout"}, false, false, false, true},
 	} {
 		t.Run(fmt.Sprint(test.mode), rapid.MakeCheck(func(t *rapid.T) {
@@ -203,7 +206,7 @@ func TestGuaranteesOfEachMode(t *testing.T) {
 			r := &randomRun{
 				t: t, open: map[protocols.ClientID]*porcupine.Operation{}, last: map[protocols.ClientID]protocols.Requested{},
 			}
-			r.cluster = newCluster(t, rapid.IntRange(2, 3).Draw(t, "nodes"), parameters)
+			r.cluster = newCluster(t, waitCount(parameters)+rapid.IntRange(2, 3).Draw(t, "nodes"), parameters)
 			for range rapid.IntRange(0, 150).Draw(t, "actions") {
 				r.randomStep()
 				if test.prefix {

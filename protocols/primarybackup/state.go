@@ -71,7 +71,7 @@ type Node struct {
 	// primary. The node starts to lead when that write completes.
 	ClaimMark uint64
 	// LastInherited is the index of the last log entry that this primary already had when its term
-	// began.
+	// began. A backup that needs to know it for LogTerm has an upper bound here.
 	LastInherited uint64
 	// Backups is the primary's record of each backup, in increasing order of node ID.
 	Backups []Backup
@@ -88,6 +88,19 @@ type Node struct {
 	// That client has no session, and does not wait for one answer before it reads again. These
 	// reads are not sent again on a new connection to the primary.
 	EarlierReads []PendingRead
+
+	// The remaining fields are used only if a takeover needs an election.
+
+	// LogTerm is the latest term whose primary began with no entry that this node's log lacks.
+	LogTerm uint64
+	// DurableLogTerm is the LogTerm on disk.
+	DurableLogTerm uint64
+	// OwesPromise is true if this backup will answer a Claim once Term is on disk.
+	OwesPromise bool
+	// Promised lists the nodes that have answered this node's Claim.
+	Promised []protocols.NodeID
+	// CompletePromises counts those of them that have lost no entries.
+	CompletePromises int
 }
 
 // Settings holds a node's configuration, which does not change while the node runs.
@@ -102,8 +115,8 @@ type Settings struct {
 	// Replication says when a write is acknowledged: before the backups have it ("async"), once
 	// they have it on disk ("sync"), or without ever shipping it ("none").
 	Replication string
-	// Wait says which backups synchronous replication waits for: every one ("all"), or only those
-	// that have not timed out ("alive").
+	// Wait says which backups synchronous replication waits for: every one ("all"), only those
+	// that have not timed out ("alive"), or any WaitCount of them.
 	Wait string
 	// Reads says how a backup answers reads: at once from its own state ("local"), or after
 	// catching up with the primary's commit index ("confirmed").
@@ -118,6 +131,8 @@ type Settings struct {
 	IgnoreDiskLoss bool
 	// SnapshotEvery is the number of applied entries between two snapshots; 0 means no snapshots.
 	SnapshotEvery uint64
+	// WaitCount is Wait as a number, or 0 if that is a word.
+	WaitCount int
 }
 
 // Role is a node's function in its current term.
@@ -128,7 +143,7 @@ const (
 	// RoleBackup is the role of a node that replicates the log of its term's primary.
 	RoleBackup Role = "backup"
 	// RoleClaiming is the role of a node that is about to become the primary. It waits until its
-	// new term is on disk before it announces the term.
+	// new term is on disk before it announces the term, and then for its election, if it needs one.
 	RoleClaiming Role = "claiming"
 	// RoleRecovering is the role of a new primary that has not yet applied all entries of earlier
 	// terms. It ships its log to backups, and makes clients wait.
@@ -195,6 +210,8 @@ type Meta struct {
 	// Disk is the serial number that the disk had when this record was written. If the disk now has
 	// a different one, its contents were restored from a backup.
 	Disk uint64
+	// LogTerm is Node.LogTerm.
+	LogTerm uint64
 }
 
 // DiskWrite describes a disk write in flight.
@@ -205,6 +222,8 @@ type DiskWrite struct {
 	Last uint64
 	// Term is the term that is durable once the write completes.
 	Term uint64
+	// LogTerm is the Node.LogTerm that is durable once the write completes.
+	LogTerm uint64
 }
 
 // Backup is the primary's record of one backup's replication progress.
@@ -239,7 +258,7 @@ type PendingRead struct {
 // keyed by its ID.
 const (
 	timerBacklog   = "backlog"   // The node refuses the writes that have waited too long.
-	timerHeartbeat = "heartbeat" // The primary sends heartbeats.
+	timerHeartbeat = "heartbeat" // The primary sends heartbeats, or a claimant repeats its claim.
 	timerRetry     = "retry"     // The node retries a broken link.
 	timerSilence   = "silence"   // The primary stops waiting for a silent backup.
 	timerTakeover  = "takeover"  // A backup takes over from a silent primary.
@@ -279,6 +298,8 @@ func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.
 	case timerHeartbeat:
 		if n.leads() {
 			n.sendHeartbeats(out)
+		} else if n.Role == RoleClaiming && n.Settings.needsElection() {
+			n.requestPromises(out)
 		}
 	case timerRetry:
 		n.onRetryTimer(protocols.NodeID(timer.Key), out)

@@ -9,8 +9,8 @@ import (
 
 // Takeover must make terms increase and give each at most one primary. It cannot ensure
 // that the old primary is dead: it may be cut off, and keep leading its own term until it
-// hears of the new one. Sync replication with wait=all pays for this by waiting; every
-// other mode takes the risk.
+// hears of the new one. Sync replication with wait=all pays for this by waiting, and wait=k
+// by an election (election.go); every other mode takes the risk.
 
 // watchPrimary restarts the timeout after which this backup takes over from a silent primary. Terms
 // are assigned to the nodes round-robin, and the further away a backup's next term is, the longer
@@ -53,6 +53,9 @@ func (n *Node) enterTerm(term uint64) {
 	n.AwaitingSync = false
 	n.Following = false
 	n.Incoming = kv.Assembly{}
+	n.OwesPromise = false
+	n.Promised = nil
+	n.CompletePromises = 0
 	if n.LostUpTo == 0 { // A restarted primary has no more need to look for a successor.
 		n.Uninformed = nil
 	}
@@ -112,6 +115,11 @@ func (n *Node) sendHeartbeats(out *protocols.Effects) {
 	if n.Settings.Takeover == takeoverTimeout || n.Settings.waitsForAlive() {
 		out.SetTimer(protocols.Timer{Name: timerHeartbeat}, n.Settings.Tick, n.Settings.Tick)
 	}
+}
+
+// waitsForAll reports whether a write is committed only when every backup has it.
+func (s Settings) waitsForAll() bool {
+	return s.Replication == replicationSync && (s.Wait == waitAll || s.WaitCount > 0 && s.WaitCount == len(s.Nodes)-1)
 }
 
 // waitsForAlive reports whether replication is semi-synchronous: the primary waits for

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
+	"quorumlab/protocols"
 	"quorumlab/protocols/primarybackup"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/sim"
@@ -49,6 +50,16 @@ func TestPrimaryBackupPropertiesOfWaitingForAll(t *testing.T) {
 func TestPrimaryBackupPropertiesOfLostDisks(t *testing.T) {
 	space := waitingForAll()
 	space.Faults = []sim.FaultClass{sim.FaultDisk}
+	labtest.Check(t, space)
+}
+
+// TestPrimaryBackupPropertiesOfAnyKBackups checks that with wait=k every new primary has all acknowledged writes.
+func TestPrimaryBackupPropertiesOfAnyKBackups(t *testing.T) {
+	space := waitingForAll()
+	space.Protocol.Lab.Invariants = append(space.Protocol.Lab.Invariants, protocols.StandardInvariants("durability", "prefix")...)
+	space.Parameters["wait"] = []string{"1", "2"}
+	space.Nodes = []int{3, 4, 5}
+	space.Expect = map[string]string{"linearizable": "any"} // A deposed primary confirms stale reads.
 	labtest.Check(t, space)
 }
 
