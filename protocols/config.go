@@ -36,7 +36,14 @@ type Parameter struct {
 	// under a leader's lease) to "electionTimeout". With such a value, all nodes must agree on both
 	// parameters and on Config.Tick.
 	TimingDependency map[string]string `json:"timing_dependency,omitempty"`
+	// OmitsDefault is true if FixedSettings leaves out this Fixed parameter while it has its default. Data folders
+	// store those settings, so the ones that are older than the parameter stay readable.
+	OmitsDefault bool `json:"-"`
 }
+
+// RegionsParameter is the name of the parameter by which a protocol learns the region of each voter, as in
+// "east,east,west". If New refuses its default with a ParameterError, a scenario that has regions supplies them.
+const RegionsParameter = "regions"
 
 // FixedSettings returns the settings on which all nodes of a cluster must agree, such as "q1=3
 // q2=1", or "" if there are none. Parameters that are not given have their defaults. The simulator
@@ -49,7 +56,7 @@ func (p Protocol) FixedSettings(tick time.Duration, parameters map[string]string
 	var terms []string
 	for _, parameter := range p.Parameters {
 		value := values[parameter.Name]
-		if parameter.Fixed {
+		if parameter.Fixed && (!parameter.OmitsDefault || value != parameter.Default) {
 			terms = append(terms, parameter.Name+"="+value)
 		}
 		if wait, timed := parameter.TimingDependency[value]; timed {

@@ -399,3 +399,26 @@ func TestAnyKBackupsAgreeWithRoundTripsAndCounting(t *testing.T) {
 		}
 	}
 }
+
+// A local quorum costs no round trip between regions, and needs no other region. A quorum in each region costs the
+// round trip to the furthest one, and needs them all.
+func TestRegionalQuorumsAgreeWithRoundTripsAndCounting(t *testing.T) {
+	levels := []string{"local_quorum", "each_quorum"}
+	furthest := []float64{80, 140, 140} // The regions are east, europe and west.
+	for r, read := range levels {
+		for w, write := range levels {
+			row := summarizeScenario(t, fmt.Sprintf(`{name: levels, protocol: quorumstore,
+				parameters: {n: "east:3,west:3,europe:1", r: %s, w: %s, conflicts: lww, writeback: off},
+				regions: {east: 4, west: 3, europe: 1}, round-trips: {east <-> west: 60ms, east <-> europe: 80ms, west <-> europe: 140ms},
+				clients: [{at: east}, {at: europe}, {at: west}], workload: {random: {from: 2s, rate: 2/s, keys: 100}},
+				timeline: [{at: 12s, partition: {isolate: europe}}], until: 18s}`, read, write), 1).Rows[0]
+			for kind, isEach := range map[history.Kind]float64{history.Read: float64(r), history.Write: float64(w)} {
+				for i, region := range row.Phases[0].Regions {
+					what, got := fmt.Sprint("r=", read, " w=", write, ": ", kind, " in ", region.Side), region.findKind(kind)
+					wantNear(t, what+", latency", *got.LatencyBefore.P50, isEach*furthest[i], 4)
+					wantNear(t, what+", availability", got.Availability.Percent.Median, 100*(1-isEach), 3)
+				}
+			}
+		}
+	}
+}

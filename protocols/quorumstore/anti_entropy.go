@@ -391,8 +391,8 @@ func (n *Node) recordSynced(peer protocols.NodeID, isIntact bool, out *protocols
 //
 // There are two passes. The first ends when the node has caught up with every peer, so that all of
 // them know of the loss. The second picks up the writes that completed meanwhile. It ends when, for
-// every key, the node has done so with N-W+1 intact replicas or with all other replicas. Once their
-// versions are on its disk, the node answers reads again.
+// every key, the node has done so with an intact replica of every write quorum (without regions, with
+// N-W+1) or with all other replicas. Once their versions are on its disk, the node answers reads again.
 func (n *Node) advanceRepair(out *protocols.Effects) {
 	if !n.DamageAnnounced {
 		if len(n.SyncedPeers) == len(n.Settings.Members)-1 {
@@ -412,17 +412,17 @@ func (n *Node) advanceRepair(out *protocols.Effects) {
 			continue
 		}
 		synced := 0
-		intact := 0
+		var uncopied []protocols.NodeID // These owners may have, or have had, a write that this node still lacks.
 		for _, owner := range owners {
 			wasIntact, ok := n.SyncedPeers[owner]
 			if ok {
 				synced++
 			}
-			if wasIntact {
-				intact++
+			if !wasIntact {
+				uncopied = append(uncopied, owner)
 			}
 		}
-		if intact < n.Settings.N-n.Settings.W+1 {
+		if n.Settings.includesWriteQuorum(uncopied) {
 			if synced < n.Settings.N-1 {
 				return
 			}

@@ -185,7 +185,7 @@ func (n *Node) onFetchReply(
 		if n.isOwner(o, from) && coversAll(versions, o.Versions) {
 			n.onStoreReply(from, number, 0, out)
 		}
-	case len(o.Responses) >= n.Settings.R:
+	case n.hasReadQuorum(o):
 		var merged []Version
 		for _, answer := range o.Responses {
 			merged = mergeVersions(merged, answer.Versions)
@@ -272,7 +272,16 @@ func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out
 	n.storeAll(o, out)
 }
 
-// hasWriteQuorum reports whether W nodes have stored the operation's versions. A strict quorum
+// hasReadQuorum reports whether enough nodes have sent their versions of the operation's key.
+func (n *Node) hasReadQuorum(o *Operation) bool {
+	replicas := make([]protocols.NodeID, 0, 8) // A usual cluster needs no allocation.
+	for _, answer := range o.Responses {
+		replicas = append(replicas, answer.Node)
+	}
+	return n.Settings.readQuorum(n.Settings.Self).isMetBy(replicas)
+}
+
+// hasWriteQuorum reports whether enough nodes have stored the operation's versions. A strict quorum
 // counts only the key's N replicas. A sloppy quorum counts fallback nodes too, so two quorums need
 // not intersect.
 func (n *Node) hasWriteQuorum(o *Operation) bool {
@@ -283,7 +292,7 @@ func (n *Node) hasWriteQuorum(o *Operation) bool {
 		}
 	}
 	replicas = slices.DeleteFunc(replicas, func(node protocols.NodeID) bool { return slices.Contains(o.DamagedNodes, node) })
-	return len(replicas) >= n.Settings.W
+	return n.Settings.writeQuorum(n.Settings.Self).isMetBy(replicas)
 }
 
 // isOwner reports whether node is one of the N replicas of the operation's key.

@@ -63,6 +63,20 @@
 // keeps hints, because they restore owners sooner than anti-entropy does, but counts only
 // owners.
 //
+// # Regions
+//
+// With n="east:3,west:3" a key's owners are the first three nodes of each region on the ring, as with
+// Cassandra's NetworkTopologyStrategy. The parameter regions says where each node is; a scenario that has
+// regions supplies it. r and w may then also be (regions.go):
+//
+//	local_quorum  a majority of the owners in the coordinator's region;
+//	each_quorum   a majority of the owners in every region.
+//
+// Requests still go to all owners, and fallback nodes do not count. Where this page says R+W > N, every read
+// quorum must overlap every write quorum. each_quorum overlaps both levels. local_quorum does not overlap itself in
+// another region: each region then serves alone, and may miss the other's writes. Where it says N-W+1 owners, they
+// must include one of every write quorum.
+//
 // # What holds
 //
 //   - A replica reports only what is on its disk, both in acknowledgements (invariant
@@ -87,7 +101,7 @@
 //
 // # Premises, and what guards each
 //
-//   - All nodes have the same ring, N, R and W, and every coordinator is on the ring: the parameters are
+//   - All nodes have the same ring, regions, N, R and W, and every coordinator is on the ring: the parameters are
 //     fixed, and package bootstrap refuses other nodes ("refused-start").
 //   - An answer rests on R or W replies to that very operation: the step rules "read-quorum" and "commit-quorum".
 //   - An acknowledged version is on disk: "force-order".

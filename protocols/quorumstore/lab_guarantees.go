@@ -13,9 +13,10 @@ import (
 // sweepValues returns the values of the parameters that generated runs draw from.
 func sweepValues() map[string]string {
 	return map[string]string{
-		"n":              "1 2 3 3 3 3 4 5",
-		"r":              "1 2 2 2 3",
-		"w":              "1 2 2 2 3",
+		"n":              "1 2 3 3 3 3 4 5 a:2,b:1 a:1,b:1 a:3,b:2 a:1,b:1,c:1 a:2",
+		"regions":        "none none none none none none none none a,a,b a,b,c a,b,a,b a,a,a,b,b a,a,b,b,c",
+		"r":              "1 2 2 2 3 local_quorum each_quorum",
+		"w":              "1 2 2 2 3 local_quorum each_quorum",
 		"conflicts":      "logical logical logical logical logical logical lww siblings",
 		"writeback":      "on on on on on on on off",
 		"read_repair":    "on off",
@@ -34,10 +35,14 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config)
 	g.ToleratesOverload = true
 	s := readSettings(config.ReadParameters(nil), config.Voters())
-	g.CopiesMin = s.W
-	g.KeepsWrites = s.Conflicts != conflictsLWW && !s.Sloppy && s.R+s.W > s.N
+	g.CopiesMin = s.N
+	for _, coordinator := range s.Members {
+		g.CopiesMin = min(g.CopiesMin, s.writeQuorum(coordinator).Size)
+	}
+	overlap := !s.Sloppy && s.quorumsOverlap()
+	g.KeepsWrites = s.Conflicts != conflictsLWW && overlap
 	g.TombstoneAge = max(time.Nanosecond, s.TombstoneAge)
-	if s.Conflicts != conflictsLogical || !s.WriteBack || s.Sloppy || s.R+s.W <= s.N {
+	if s.Conflicts != conflictsLogical || !s.WriteBack || !overlap {
 		g.Waived = append(g.Waived, "linearizable")
 	}
 	if s.Sloppy {

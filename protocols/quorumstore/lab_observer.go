@@ -48,8 +48,9 @@ func (o *observer) Observe(s *steprule.Step) {
 	case StoreReply:
 		o.recordReply(from, m.Number, false, true)
 		if operation := n.operation(m.Number); operation != nil && operation.Phase == PhaseStore && len(operation.DamagedNodes) == 0 && !s.Withheld {
-			ok := operation.Replied || len(operation.Stored) < n.Settings.W
-			steprule.Require(s, steprule.CommitProgress, ok, "steprule.progress.write", len(operation.Stored), n.Settings.W)
+			quorum := n.Settings.writeQuorum(n.Settings.Self)
+			ok := operation.Replied || !quorum.isMetBy(operation.Stored)
+			steprule.Require(s, steprule.CommitProgress, ok, "steprule.progress.write", len(operation.Stored), quorum.Size)
 		}
 	}
 	for _, effect := range s.Effects {
@@ -91,7 +92,7 @@ func (o *observer) recordReply(from protocols.NodeID, number uint64, fetched, st
 	}
 }
 
-// checkReply checks that the answer to a client rests on R replies for a read, and W for a write.
+// checkReply checks that the answer to a client rests on a read quorum or on a write quorum.
 func (o *observer) checkReply(s *steprule.Step, n *Node, reply protocols.Reply) {
 	i := slices.IndexFunc(o.open, func(open observedOperation) bool { return open.client == reply.Client && open.request == reply.Request })
 	if i < 0 {
@@ -102,19 +103,20 @@ func (o *observer) checkReply(s *steprule.Step, n *Node, reply protocols.Reply) 
 	if reply.Refusal != "" {
 		return
 	}
-	fetched := len(open.fetched)
-	stored := len(open.stored)
+	self := n.Settings.Self
 	if open.isReplica {
-		fetched++
+		open.fetched = append(open.fetched, self)
 		if operation := n.operation(open.number); operation == nil || len(n.Hints) > 0 || coversAll(n.Cells[operation.Command.Key].Versions, operation.Versions) ||
 			slices.ContainsFunc(operation.Hinted, func(h HintLocation) bool { return h.Node == n.Settings.Self }) {
-			stored++
+			open.stored = append(open.stored, self)
 		}
 	}
 	if open.isRead {
-		steprule.Require(s, steprule.ReadQuorum, fetched >= n.Settings.R, "steprule.read.replies", fetched, n.Settings.R)
+		quorum := n.Settings.readQuorum(self)
+		steprule.Require(s, steprule.ReadQuorum, quorum.isMetBy(open.fetched), "steprule.read.replies", len(open.fetched), quorum.Size)
 	} else {
-		steprule.Require(s, steprule.CommitQuorum, stored >= n.Settings.W, "steprule.commit.replies", stored, n.Settings.W)
+		quorum := n.Settings.writeQuorum(self)
+		steprule.Require(s, steprule.CommitQuorum, quorum.isMetBy(open.stored), "steprule.commit.replies", len(open.stored), quorum.Size)
 	}
 }
 

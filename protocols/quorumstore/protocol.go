@@ -102,9 +102,13 @@ func latencies(map[string]string) map[string]int { return map[string]int{"timeou
 func parameters() []protocols.Parameter {
 	switches := []string{on, off}
 	return []protocols.Parameter{
-		{Name: "n", Default: "3", Fixed: true, Help: "how many nodes own each key"},
-		{Name: "r", Default: "2", Fixed: true, Help: "owners that must answer a read, at most n"},
-		{Name: "w", Default: "2", Fixed: true, Help: "owners that must have a write on disk before it is acknowledged, at most n"},
+		{Name: "n", Default: "3", Fixed: true, Help: `how many nodes own each key: a number, or one for each region, such as "east:2,west:1"`},
+		{Name: "r", Default: "2", Fixed: true, Help: "owners that must answer a read: at most n, or a majority in the coordinator's region (local_quorum) or in every region (each_quorum)"},
+		{Name: "w", Default: "2", Fixed: true, Help: "owners that must have a write on disk before it is acknowledged: at most n, local_quorum or each_quorum"},
+		{
+			Name: protocols.RegionsParameter, Default: noRegions, Fixed: true, OmitsDefault: true,
+			Help: `the region of each node, such as "east,east,west", if n names regions; a scenario that has regions supplies it`,
+		},
 		{
 			Name: "conflicts", Default: conflictsLogical, Fixed: true, Choices: []string{conflictsLogical, conflictsLWW, conflictsSiblings},
 			Help: "of two writes, the one with the higher logical timestamp wins, or the one with the later wall-clock time, or both stay if neither has seen the other",
@@ -149,19 +153,12 @@ func readSettings(r *protocols.ParameterReader, members []protocols.NodeID) Sett
 	value := r.Parameters
 	s := Settings{
 		Self: r.Self, Members: members, Ring: newRing(members), Tick: r.Tick,
-		N: int(r.Number("n", 1)), R: int(r.Number("r", 1)), W: int(r.Number("w", 1)),
 		Conflicts: value["conflicts"], WriteBack: value["writeback"] == on, ReadRepair: value["read_repair"] == on, Sloppy: value["sloppy"] == on,
 		HandoffAfter: r.Number("handoff_after", 1), Timeout: r.Number("timeout", 1), HandoffEvery: r.Ticks("handoff_every", 1),
 		SyncEvery: r.Ticks("sync_every", 0), SnapshotEvery: r.Number("snapshot_every", 0), TombstoneAge: r.Ticks("tombstone_age", 0),
 	}
-	switch {
-	case s.N > len(members):
-		r.Fail("n", fmt.Sprintf("at most %d: a key has no more owners than there are nodes", len(members)))
-	case s.R > s.N:
-		r.Fail("r", fmt.Sprintf("at most n, which is %d", s.N), "n")
-	case s.W > s.N:
-		r.Fail("w", fmt.Sprintf("at most n, which is %d", s.N), "n")
-	case s.Timeout <= s.HandoffAfter:
+	s.readReplication(r)
+	if s.Timeout <= s.HandoffAfter {
 		r.Fail("timeout", fmt.Sprintf("more than handoff_after, which is %d", s.HandoffAfter), "handoff_after")
 	}
 	return s
@@ -169,17 +166,25 @@ func readSettings(r *protocols.ParameterReader, members []protocols.NodeID) Sett
 
 // canProgress reports whether a cluster with these parameters is expected to keep completing
 // requests. That is so if every key has enough healthy replicas for both a read quorum and a write
-// quorum. With sloppy quorums, any healthy nodes count.
+// quorum of every healthy coordinator. With sloppy quorums, any healthy nodes count.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
-	number := func(name string) int {
-		value, _ := strconv.Atoi(parameters[name]) // readSettings has validated the number.
-		return value
+	s := Settings{Members: members}
+	s.readReplication(&protocols.ParameterReader{Config: protocols.Config{Parameters: parameters}})
+	regions := s.Regions
+	if regions == nil {
+		regions = []Region{{Nodes: members, N: s.N}}
 	}
-	quorum := max(number("r"), number("w"))
-	if parameters["sloppy"] == on {
-		return len(healthy) >= quorum
+	usable := healthy
+	if parameters["sloppy"] != on {
+		usable = nil
+		for _, region := range regions { // At worst, all failed nodes of a region own the same key.
+			failed := len(region.Nodes) - region.count(healthy)
+			usable = append(usable, region.Nodes[:max(0, min(region.N, len(region.Nodes))-failed)]...)
+		}
 	}
-	return len(healthy) >= len(members)-number("n")+quorum
+	return len(healthy) > 0 && !slices.ContainsFunc(healthy, func(coordinator protocols.NodeID) bool {
+		return !s.readQuorum(coordinator).isMetBy(usable) || !s.writeQuorum(coordinator).isMetBy(usable)
+	})
 }
 
 // canRepair reports whether a replica that has lost data is expected to get it back. It must hear

@@ -34,8 +34,8 @@ func TestWrongParametersAreNamed(t *testing.T) {
 	}{
 		{map[string]string{"n": "4"}, `parameter n is "4", must be at most 3: a key has no more owners than there are nodes`},
 		{map[string]string{"n": "0"}, `parameter n is "0", must be a whole number from 1`},
-		{map[string]string{"r": "0"}, `parameter r is "0", must be a whole number from 1`},
-		{map[string]string{"w": "many"}, `parameter w is "many", must be a whole number from 1`},
+		{map[string]string{"r": "0"}, `parameter r is "0", must be a whole number from 1, local_quorum or each_quorum`},
+		{map[string]string{"w": "many"}, `parameter w is "many", must be a whole number from 1, local_quorum or each_quorum`},
 		{map[string]string{"r": "4"}, `parameter r is "4", must be at most n, which is 3`},
 		{map[string]string{"w": "4"}, `parameter w is "4", must be at most n, which is 3`},
 		{map[string]string{"n": "1"}, `parameter r is "2", must be at most n, which is 1`},

@@ -50,7 +50,7 @@ func (s *Settings) preferenceList(key string) []protocols.NodeID {
 }
 
 // walkRing returns all members in the order in which they first occur on the consistent hashing
-// ring, going clockwise from s.Ring[start].
+// ring, going clockwise from s.Ring[start]. With regions, the owners are moved to the front.
 func (s *Settings) walkRing(start int) []protocols.NodeID {
 	order := make([]protocols.NodeID, 0, len(s.Members))
 	for i := 0; len(order) < len(s.Members); i++ {
@@ -58,7 +58,7 @@ func (s *Settings) walkRing(start int) []protocols.NodeID {
 			order = append(order, node)
 		}
 	}
-	return order
+	return s.placeOwners(order)
 }
 
 // owners returns the N nodes that replicate a key.

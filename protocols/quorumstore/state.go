@@ -101,9 +101,9 @@ type Settings struct {
 	Tick time.Duration
 	// N is the number of replicas of each key, which are called its owners.
 	N int
-	// R is the number of replies that a read needs.
+	// R is the number of replies that a read needs, or 0 if ReadLevel says that.
 	R int
-	// W is the number of acknowledgements that a write needs.
+	// W is the number of acknowledgements that a write needs, or 0 if WriteLevel says that.
 	W int
 	// Conflicts selects how concurrent writes are resolved: by a logical timestamp ("logical"), by
 	// wall-clock time ("lww", last writer wins), or by keeping all of them ("siblings").
@@ -129,6 +129,12 @@ type Settings struct {
 	SnapshotEvery uint64
 	// TombstoneAge is how long a tombstone is kept (gc_grace_seconds in Cassandra).
 	TombstoneAge time.Duration
+	// Regions divides the N owners among the regions. It is nil if they may be anywhere.
+	Regions []Region
+	// ReadLevel is "local_quorum" or "each_quorum" if a read needs majorities of regions, and otherwise "".
+	ReadLevel string
+	// WriteLevel is the same for a write.
+	WriteLevel string
 }
 
 // Cell holds the durable state of one key at one of its replicas.

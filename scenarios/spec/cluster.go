@@ -270,6 +270,7 @@ func (d *decoder) validateProtocolConfig() {
 		d.validateBuiltinSettings(d.builtin())
 		return
 	}
+	d.supplyRegions()
 	d.validateConfig(d.protocol, d.protocolConfig(nil), child(d.document, "parameters"))
 }
 

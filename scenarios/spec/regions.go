@@ -2,8 +2,10 @@ package spec
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"quorumlab/network"
@@ -109,6 +111,18 @@ func (r *Run) RegionOf(node protocols.NodeID) string {
 		}
 	}
 	return ""
+}
+
+// supplyRegions passes the run's regions to a protocol that needs them, unless the run sets that parameter itself.
+func (d *decoder) supplyRegions() {
+	if d.run.Regions == nil || d.run.Parameters[protocols.RegionsParameter] != "" {
+		return
+	}
+	config := d.protocolConfig(nil)
+	var wrong *protocols.ParameterError
+	if errors.As(d.tryConfig(d.protocol, config), &wrong) && wrong.Name == protocols.RegionsParameter {
+		d.run.Parameters[protocols.RegionsParameter] = strings.Join(namesOf(config.Voters(), d.run.RegionOf), ",")
+	}
 }
 
 // RoundTrips holds the round-trip time between each two regions. The keys have the form "a <-> b", in alphabetical order.
