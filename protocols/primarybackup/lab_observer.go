@@ -69,7 +69,7 @@ func checkRecovery(s *steprule.Step, n *Node) {
 }
 
 // checkMessage records the step's message if it is of the current term, and checks that it has
-// changed nothing if it is of an earlier one. A backup may ask to follow in any term.
+// changed nothing if it is of an earlier one.
 func (o *observer) checkMessage(s *steprule.Step, n *Node, after *observedState) {
 	b := &o.before
 	if n.Term != b.term {
@@ -79,7 +79,7 @@ func (o *observer) checkMessage(s *steprule.Step, n *Node, after *observedState)
 	}
 	from, received := s.Received()
 	m, known := received.(message)
-	if _, isFollow := received.(Follow); !known || isFollow {
+	if !known {
 		return
 	}
 	if m.term() < b.term {
