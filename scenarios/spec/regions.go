@@ -113,16 +113,25 @@ func (r *Run) RegionOf(node protocols.NodeID) string {
 	return ""
 }
 
-// supplyRegions passes the run's regions to a protocol that needs them, unless the run sets that parameter itself.
+// supplyRegions passes the run's regions to a protocol that needs them. The run may repeat them in that parameter,
+// as a rendered one does. It must not contradict them, or a local quorum would span the network's regions.
 func (d *decoder) supplyRegions() {
-	if d.run.Regions == nil || d.run.Parameters[protocols.RegionsParameter] != "" {
+	const name = protocols.RegionsParameter
+	at := slices.IndexFunc(d.protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == name })
+	if at < 0 || d.run.Regions == nil {
 		return
 	}
-	config := d.protocolConfig(nil)
-	var wrong *protocols.ParameterError
-	if errors.As(d.tryConfig(d.protocol, config), &wrong) && wrong.Name == protocols.RegionsParameter {
-		d.run.Parameters[protocols.RegionsParameter] = strings.Join(namesOf(config.Voters(), d.run.RegionOf), ",")
+	config := d.protocolConfig(map[string]string{name: d.protocol.Parameters[at].Default})
+	if wrong, ok := errors.AsType[*protocols.ParameterError](d.tryConfig(d.protocol, config)); !ok || wrong.Name != name {
+		return
 	}
+	regions := strings.Join(namesOf(config.Voters(), d.run.RegionOf), ",")
+	if given := d.run.Parameters[name]; given != "" && given != regions {
+		wrong := &protocols.ParameterError{Name: name, Value: given, Must: quote(regions) + ", which follows from `regions` and may be left out"}
+		d.reportConfigError(d.protocol, wrong, child(d.document, "parameters"))
+		return
+	}
+	d.run.Parameters[name] = regions
 }
 
 // RoundTrips holds the round-trip time between each two regions. The keys have the form "a <-> b", in alphabetical order.

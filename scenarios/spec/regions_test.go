@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"quorumlab/protocols/catalog"
 )
 
 const twoRegions = `
@@ -49,5 +51,26 @@ func TestMistakesWithRegions(t *testing.T) {
 		if _, err := Parse("x", []byte(twoRegions+text), testVocabulary()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
 		}
+	}
+}
+
+func TestProtocolGetsTheRegionsOfTheRun(t *testing.T) {
+	const text = `{name: x, protocol: quorumstore, regions: {east: 2, west: 1}, round-trips: {east <-> west: 60ms},
+		runs: {regional: {parameters: {n: "east:2,west:1"}}, anywhere: {}}}`
+	vocabulary := Vocabulary{Protocols: catalog.All()}
+	source := text
+	for range 2 { // The rendered scenario states the parameter.
+		s, err := Parse("x", []byte(source), vocabulary)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if regional, anywhere := s.Runs[0].Parameters["regions"], s.Runs[1].Parameters["regions"]; regional != "east,east,west" || anywhere != "" {
+			t.Errorf("the regions are %q and %q", regional, anywhere)
+		}
+		source = Render(s)
+	}
+	_, err := Parse("x", []byte(text), vocabulary, "runs.regional.parameters.regions=west,east,east")
+	if err == nil || !strings.Contains(err.Error(), `"east,east,west", which follows from`) {
+		t.Errorf("regions that contradict the network: %v", err)
 	}
 }
