@@ -42,7 +42,8 @@ type Parameter struct {
 }
 
 // RegionsParameter is the name of the parameter by which a protocol learns the region of each voter, as in
-// "east,east,west". If New refuses its default with a ParameterError, a scenario that has regions supplies them.
+// "east,east,west". If New refuses its default with a ParameterError, a scenario that has regions supplies them,
+// and a generated run draws the regions a, b and c.
 const RegionsParameter = "regions"
 
 // FixedSettings returns the settings on which all nodes of a cluster must agree, such as "q1=3

@@ -13,10 +13,9 @@ import (
 // sweepValues returns the values of the parameters that generated runs draw from.
 func sweepValues() map[string]string {
 	return map[string]string{
-		"n":              "1 2 3 3 3 3 4 5 a:2,b:1 a:1,b:1 a:3,b:2 a:1,b:1,c:1 a:2",
-		"regions":        "none none none none none none none none a,a,b a,b,c a,b,a,b a,a,a,b,b a,a,b,b,c",
-		"r":              "1 2 2 2 3 local_quorum each_quorum",
-		"w":              "1 2 2 2 3 local_quorum each_quorum",
+		"n":              "1 2 2 3 3 3 3 3 3 3 3 4 4 5 5 a:2,b:1 a:3,b:2 a:3,b:2 a:3,b:2 a:1,b:1,c:1",
+		"r":              "1 2 2 2 3 local_quorum local_quorum each_quorum each_quorum",
+		"w":              "1 2 2 2 3 local_quorum local_quorum each_quorum each_quorum",
 		"conflicts":      "logical logical logical logical logical logical lww siblings",
 		"writeback":      "on on on on on on on off",
 		"read_repair":    "on off",

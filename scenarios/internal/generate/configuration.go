@@ -2,6 +2,7 @@ package generate
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -52,7 +53,7 @@ func (d *draft) drawConfiguration() (err error) {
 			return err
 		}
 		d.config.Machine = kv.Factory(d.protocol, nil)()
-		if d.node, err = d.protocol.New(d.config); err != nil {
+		if d.node, err = d.newNode(); err != nil {
 			if d.specialty == hugeValues && attempt >= maxSpecialtyDraws {
 				d.specialty = noSpecialty // It needs the default parameters, which do not fit the overrides.
 			}
@@ -66,6 +67,24 @@ func (d *draft) drawConfiguration() (err error) {
 		}
 	}
 	return err
+}
+
+// newNode returns the first server. If its parameters need regions, it first deals the voters out to the regions
+// a and b, and sometimes c. The links ignore them, since faults already delay and cut any set of nodes.
+func (d *draft) newNode() (protocols.Node, error) {
+	const name = protocols.RegionsParameter
+	node, err := d.protocol.New(d.config)
+	if wrong, ok := errors.AsType[*protocols.ParameterError](err); !ok || wrong.Name != name || d.isFixed("parameters."+name) {
+		return node, err
+	}
+	names := []string{"a", "b", "c"}[:pick(d, 2, 2, 2, 3)]
+	var regions []string
+	for i := range d.config.Voters() {
+		regions = append(regions, names[i%len(names)])
+	}
+	d.parameters[name] = strings.Join(regions, ",")
+	d.config.Parameters[name] = d.parameters[name]
+	return d.protocol.New(d.config)
 }
 
 // drawApplications draws one of the protocol's sets of applications, if it has any, and the number
