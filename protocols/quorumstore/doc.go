@@ -72,10 +72,11 @@
 //	local_quorum  a majority of the owners in the coordinator's region;
 //	each_quorum   a majority of the owners in every region.
 //
-// Requests still go to all owners, and fallback nodes do not count. Where this page says R+W > N, every read
-// quorum must overlap every write quorum. each_quorum overlaps both levels. local_quorum does not overlap itself in
-// another region: each region then serves alone, and may miss the other's writes. Where it says N-W+1 owners, they
-// must include one of every write quorum.
+// Where this page says R+W > N, every read quorum must overlap every write quorum. each_quorum overlaps both
+// levels. local_quorum does not overlap itself in another region: each region then serves alone, and may miss the
+// other's writes. Where it says N-W+1 owners, they must include one of every write quorum.
+//
+// Unlike in Cassandra, a local read is sent to the other regions too. It does not wait for them, but repairs them.
 //
 // # What holds
 //

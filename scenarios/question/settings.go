@@ -61,6 +61,9 @@ func (q *Question) configure(lines map[string]line) error {
 	for i := range c.Names {
 		node, err := q.Protocol.New(q.nodeConfig(protocols.NodeID(i + 1)))
 		if invalid, ok := errors.AsType[*protocols.ParameterError](err); ok {
+			if !slices.Contains(c.Board.Settings, invalid.Name) && len(invalid.With) > 0 {
+				return refuse(invalid.With[0]) // The question can change only that one.
+			}
 			return refuse(invalid.Name)
 		} else if err != nil {
 			return err
