@@ -138,6 +138,9 @@ func (b *backend) injectIntoApplication(f sim.Fault) error {
 	if !b.config.Table.Record(f) {
 		return nil
 	}
+	if f.Power { // A paused process would count as holding its lock.
+		b.skipSilence(f)
+	}
 	if isSignal {
 		return b.applications.running[f.Node].Process.Signal(signal)
 	}

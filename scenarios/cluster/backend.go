@@ -341,14 +341,7 @@ func (b *backend) awaitDiskRejection(id protocols.NodeID) error {
 // injectIntoProcesses injects a fault into the real node processes or their links. If some aspect
 // of the fault is possible only in the simulator, it is skipped, and the run's result says so.
 func (b *backend) injectIntoProcesses(f sim.Fault) error {
-	switch c := f.Conditions; {
-	case (f.Kind == sim.CrashNode || f.Kind == sim.CrashAtSync) && f.Torn:
-		b.skip(i18n.New("cluster.skipped.torn-writes"))
-	case f.Kind == sim.CrashNode && f.Power:
-		b.skip(i18n.New("cluster.skipped.power-failure"))
-	case !b.hasDatagramLinks() && (c.Loss > 0 || c.Duplicate > 0 || c.Reorder > 0):
-		b.skip(i18n.New("cluster.skipped.lossy-links"))
-	}
+	b.skipUnplayedParts(f)
 	if b.foreign != nil && f.Node != 0 && !b.foreign.isMember(f.Node) {
 		return nil
 	}
@@ -369,6 +362,31 @@ func (b *backend) injectIntoProcesses(f sim.Fault) error {
 		return nil // It has ended by itself, and waits for its restart.
 	}
 	return err
+}
+
+// skipUnplayedParts records what only the simulator can play of a fault that is about to be injected.
+func (b *backend) skipUnplayedParts(f sim.Fault) {
+	isCrash := f.Kind == sim.CrashNode || f.Kind == sim.CrashAtSync
+	if isCrash && f.Torn {
+		b.skip(i18n.New("cluster.skipped.torn-writes"))
+	}
+	if isCrash && f.Power {
+		b.skip(i18n.New("cluster.skipped.power-failure"))
+	}
+	isPoweredOff := func(p supervisor.ProcessStatus) bool {
+		return (p.ID == f.Node || p.ID == f.Peer) && p.State == supervisor.PoweredOff
+	}
+	if f.Kind == sim.CrashAtSync && f.Power || f.Kind == sim.ExchangeDisks && slices.ContainsFunc(b.supervisor.Status(), isPoweredOff) {
+		b.skipSilence(f)
+	}
+	if c := f.Conditions; !b.hasDatagramLinks() && (c.Loss > 0 || c.Duplicate > 0 || c.Reorder > 0) {
+		b.skip(i18n.New("cluster.skipped.lossy-links"))
+	}
+}
+
+// skipSilence records that a fault kills a process whose machine has no power, so that the kernel closes its connections.
+func (b *backend) skipSilence(f sim.Fault) {
+	b.skip(i18n.New("cluster.skipped.silence", "Node", b.config.Table.World.Setup().Name(f.Node), "Fault", string(f.Kind)))
 }
 
 // hasDatagramLinks reports whether the fault-injecting proxy between the real nodes can lose,

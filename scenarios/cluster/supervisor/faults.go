@@ -39,9 +39,9 @@ func CheckPossible(f sim.Fault) error {
 }
 
 // InjectFault starts or ends a fault now. A slow, hung or full disk, a slow node and a drifting
-// clock outlast restarts, as in a simulation. A crash kills only the process, so the data that it
-// has written survives even without an fsync. The error matches ErrImpossible if the fault cannot
-// be injected.
+// clock outlast restarts, as in a simulation. A crash stops only the process, even in a power failure,
+// so the data that it has written survives without an fsync. The error matches ErrImpossible if the
+// fault cannot be injected.
 func (s *Supervisor) InjectFault(f sim.Fault) error {
 	if err := s.CheckPossible(f); err != nil {
 		return err
@@ -61,7 +61,7 @@ func injectorOf(kind sim.FaultKind) func(*Supervisor, sim.Fault) error {
 	case sim.CutLinks, sim.HealLinks, sim.SetLinks, sim.BreakStream:
 		return (*Supervisor).injectLinkFault
 	case sim.CrashNode:
-		return send(syscall.SIGKILL)
+		return (*Supervisor).crash
 	case sim.RestartNode:
 		return func(s *Supervisor, f sim.Fault) error { return s.restart(f.Node) }
 	case sim.PauseNode:
@@ -105,6 +105,8 @@ func (s *Supervisor) replaceDisk(f sim.Fault) error {
 	}
 	disk, copied := s.dataDirs(f.Node)
 	if f.Kind == sim.ExchangeDisks {
+		s.killIfPoweredOff(f.Node) // Its process would still hold the lock on the disk that the other node gets.
+		s.killIfPoweredOff(f.Peer)
 		other, _ := s.dataDirs(f.Peer)
 		aside := disk + ".aside"
 		return errors.Join(renameIfExists(disk, aside), renameIfExists(other, disk), renameIfExists(aside, other))

@@ -88,20 +88,10 @@ const clientMark = "QUORUMLAB_CLIENT=1"
 // so it gets only the signal that kills the last node. The caller holds s.mu.
 func (s *Supervisor) signalAll(p *process, signal syscall.Signal) (others []int) {
 	network := p.network
-	if signal == syscall.SIGKILL && s.haveOthersEnded(p) {
+	if signal == syscall.SIGKILL && s.areOthersDown(p) {
 		network = nil
 	}
-	s.forgetEndedHelpers()
-	p.os.Signal(unixprocess.SIGSTOP)        // Any of them may have ended already.
-	for count := -1; count < len(others); { // Until all are stopped, one may start another.
-		count = len(others)
-		for _, pid := range processesIn(network, p.mark, s.helpers) {
-			if pid != p.os.Pid && !slices.Contains(others, pid) {
-				unixprocess.Kill(pid, unixprocess.SIGSTOP)
-				others = append(others, pid)
-			}
-		}
-	}
+	others = s.stopAll(p, network)
 	p.os.Signal(signal)
 	for _, pid := range others {
 		unixprocess.Kill(pid, signal)
@@ -109,10 +99,27 @@ func (s *Supervisor) signalAll(p *process, signal syscall.Signal) (others []int)
 	return others
 }
 
-// haveOthersEnded reports whether p is the only node whose end has not been recorded. The caller holds s.mu.
-func (s *Supervisor) haveOthersEnded(p *process) bool {
+// stopAll pauses a foreign node's process, and the others in a network namespace, or in any if that is nil. It returns
+// the IDs of the latter. The caller holds s.mu.
+func (s *Supervisor) stopAll(p *process, network *os.File) (others []int) {
+	s.forgetEndedHelpers()
+	p.os.Signal(unixprocess.SIGSTOP)        // Any of them may have ended already.
+	for count := -1; count < len(others); { // Until all are stopped, one may start another.
+		count = len(others)
+		for _, pid := range processesIn(network, p.mark, s.helpers) {
+			if pid != p.os.Pid && !slices.Contains(others, pid) && !s.keepsOtherNodeSilent(pid, p) {
+				unixprocess.Kill(pid, unixprocess.SIGSTOP)
+				others = append(others, pid)
+			}
+		}
+	}
+	return others
+}
+
+// areOthersDown reports whether all nodes but p have ended or lost power. The caller holds s.mu.
+func (s *Supervisor) areOthersDown(p *process) bool {
 	for _, other := range s.nodes {
-		if other != p && other.exitStatus == "" {
+		if other != p && other.exitStatus == "" && other.state != PoweredOff {
 			return false
 		}
 	}

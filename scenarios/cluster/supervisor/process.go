@@ -39,10 +39,23 @@ type process struct {
 	mark string
 	// killed holds the IDs of its further processes, once they have been killed.
 	killed []int
+	// poweredOff holds the IDs of all processes of a foreign node, once it has lost power.
+	poweredOff []int
 }
 
 // isAlive reports whether the process is running or paused. The receiver may be nil.
 func (p *process) isAlive() bool { return p != nil && (p.state == Running || p.state == Paused) }
+
+// checkAlive returns an error unless the process of a node is running or paused. The receiver may be nil.
+func (p *process) checkAlive(id protocols.NodeID) error {
+	switch {
+	case p == nil:
+		return fmt.Errorf("node %d does not run (not started)", id)
+	case !p.isAlive():
+		return fmt.Errorf("node %d does not run (%s)", id, p.state)
+	}
+	return nil
+}
 
 // restart starts a new process for a node that is down. For a node that is up, it only cancels any
 // injected crash or disk error that is scheduled for a later fsync.
@@ -55,6 +68,7 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 			return err
 		}
 	}
+	s.killIfPoweredOff(id)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch p := s.nodes[id]; {
@@ -131,15 +145,11 @@ func (s *Supervisor) awaitExit(id protocols.NodeID, p *process, command *exec.Cm
 
 // signal sends a signal to a node that is running or paused. After SIGKILL or SIGTERM it waits
 // until the process has ended.
-func (s *Supervisor) signal(id protocols.NodeID, signal syscall.Signal) (err error) {
+func (s *Supervisor) signal(id protocols.NodeID, signal syscall.Signal) error {
 	s.mu.Lock()
 	p := s.nodes[id]
-	switch {
-	case p == nil:
-		err = fmt.Errorf("node %d does not run (not started)", id)
-	case !p.isAlive():
-		err = fmt.Errorf("node %d does not run (%s)", id, p.state)
-	default:
+	err := p.checkAlive(id)
+	if err == nil {
 		s.signalProcess(p, signal)
 	}
 	s.mu.Unlock()

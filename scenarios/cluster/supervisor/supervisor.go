@@ -300,6 +300,8 @@ const (
 	NotStarted = "not started"
 	Running    = ensemble.Running
 	Paused     = "paused"
+	// PoweredOff is the state of a node from a power failure until its restart.
+	PoweredOff = "powered off"
 	// Killed is the state of a node's process after it was deliberately ended with SIGKILL.
 	Killed = "killed"
 	// Exited is the state of a node's process that has ended without being killed on purpose.
@@ -314,7 +316,7 @@ type ProcessStatus struct {
 	ID protocols.NodeID `json:"id"`
 	// PID is the process ID if the node is running or paused, and 0 otherwise.
 	PID int `json:"pid,omitempty"`
-	// State is one of the constants NotStarted, Running, Paused, Killed, Exited and Removed.
+	// State is one of the constants NotStarted, Running, Paused, PoweredOff, Killed, Exited and Removed.
 	State string `json:"state"`
 	// ExitStatus says how the node's last process ended, for example "exit status 1".
 	ExitStatus string `json:"exitStatus,omitempty"`
@@ -364,8 +366,9 @@ func (s *Supervisor) close() {
 	s.closed = true
 	var running []*process
 	for _, p := range s.nodes {
-		if p.isAlive() {
-			if running = append(running, p); p.isForeign { // It may wait in vain for peers that stop too.
+		if p.isAlive() || p.state == PoweredOff {
+			// A foreign node may wait in vain for peers that stop too, and a node without power must not run again.
+			if running = append(running, p); p.isForeign || p.state == PoweredOff {
 				s.signalProcess(p, syscall.SIGKILL)
 			} else {
 				s.signalProcess(p, syscall.SIGTERM)

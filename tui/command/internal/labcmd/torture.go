@@ -55,8 +55,8 @@ func newTorture(l *lab) *cobra.Command {
 		Use:   "torture [SCENARIO|FILE.yaml] --dir DIR",
 		Short: "Play a scenario on a real cluster, and check it as `run` does",
 		Long: "Torture starts the nodes of a scenario as processes, has its clients send their requests\n" +
-			"at the given times, and injects the scenario's faults: kill -9, pauses (SIGSTOP), cut\n" +
-			"and slow links, links that lose large packets, slow, hung and full disks,\n" +
+			"at the given times, and injects the scenario's faults: kill -9, pauses (SIGSTOP), power failures\n" +
+			"(silence until the restart), cut and slow links, links that lose large packets, slow, hung and full disks,\n" +
 			"clocks that jump. At the end it checks what happened against the scenario's `expect`, as\n" +
 			"`run` does. Faults that real processes cannot have are left out, and reported; so are\n" +
 			"expectations that are not checked. With the protocol zookeeper, clients and applications use\n" +
