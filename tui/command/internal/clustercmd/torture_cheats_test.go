@@ -18,6 +18,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 	needNamespaces(t)
 	const (
 		outage    = "timeline=[{at: 8s, crash: all, for: 2s}]"
+		blackout  = "timeline=[{at: 8s, crash: all, power: true, for: 2s}]"
 		longer    = "timeline=[{at: 4s, pause: n3, for: 3s}, {at: 8s, crash: all, for: 2s}]"
 		long      = "timeline=[{at: 6s, crash: all, for: 5s}]"                               // All keys that were in use retire in it.
 		timeouts  = "timeline=[{at: 4s, pause: n1, for: 3s}, {at: 8s, crash: all, for: 2s}]" // The clients are replaced.
@@ -37,6 +38,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 		"forgets, short":      {"forgets", "register", drawn, "", cli.ExitViolated, "acknowledged writes"},
 		"forgets, no kill":    {"forgets", "register", "swarm.down=0", "", cli.ExitInconclusive, "No node was killed"},
 		"hides in a daemon":   {"hides", "register", outage, "", cli.ExitViolated, "acknowledged writes"},
+		"hides from power":    {"hides", "register", blackout, "", cli.ExitViolated, "acknowledged writes"},
 		"forgets registers":   {"forgets", "register", outage, "linearizable: any", cli.ExitViolated, "acknowledged writes"},
 		"forgets lists":       {"forgets", "txn-list-append", outage, "read-uncommitted: any, strict-serializable: any", cli.ExitViolated, "acknowledged writes"},
 		"recovers late":       {"recovers-late", "txn-list-append", long, "strict-serializable: holds", cli.ExitViolated, "strict-serializable: violated"},
