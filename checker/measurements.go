@@ -2,6 +2,8 @@ package checker
 
 import (
 	"cmp"
+	"iter"
+	"math"
 	"slices"
 	"time"
 
@@ -21,9 +23,13 @@ import (
 // availability, latency, replication delay, and the time that participants in an atomic commit
 // waited for the decision.
 func (c *runChecker) checkMeasurements() {
-	c.Availability = measure.Availability(c.run.ScheduledOperations(), c.run.FaultWindows(), int64(c.run.Deadline), int64(c.run.Duration))
+	c.Availability = c.availabilityOf(c.run.reportedOperations(), c.run.FaultWindows())
+	due := c.Availability
+	if c.run.Real { // A bound is on all requests that were due, or a server could meet it by making its clients wait.
+		due = c.availabilityOf(c.run.ScheduledOperations(), c.run.FaultWindows())
+	}
 	for _, a := range c.expect.Availability {
-		c.addMeasurement(property.Availability, a.Subject(), c.availabilityVerdict(a))
+		c.addMeasurement(property.Availability, a.Subject(), c.availabilityVerdict(a, due))
 	}
 	for _, w := range c.expect.Waits {
 		c.addMeasurement(property.Waits, w.Subject(), c.waitVerdict(w))
@@ -31,6 +37,10 @@ func (c *runChecker) checkMeasurements() {
 	for _, d := range c.expect.InDoubt {
 		c.addMeasurement(property.InDoubt, string(d.Measure), c.inDoubtVerdict(d))
 	}
+}
+
+func (c *runChecker) availabilityOf(ops iter.Seq[measure.Operation], windows []measure.Window) []measure.SideShare {
+	return measure.Availability(ops, windows, int64(c.run.Deadline), int64(c.run.Duration))
 }
 
 // addMeasurement adds v as the verdict on the named measurement, such as availability. subject says
@@ -74,9 +84,9 @@ func withTolerance(description i18n.Message, bound expect.Bound, value int64) i1
 
 // availabilityVerdict compares the share of a client group's operations that succeeded within the
 // deadline with the share that the scenario expects.
-func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
+func (c *runChecker) availabilityVerdict(a expect.Availability, due []measure.SideShare) Verdict {
 	var share measure.Share
-	for _, s := range c.Availability {
+	for _, s := range due {
 		if s.Side == a.Side && (a.Kind == "" || a.Kind == s.Kind) {
 			share.Add(s.Share)
 		}
@@ -86,7 +96,7 @@ func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
 		return Verdict{Status: verdict.Unknown, Expected: a.Bound.Expected(), Detail: withFaultPeriod(c.run, a.Side, detail)}
 	}
 	millionths := int64(share.Answered) * expect.FullShare / int64(share.Total)
-	v := compareWithBound(a.Bound, millionths, describeAvailability(c.run, a.Side, a.Kind, share))
+	v := compareWithBound(a.Bound, millionths, describeAvailability(c.run, c.run.ScheduledOperations(), a.Side, a.Kind, share))
 	switch {
 	case v.Status != verdict.Violated:
 	case share.Answered == 0:
@@ -98,9 +108,9 @@ func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
 }
 
 // describeAvailability returns a sentence such as "n1 answered 3 of 4 reads during the partition".
-// share holds the counts for the clients in clientGroup, and for operations of the given kind (""
-// for all kinds).
-func describeAvailability(run *Recording, clientGroup string, kind history.Kind, share measure.Share) i18n.Message {
+// share holds the counts of ops for the clients in clientGroup, and for operations of the given kind
+// ("" for all kinds).
+func describeAvailability(run *Recording, ops iter.Seq[measure.Operation], clientGroup string, kind history.Kind, share measure.Share) i18n.Message {
 	operations := expect.DescribeOperations("", cmp.Or(kind, "request"))
 	operation := i18n.Lookup("check.operation."+string(cmp.Or(kind, "request")), string(kind))
 	var text i18n.Message
@@ -121,7 +131,7 @@ func describeAvailability(run *Recording, clientGroup string, kind history.Kind,
 		thousandths := int64(share.Answered) * 1000 / int64(share.Total)
 		text = i18n.New("check.availability.percentage", "Text", text, "Percentage", expect.Millionths.Format(thousandths*1000))
 	}
-	if hasLateReply(run, clientGroup) {
+	if hasLateReply(run, ops, clientGroup) {
 		text = i18n.New("check.availability.in-time", "Text", text, "Deadline", run.Deadline)
 	}
 	return withFaultPeriod(run, clientGroup, text)
@@ -130,9 +140,9 @@ func describeAvailability(run *Recording, clientGroup string, kind history.Kind,
 // hasLateReply reports whether a client in clientGroup got a successful reply during the faults,
 // but later than the scenario's latency limit allows. Such an operation counts as unavailable, so a
 // report must mention the limit to explain why.
-func hasLateReply(run *Recording, clientGroup string) bool {
+func hasLateReply(run *Recording, ops iter.Seq[measure.Operation], clientGroup string) bool {
 	windows := run.FaultWindows()
-	for op := range run.ScheduledOperations() {
+	for op := range ops {
 		isLate := op.Side == clientGroup && op.Outcome == history.OK && run.Deadline > 0 && op.Return-op.Intended > int64(run.Deadline)
 		if isLate && (!run.HasLastingFault() || slices.ContainsFunc(windows, func(w measure.Window) bool { return w.From <= op.Return && op.Return < w.To })) {
 			return true
@@ -261,19 +271,36 @@ func (c *runChecker) inDoubtVerdict(d expect.InDoubt) Verdict {
 	return compareWithBound(d.Bound, int64(duration), i18n.New("check.measured", "Measurement", d.Describe(), "Value", duration))
 }
 
-// Work counts the operations that the clients of a real cluster completed while faults were injected.
+// Throughput is the work that a real cluster has completed in a period.
+type Throughput struct {
+	// Seconds is the length of the period.
+	Seconds float64 `json:"seconds"`
+	// Acknowledged counts the operations that succeeded in it.
+	Acknowledged int `json:"acknowledged"`
+	// Sent counts the requests that clients sent in it, and those that were answered within the deadline from then on.
+	Sent measure.Share `json:"sent"`
+}
+
+// PerSecond returns the operations that succeeded in each second, rounded to a tenth.
+func (t Throughput) PerSecond() float64 {
+	if t.Seconds <= 0 {
+		return 0
+	}
+	return math.Round(10*float64(t.Acknowledged)/t.Seconds) / 10
+}
+
+// Work counts the operations that the clients of a real cluster completed.
 type Work struct {
 	// Run is the name of the scenario's run in which the operations were counted.
 	Run string `json:"run"`
-	// Seconds is the time from the start of the first fault to the end of the last, including the
+	// Throughput is that from the start of the first fault to the end of the last, including the
 	// gaps between faults.
-	Seconds float64 `json:"seconds"`
+	Throughput
+	// Overall is the throughput of the whole run, without its final reads.
+	Overall Throughput `json:"overall"`
 	// Due counts the operations that were scheduled to start between the start of the first fault
 	// and the end of the last.
 	Due int `json:"due"`
-	// Acknowledged counts the operations that succeeded between the start of the first fault and
-	// the end of the last.
-	Acknowledged int `json:"acknowledged"`
 	// Needed is how many operations must have succeeded for the run to be conclusive.
 	Needed int `json:"needed"`
 	// Skipped counts the operations of the entire run that clients left out because they were overdue.
@@ -305,14 +332,10 @@ func (c *runChecker) measureWork() *Work {
 		to = c.run.LastFaultChange()
 	}
 	to = min(to, c.run.Duration)
-	work := &Work{Run: c.run.Name, Seconds: (to - from).Seconds(), Skipped: c.run.SkippedOperations}
-	inPeriod := func(at int64) bool { return int64(from) <= at && at <= int64(to) }
+	work := &Work{Run: c.run.Name, Throughput: c.measureThroughput(from, to), Overall: c.measureThroughput(0, c.run.Duration), Skipped: c.run.SkippedOperations}
 	for op := range c.run.ScheduledOperations() {
-		if inPeriod(op.Intended) {
+		if int64(from) <= op.Intended && op.Intended <= int64(to) {
 			work.Due++
-		}
-		if op.Outcome == history.OK && inPeriod(op.Return) {
-			work.Acknowledged++
 		}
 	}
 	switch {
@@ -323,6 +346,20 @@ func (c *runChecker) measureWork() *Work {
 		work.Needed = min(work.Due/scriptedWorkDivisor, int(maxRequiredRate*work.Seconds))
 	}
 	return work
+}
+
+// measureThroughput counts the operations that succeeded between two times, and the requests that were sent then.
+func (c *runChecker) measureThroughput(from, to time.Duration) Throughput {
+	t, sent := Throughput{Seconds: (to - from).Seconds()}, measure.Sent(c.run.ScheduledOperations())
+	for op := range sent {
+		if op.Outcome == history.OK && int64(from) <= op.Return && op.Return <= int64(to) {
+			t.Acknowledged++
+		}
+	}
+	for _, side := range c.availabilityOf(sent, []measure.Window{{From: int64(from), To: int64(to)}}) {
+		t.Sent.Add(side.Share)
+	}
+	return t
 }
 
 // checkWork adds a verdict on whether a run on real processes was busy enough to be conclusive. The
@@ -339,7 +376,7 @@ func (c *runChecker) checkWork() {
 		}
 		return
 	}
-	done := i18n.New("check.work.acknowledged", "Acknowledged", c.Work.Acknowledged, "Due", c.Work.Due, "Seconds", int(c.Work.Seconds+0.5))
+	done := i18n.New("check.work.acknowledged", "Acknowledged", c.Work.Acknowledged, "Seconds", int(c.Work.Seconds+0.5))
 	v := Verdict{Status: verdict.Holds, AsExpected: true, Measured: done, Exercised: 1}
 	if c.Work.Acknowledged < c.Work.Needed {
 		v = Verdict{Status: verdict.Unknown, Detail: i18n.First(c.missingWrites(), i18n.New("check.work.too-little", "Done", done, "Needed", c.Work.Needed))}

@@ -157,6 +157,32 @@ func TestRequiredWork(t *testing.T) {
 	}
 }
 
+// The queue of a real cluster's clients is not in its figures, but still counts against a bound of the scenario.
+func TestRealRunReportsWhatWasSent(t *testing.T) {
+	for isReal, want := range map[bool]measure.Share{true: {Answered: 2, Total: 2}, false: {Answered: 1, Total: 4}} {
+		r := newRecording(t, []FaultSpan{{From: time.Second, To: 11 * time.Second}}, history.History{
+			newOperation("A", history.Read, 500, 10, history.OK),
+			newOperation("A", history.Read, 2000, 10, history.OK),
+			newOperation("A", history.Read, 5000, 10, history.OK),
+		})
+		r.Real, r.Schedule[2].At = isReal, 2*time.Second
+		unsent := ScheduledOperation{At: 3 * time.Second, Client: 1, Command: kv.Command{Op: kv.Get}}
+		r.Schedule = append(r.Schedule, unsent, unsent)
+		got := Check(t.Context(), r, Expectations{Availability: []expect.Availability{{Side: "A", Bound: share(expect.Equal, expect.FullShare)}}})
+		if !slices.Equal(got.Availability, []measure.SideShare{{Side: "A", Kind: history.Read, Share: want}}) {
+			t.Errorf("real: %t: %+v, want %+v", isReal, got.Availability, want)
+		}
+		if v := findVerdict(t, got, property.Availability, "side A"); v.Status != verdict.Violated {
+			t.Errorf("real: %t: %+v", isReal, v)
+		}
+		faults := Throughput{Seconds: 10, Acknowledged: 2, Sent: measure.Share{Answered: 2, Total: 2}}
+		overall := Throughput{Seconds: 12, Acknowledged: 3, Sent: measure.Share{Answered: 3, Total: 3}}
+		if isReal && (got.Work.Throughput != faults || got.Work.Overall != overall) {
+			t.Errorf("%+v", got.Work)
+		}
+	}
+}
+
 // A foreign server that answers only reads from some time on has not been tested, however many it answers.
 func TestAForeignServerMustTakeWrites(t *testing.T) {
 	for stopsAt, isMissing := range map[int64]bool{500: true, 5000: true, 12_000: false} {

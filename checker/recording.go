@@ -216,6 +216,15 @@ func (r *Recording) ScheduledOperations() iter.Seq[measure.Operation] {
 	}
 }
 
+// reportedOperations yields the operations that the figures of a run describe. Real clients fall behind their schedule
+// whenever the machine is too slow for it, which says nothing about the servers, so only what they have sent counts.
+func (r *Recording) reportedOperations() iter.Seq[measure.Operation] {
+	if r.Real {
+		return measure.Sent(r.ScheduledOperations())
+	}
+	return r.ScheduledOperations()
+}
+
 // ReturnStep returns the number of the simulator step in which the client operation with the given
 // ID ended. It returns 0 if the operation never ended, or is an artificial write that sets a key's
 // initial value.

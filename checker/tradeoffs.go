@@ -69,7 +69,7 @@ func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Mess
 	}
 	var unavailable []i18n.Message
 	for _, side := range assessment.unavailableSides(maxSides) {
-		unavailable = append(unavailable, describeAvailability(run, side.Name, "", side.All))
+		unavailable = append(unavailable, describeAvailability(run, run.reportedOperations(), side.Name, "", side.All))
 	}
 	if unavailable != nil {
 		tradeoffs = append(tradeoffs, i18n.New("check.tradeoff.availability", "Sides", i18n.List(unavailable...)))

@@ -38,8 +38,8 @@ type RealRun struct {
 	Folder fs.FS
 }
 
-// Write writes the report on the run into its folder: its verdicts, what was not checked, its operations over time, the
-// availability on each side of each partition, and the ends of the logs.
+// Write writes the report on the run into its folder: its verdicts, what was not checked, the completed work, its
+// operations over time, the availability on each side of each partition, and the ends of the logs.
 func (run *RealRun) Write(ctx context.Context, lang string, create CreateFunc) error {
 	r, result := &Report{Lang: lang}, run.Result
 	verdicts, err := run.verdictSection(ctx, r, create)
@@ -48,10 +48,10 @@ func (run *RealRun) Write(ctx context.Context, lang string, create CreateFunc) e
 	}
 	note := i18n.New("report.run.note", "Nodes", len(result.Run.Servers()), "Duration", result.Duration.Round(time.Second), "Operations", len(result.History), "Faults", len(result.Faults))
 	sections := []section{{Level: 1, Title: i18n.New("report.run.title", "Name", run.Name), Note: note}, verdicts}
-	sections = append(sections, run.errorSections()...)
-	if ops := scheduledOperations(result); len(ops) > 0 {
+	sections = slices.Concat(sections, run.workSections(), run.errorSections())
+	if ops := run.sentOperations(); len(ops) > 0 {
 		plots := section{Level: 2, Title: i18n.New("report.heading.plots"), Class: "plots"}
-		for _, p := range []*plot{run.timelinePlot(r), run.latencyPlot(r), run.availabilityPlot(r, ops)} {
+		for _, p := range []*plot{run.throughputPlot(r, ops), run.availabilityPlot(r, ops), run.latencyPlot(r), run.timelinePlot(r)} {
 			plots.Parts = append(plots.Parts, section{Plot: p, Note: p.Caption, Class: "plot"})
 		}
 		sections = append(append(sections, plots), run.partitionSections(ops)...)
@@ -91,6 +91,60 @@ func (run *RealRun) verdictSection(ctx context.Context, r *Report, create Create
 	return s, create(violationPage, func(w io.Writer) error {
 		return history.Visualize(ctx, w, ops, violation, result.HistoryFaults(), r.translate)
 	})
+}
+
+// sentOperations returns the requests that the clients have sent, in that order.
+func (run *RealRun) sentOperations() []measure.Operation {
+	ops := slices.Collect(measure.Sent(slices.Values(scheduledOperations(run.Result))))
+	for i := range ops { // A partition may have begun or ended since the request was due.
+		ops[i].Side = clientSide(run.Result, clientOf(&run.Result.Run, &ops[i].Operation), time.Duration(ops[i].Invoke))
+	}
+	measure.SortByIntendedStart(ops)
+	return ops
+}
+
+// workSections returns a table of the completed work, or nil if the clients have sent nothing.
+func (run *RealRun) workSections() []section {
+	work := run.Result.Work
+	if work == nil || work.Overall.Sent.Total == 0 {
+		return nil
+	}
+	s := section{Level: 2, Title: i18n.New("report.run.work"), Class: "compact", Columns: []i18n.Message{
+		i18n.New("report.run.period"), i18n.New("report.run.seconds"), i18n.New("report.run.completed"), i18n.New("report.run.per-second"),
+		i18n.New("report.run.sent"), i18n.New("report.run.answered", "Deadline", run.Result.Run.Deadline),
+	}}
+	addRow := func(period string, t checker.Throughput) {
+		s.Rows = append(s.Rows, []i18n.Message{
+			i18n.New(period), i18n.Plain(formatSeconds(1000 * t.Seconds)), i18n.Plain(fmt.Sprint(t.Acknowledged)), i18n.Plain(fmt.Sprint(t.PerSecond())),
+			i18n.Plain(fmt.Sprint(t.Sent.Total)), percentCell(t.Sent.Answered, t.Sent.Total),
+		})
+	}
+	if work.Seconds > 0 {
+		addRow("report.run.during-faults", work.Throughput)
+	}
+	addRow("report.run.overall", work.Overall)
+	return []section{s}
+}
+
+// interval returns the time that one point of a rate or a share stands for.
+func (run *RealRun) interval() time.Duration {
+	const intervalsMax = 120
+	return max(time.Second, (run.Result.Duration / intervalsMax).Round(time.Second))
+}
+
+// throughputPlot shows the completed operations over time. A share of the requests hides an outage, in which waiting clients send few.
+func (run *RealRun) throughputPlot(r *Report, ops []measure.Operation) *plot {
+	label, end := r.translate(i18n.New("report.run.throughput-axis")), run.Result.Duration
+	series := charts.Series{Name: r.legend("ok")[0]}
+	for from := time.Duration(0); from < end; from += run.interval() {
+		to := min(from+run.interval(), end)
+		rate, _ := measure.Goodput(ops, measure.Window{From: int64(from), To: int64(to)})
+		series.Points = append(series.Points, charts.Point{X: (from + to).Seconds() / 2, Y: rate})
+	}
+	return &plot{
+		Title: i18n.New("report.run.throughput"), Caption: i18n.New("report.run.throughput-caption"),
+		Chart: run.timeChart(r, charts.Axis{Label: label}, []charts.Series{series}),
+	}
 }
 
 // plottedPointsMax limits the points of one series, of which a plot then shows an even sample.
@@ -198,15 +252,13 @@ func (run *RealRun) latencyPlot(r *Report) *plot {
 	}
 }
 
-// availabilityPlot shows the share of answered requests over time, for the clients of each node.
+// availabilityPlot shows the share of the sent requests that were answered, over time, for the clients of each node.
 func (run *RealRun) availabilityPlot(r *Report, ops []measure.Operation) *plot {
-	const intervalsMax = 120
-	result := run.Result
+	result, interval := run.Result, run.interval()
 	ops = slices.Clone(ops)
 	for i := range ops {
 		ops[i].Side = result.Run.Cluster.Nodes[clientOf(&result.Run, &ops[i].Operation).Nodes[0]-1].Name
 	}
-	interval := max(time.Second, (result.Duration / intervalsMax).Round(time.Second))
 	var all []charts.Series
 	var total measure.Share
 	for _, side := range measure.AvailabilityOverTime(ops, int64(interval), int64(result.Run.Deadline), int64(result.Duration)) {

@@ -2,6 +2,7 @@ package measure
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"quorumlab/checker/history"
@@ -18,6 +19,19 @@ type Operation struct {
 	// Started is false if the run ended before the client sent the request. The times and the
 	// outcome in Operation are then meaningless.
 	Started bool
+}
+
+// Sent yields the operations that clients have sent, each as if it had been scheduled for that moment. Measurements of
+// them leave out the queue of a client that has fallen behind its schedule.
+func Sent(ops iter.Seq[Operation]) iter.Seq[Operation] {
+	return func(yield func(Operation) bool) {
+		for op := range ops {
+			op.Intended = op.Invoke
+			if op.Started && op.Error != ClientStarting && !yield(op) {
+				return
+			}
+		}
+	}
 }
 
 // isAnsweredWithin reports whether the system processed the operation within maxLatency nanoseconds

@@ -35,7 +35,7 @@ func TestTortureOfAForeignServer(t *testing.T) {
 		t.Fatalf("%v: %s", command.ProcessState, out)
 	}
 	page, _ := os.ReadFile(filepath.Join(dir, "main", "report.html"))
-	for _, want := range []string{"linearizable: violated", "not checked", "violation.html", "<svg", "n2 n3 | n1", "n3/log"} {
+	for _, want := range []string{"linearizable: violated", "not checked", "violation.html", "<svg", "Completed work", "n2 n3 | n1", "n3/log"} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the report lacks %q", want)
 		}

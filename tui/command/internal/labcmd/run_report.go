@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
@@ -239,6 +240,8 @@ func (l *lab) printMeasurements(result *runner.Result) {
 			period = i18n.New("command.availability.no-faults")
 		case !result.HasLastingFault():
 			period = i18n.New("command.availability.after-first-fault")
+		case result.Real:
+			period = i18n.New("command.availability.sent-during-faults")
 		}
 		if result.Run.Deadline > 0 {
 			l.printParagraph(i18n.New("command.availability.within", "Deadline", result.Run.Deadline, "Period", period))
@@ -260,12 +263,10 @@ func (l *lab) printMeasurements(result *runner.Result) {
 }
 
 // printRemarks prints the remarks that follow the verdicts on a run of a scenario. They name the
-// scripted requests and faults that were skipped, the expected results that were not checked, and
-// the guarantees that the protocol gave up, such as availability.
+// work that a real cluster completed, the faults that were skipped, the expected results that were
+// not checked, and the guarantees that the protocol gave up, such as availability.
 func (l *lab) printRemarks(result *runner.Result) {
-	if result.Work != nil && (result.Work.Skipped > 0 || result.Run.Foreign == nil) {
-		l.printParagraph(labcli.Count("command.run.skipped-requests", result.Work.Skipped))
-	}
+	l.printWork(result)
 	l.printClientErrors(result)
 	l.printUnchecked(result.Unchecked, false)
 	if !result.Maintenance.IsZero() {
@@ -284,6 +285,22 @@ func (l *lab) printRemarks(result *runner.Result) {
 	if tradeoffs := i18n.Clauses(result.Tradeoffs(0)...); l.Verbose || !tradeoffs.Has("check.tradeoff.nothing") {
 		l.printParagraph(i18n.New("command.run.gave-up", "Tradeoffs", tradeoffs))
 	}
+}
+
+// printWork prints what a real cluster has completed, if its clients have sent requests.
+func (l *lab) printWork(result *runner.Result) {
+	if result.Work == nil || result.Work.Overall.Sent.Total == 0 {
+		return
+	}
+	printPeriod := func(id string, t checker.Throughput) {
+		period := i18n.New(id, "Duration", fromSeconds(t.Seconds).Round(100*time.Millisecond))
+		l.printParagraph(i18n.New("command.run.work", "Period", period, "Completed", t.Acknowledged, "Rate", fmt.Sprint(t.PerSecond()),
+			"Share", t.Sent, "Deadline", result.Run.Deadline))
+	}
+	if result.Work.Seconds > 0 {
+		printPeriod("command.run.work.faults", result.Work.Throughput)
+	}
+	printPeriod("command.run.work.overall", result.Work.Overall)
 }
 
 // printClientErrors prints what the clients of a foreign server report, if its run has not passed.

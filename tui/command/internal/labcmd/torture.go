@@ -66,8 +66,10 @@ func newTorture(l *lab) *cobra.Command {
 			"recover. A scenario without scripted faults is always played like that. If none is named it plays\n" +
 			"`" + cluster.TortureScenario + "`; with --mutant it plays `" + cluster.MutantScenario + "`, or another one that shows the mutant\n" +
 			"on real processes.\n\n" +
-			"Clients skip random requests that are overdue by half the scenario's deadline; these count as\n" +
-			"unanswered. A run is inconclusive (enough-work) if too few operations are acknowledged while its\n" +
+			"A client sends one request at a time, and skips random ones that are overdue by half the scenario's\n" +
+			"deadline. The figures show the completed operations, and the requests that were sent, timed from\n" +
+			"their sending. The bounds in `expect` apply to all requests, from when they were due.\n" +
+			"A run is inconclusive (enough-work) if too few operations are acknowledged while its\n" +
 			"faults last: drawn faults must let through a fifth of those due, or 40 a second, and\n" +
 			"scripted ones a fiftieth, unless the scenario bounds availability itself.\n\n" +
 			"A restarted node must find every write whose fsync was acknowledged (fsync-durability), unless a\n" +
