@@ -35,6 +35,9 @@ type GroundTruth struct {
 	// HasHalted is true if the cluster, or one of its shards, has not gone on after a crash. What its disks hold is then unknown, so
 	// Lost has only the writes that were lost before.
 	HasHalted bool
+	// BeyondSurvivors lists, for a cluster that has halted, acknowledged writes that no running node has. They are lost
+	// if the other nodes never return.
+	BeyondSurvivors []int
 }
 
 // truthRecorder collects facts that clients cannot observe, such as the values that each replica
@@ -237,6 +240,9 @@ func (t *truthRecorder) finish(r *Recording) *GroundTruth {
 	if !r.World.Setup().Protocol.Sharded {
 		t.truth.Owners = t.owners(replicas)
 		t.findDiscardedWrites(r, halt)
+		if t.truth.HasHalted {
+			t.truth.BeyondSurvivors = writesBeyondSurvivors(r, replicas)
+		}
 	}
 	t.findUndoneWrites(r.History)
 	for i := range r.History {

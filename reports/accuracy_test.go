@@ -273,9 +273,32 @@ func TestTargetsOfOtherWorkloads(t *testing.T) {
 
 func TestWritesOnStoppedNodesAreNotLost(t *testing.T) {
 	p := summarizeScenario(t, `{name: halted, protocol: raft, workload: {random: {from: 4s, rate: 2/s, keys: 20}}, until: 15s,
-		timeline: [{at: 5s, crash: n3, for: 5100ms}, {at: 10s, crash: [n1, n2]}]}`, 1).Rows[0].Phases[0]
+		timeline: [{at: 5s, crash: n3, for: 5100ms}, {at: 10s, crash: [n1, n2], for: 60s}]}`, 1).Rows[0].Phases[0]
 	if p.LostWrites.Lost > 0 || p.LostWrites.UnsettledRuns == 0 || findGroup(p.Sides, sideOtherNodes).findKind(history.Write).IsAvailable {
 		t.Errorf("%+v, %+v", p.LostWrites, p.Sides)
+	}
+}
+
+// A site takes with it the writes that it has acknowledged while its link was down: 10 a second for 4 s.
+func TestLostSiteTakesItsWrites(t *testing.T) {
+	r := summarizeScenario(t, `{name: fire, protocol: primarybackup, regions: {main: 1, standby: 1}, round-trips: {main <-> standby: 30ms},
+		clients: [{at: main}], workload: {random: {from: 1s, rate: 10/s, keys: 3, mix: {write: 1}}}, until: 10s, targets: {lost-writes: 0},
+		timeline: [{at: 3s, partition: {groups: [[main], [standby]]}, for: 5s}, {at: 7s, crash: main, power: true}],
+		runs: {async: {parameters: {replication: async}}, sync: {}}}`, 1)
+	wantNear(t, "lost writes", float64(r.Rows[0].Phases[0].LostWrites.Lost), 40, 3*math.Sqrt(40))
+	if lost := r.Rows[1].Phases[0].LostWrites.Lost; lost > 0 || r.Rows[0].Targets.Status != verdict.Violated {
+		t.Errorf("synchronous replication has lost %d writes; asynchronous: %s", lost, r.Rows[0].Targets.Describe())
+	}
+}
+
+// A client learns of a crashed process at once, but of a machine without power only by its timeout.
+func TestMachineWithoutPowerIsSilent(t *testing.T) {
+	r := summarizeScenario(t, `{name: dark, protocol: raft, regions: {a: 1, b: 2, app: 0}, round-trips: {a <-> b: 20ms, app <-> a: 4ms, app <-> b: 20ms},
+		clients: [{at: app, timeout: 3s}], workload: {random: {from: 4s, rate: 2/s}}, until: 20s, targets: {outage: 2s}, runs: {
+		process: {timeline: [{at: 3s, lead: b}, {at: 6s, crash: a, for: 8s}]},
+		machine: {timeline: [{at: 3s, lead: b}, {at: 6s, crash: a, power: true, for: 8s}]}}}`, 1)
+	if process, machine := r.Rows[0].Targets, r.Rows[1].Targets; process.Status != verdict.Holds || machine.Status != verdict.Violated {
+		t.Errorf("process: %s; machine: %s", process.Describe(), machine.Describe())
 	}
 }
 

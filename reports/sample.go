@@ -473,8 +473,11 @@ func (s *sample) measureNodes(result *runner.Result) {
 	s.capAvailability = measure.CAPAvailability(truth.Requests, s.during, int64(result.Run.Deadline), s.end)
 	s.decidedTxns, s.mixedTxns = measure.CountOutcomes(truth.Decisions)
 	if truth.LostKnown {
-		s.lostWrites.Lost, s.lostWrites.InspectedRuns = len(truth.Lost), 1
-		s.lostIDs = truth.Lost // A last read that misses a write may only be stale.
+		s.lostIDs = truth.Lost    // A last read that misses a write may only be stale.
+		if s.hasPlayedAllFaults { // No node is still to return.
+			s.lostIDs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(truth.Lost, truth.BeyondSurvivors))))
+		}
+		s.lostWrites.Lost, s.lostWrites.InspectedRuns = len(s.lostIDs), 1
 	}
 	s.promises = findPromises(result)
 	if !s.hasCountedAllLosses(result) {

@@ -107,7 +107,7 @@ const (
 	//
 	// After a power loss, its latest messages may be lost and the connections are half open. A peer
 	// finds out only when it sends and gets no answer for Config.StreamTimeout, when the restarted
-	// machine resets the connection, or when the node reconnects.
+	// machine resets the connection, or when the node reconnects. A client waits for its timeout.
 	CrashNode FaultKind = "crash"
 	// CrashAtSync crashes a node at a future fsync, which Fault.Count selects.
 	CrashAtSync FaultKind = "crash-at-sync"
@@ -339,7 +339,7 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 		s.crash(&f)
 	case RestartNode:
 		// Faults that were waiting for an fsync of the previous incarnation are cancelled.
-		s.nodes[f.Node-1].pendingCrashes = nil
+		s.nodes[f.Node-1].pendingCrashes, s.nodes[f.Node-1].hasNoPower = nil, false
 		if disk := &s.World.machine(f.Node).Disk; disk.Failing {
 			disk.Failing = false
 			s.externalChanges = append(s.externalChanges, ExternalChange{After: s.Steps, FailureCancelled: f.Node})
@@ -422,6 +422,7 @@ func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 func (s *Simulator) crash(f *Fault) {
 	node, keep := f.Node, f.Keep
 	if f.Power {
+		s.nodes[node-1].hasNoPower = true
 		s.cutPower(node)
 	}
 	if files := s.World.machine(node).Files(); files != nil {

@@ -29,6 +29,17 @@ func (s *Simulator) cutPower(node protocols.NodeID) {
 	s.cuttingPower = false
 }
 
+// isRefusalWithoutPower reports whether a call is the news of a crash that a machine without power cannot send.
+func (s *Simulator) isRefusalWithoutPower(id uint64) bool {
+	calls := s.World.Calls
+	for i := len(calls) - 1; i >= 0; i-- {
+		if calls[i].ID == id {
+			return calls[i].Refusal == Crashed && s.nodes[calls[i].Node-1].hasNoPower
+		}
+	}
+	return false
+}
+
 // detectHalfOpen checks whether a node has just sent a message on a half-open connection, one whose
 // other end lost power without closing it. If so, it schedules the moment at which the sender
 // learns that the connection is broken.

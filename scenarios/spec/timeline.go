@@ -104,7 +104,7 @@ type Crash struct {
 	Keep Keep `yaml:"keep"`
 	// Torn leaves the first lost write partly written. Default false.
 	Torn bool `yaml:"torn"`
-	// Power makes the whole machine lose power, so that its peers are not notified. Default false.
+	// Power makes the whole machine lose power, so that neither peers nor clients are notified. Default false.
 	Power bool `yaml:"power"`
 	// OnFsync delays the crash until the node's nth fsync, counted from 1.
 	OnFsync int `yaml:"on-fsync,omitempty"`
