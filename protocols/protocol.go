@@ -209,6 +209,9 @@ type Guarantees struct {
 	// KeepsWrites is true if no acknowledged write is lost while the disks are intact, even if reads may be stale.
 	// A protocol that has the invariant "durability" or is linearizable need not say so.
 	KeepsWrites bool
+	// WaitsForAllNodes is true if a write is acknowledged only once every node has it on disk. Any one node that is left
+	// then has all acknowledged writes.
+	WaitsForAllNodes bool
 	// TombstoneAge, if positive, is the time after which a delete may be forgotten. Safety assumes that no replica is away for so long.
 	TombstoneAge time.Duration
 	// ElectsWithoutFault is true if the settings make the leader change although nothing fails.

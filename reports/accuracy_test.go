@@ -13,13 +13,18 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
-	"quorumlab/sim/render/rendertest"
 )
 
 // These tests compare reports with answers that are known from theory.
 
 // summarizeScenario returns the report on a scenario, with the given number of seeds.
 func summarizeScenario(t *testing.T, text string, seedCount int) *Report {
+	t.Helper()
+	_, m := collectScenario(t, text, seedCount)
+	return m.Summarize("", "")
+}
+
+func collectScenario(t *testing.T, text string, seedCount int) (*scenarios.Lab, *Measurements) {
 	t.Helper()
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -37,7 +42,7 @@ func summarizeScenario(t *testing.T, text string, seedCount int) *Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return m.Summarize("", "")
+	return lab, m
 }
 
 func wantNear(t *testing.T, what string, got, want, tolerance float64) {
@@ -91,7 +96,7 @@ func TestFreshnessAgreesWithPBS(t *testing.T) {
 // The client's own replica is always up, and each of three others is down for a quarter of the time, independently. A
 // quorum of q is then up with the probability that the binomial distribution gives for at least q-1 of 3.
 func TestAvailabilityAgreesWithTheQuorumFormula(t *testing.T) {
-	timeline := "{at: 1s, slow: n4, by: 1us, for: 64s}" // This makes the whole time count.
+	timeline := "{at: 1s, slow: n4, by: 1us}" // This makes the whole time count.
 	for second := range 64 {
 		for node := range 3 {
 			if second>>(2*node)&3 == 0 {
@@ -100,7 +105,7 @@ func TestAvailabilityAgreesWithTheQuorumFormula(t *testing.T) {
 		}
 	}
 	r := summarizeScenario(t, `{name: quorums, protocol: quorumstore, parameters: {n: 4, r: 3, w: 4, conflicts: lww, writeback: off},
-		cluster: {nodes: 4}, links: {delay: 1ms}, clients: [{at: n4, timeout: 50ms}], workload: {random: {rate: 1/s}},
+		cluster: {nodes: 4}, links: {delay: 1ms}, clients: [{at: n4, timeout: 50ms}], workload: {random: {rate: 20/s, keys: 100}},
 		until: 65s, timeline: [`+timeline+`]}`, 1)
 	const up = 0.75
 	clients := r.Rows[0].Phases[0].Sides[0]
@@ -134,7 +139,7 @@ failures: {late: {at: 40s, crash: europe}}`, 1)
 	} {
 		for k, kind := range []history.Kind{history.Read, history.Write} {
 			for i, millis := range want[k] {
-				region := mustFindRow(t, r, id).Phases[0].Regions[i]
+				region := mustFindRow(t, r, id).Phases[0].Sides[i]
 				wantNear(t, fmt.Sprint(id, " ", kind, " ", region.Side), *region.findKind(kind).LatencyBefore.P50, millis, max(3, millis/10))
 			}
 		}
@@ -145,8 +150,8 @@ func TestFiguresIgnoreWhatShouldNotMatter(t *testing.T) {
 	r := summarizeScenario(t, threeRegions+`
 protocol: zab
 clients: [{at: east}, {at: europe}]
-workload: {random: {from: 5s, rate: 2/s}}
-timeline: [{at: 9s, partition: {isolate: europe}, for: 6s}]
+workload: {random: {from: 5s, rate: 10/s}}
+timeline: [{at: 3s, lead: east}, {at: 9s, partition: {isolate: europe}, for: 6s}]
 until: 20s
 runs:
   base: {}
@@ -157,28 +162,15 @@ runs:
 	const twoTicks = 400 // Other traffic shifts the timers of an election.
 	base := &r.Rows[0]
 	for _, row := range r.Rows[1:] {
-		for i, region := range row.Phases[0].Regions {
-			got, want := region.findKind(history.Write), base.Phases[0].Regions[i].findKind(history.Write)
-			wantNear(t, row.ID+": outage in "+region.Side, got.Outage.Median, want.Outage.Median, twoTicks)
+		for i, region := range row.Phases[0].Sides {
+			got, want := region.findKind(history.Write), base.Phases[0].Sides[i].findKind(history.Write)
+			wantNear(t, row.ID+": outage in "+region.Side, region.Outage.Median, base.Phases[0].Sides[i].Outage.Median, twoTicks)
 			wantNear(t, row.ID+": latency in "+region.Side, *got.LatencyBefore.P50, *want.LatencyBefore.P50, 3)
 		}
 		wantNear(t, row.ID+": convergence", row.Phases[0].Replicas.Convergence.Median, base.Phases[0].Replicas.Convergence.Median, twoTicks)
 		if row.PACELC.Label != "PC/EC" {
 			t.Errorf("%s is %s", row.ID, row.PACELC.Label)
 		}
-	}
-}
-
-// Flexible Paxos with quorums of four and two serves whichever side has the leader (Howard, Malkhi and Spiegelman, 2016).
-func TestTwoOutcomesAreNotAveraged(t *testing.T) {
-	row := summarizeScenario(t, `{name: flexible, protocol: paxos, parameters: {q1: 4, q2: 2}, regions: {a: 2, b: 3}, round-trips: {a <-> b: 2ms},
-		clients: [{at: a}, {at: b}], workload: {random: {from: 4s, rate: 1/s}}, timeline: [{at: 6s, partition: {isolate: a}, for: 4s}], until: 11s}`, 5).Rows[0]
-	p := row.Phases[0]
-	if len(p.Outcomes) != 2 || !rendertest.Says(p.Outcomes[0].Description, "<report.runs.with-leader Places=<report.custom-place Side=b>>") {
-		t.Errorf("it says: %s", row.Tradeoff)
-	}
-	if got := p.Regions[0].Total.Percent.describePercent(); !rendertest.Says(got, "<report.either First=0% Second=100%>") {
-		t.Errorf("the availability is %s", got)
 	}
 }
 
@@ -212,15 +204,26 @@ func TestUnmeasuredTargetsAreNotMet(t *testing.T) {
 		idle: {targets: {lost-writes: 99}, workload: {random: {until: 2s, rate: 5/s}}, timeline: [{at: 3s, crash: n3, for: 1s}]},
 		deletes: {targets: {lost-writes: 99}, workload: {random: {rate: 5/s, keys: 1, mix: {write: 1, delete: 1}}}, timeline: [{at: 3s, partition: {isolate: n3}, for: 1s}]},
 		lucky: {targets: {lost-writes: 0}, timeline: [{at: 3s, crash: n3, for: 1s}]},
-		many-keys: {targets: {consistency: linearizable}, workload: {random: {rate: 2/s, keys: 1000}}, timeline: [{at: 3s, partition: {isolate: n1}}]},
 		cut-short: {targets: {lost-writes: 9}, timeline: [{at: 3s, crash: n1, for: 60s}]},
 		late-trigger: {targets: {lost-writes: 9}, timeline: [{at: 0s, on: {note: delivered}, within: 7s, slow: n3, by: 1us, for: 7s}]},
 		one-skipped: {targets: {lost-writes: 9}, timeline: [{at: 1s, on: {note: delivered}, within: 1ms, crash: n1}, {at: 3s, crash: n3, for: 1s}]},
-		impatient: {targets: {write-latency: 1s}, links: {delay: {uniform: [1ms, 99ms]}}, clients: [{at: n2, timeout: 90ms}]},
+		too-sparse: {targets: {outage: 2s}, workload: {random: {rate: 20/m}}, timeline: [{at: 3s, crash: n3, for: 4s}]},
+		rare-tail: {targets: {write-latency: {limit: 1s, percentile: 99%}}},
 		too-fine: {targets: {outage: 10ms}, timeline: [{at: 3s, crash: n3, for: 1s}]},
 		no-writes: {targets: {write-latency: 1s}, workload: {random: {rate: 2/s, mix: {read: 1}}}}}}`, 1)
 	for _, row := range r.Rows {
 		if row.Targets.Status != verdict.Unknown {
+			t.Errorf("%s: %s", row.ID, row.Targets.Describe())
+		}
+	}
+}
+
+func TestHarmThatTheScenarioHidesIsFound(t *testing.T) {
+	r := summarizeScenario(t, `{name: hidden, protocol: primarybackup, parameters: {replication: async, takeover: timeout}, until: 8s, runs: {
+		many-keys: {targets: {consistency: linearizable}, workload: {random: {rate: 2/s, keys: 1000}}, timeline: [{at: 3s, partition: {isolate: n1}}]},
+		impatient: {targets: {write-latency: 1s}, workload: {random: {from: 2s, rate: 2/s}}, links: {delay: {uniform: [1ms, 99ms]}}, clients: [{at: n2, timeout: 90ms}]}}}`, 1)
+	for _, row := range r.Rows {
+		if row.Targets.Status != verdict.Violated {
 			t.Errorf("%s: %s", row.ID, row.Targets.Describe())
 		}
 	}
@@ -238,9 +241,9 @@ func TestOutagesAreNotHidden(t *testing.T) {
 	r := summarizeScenario(t, `{name: hidden, protocol: raft, workload: {random: {from: 4s, rate: 1/s, keys: 50}}, targets: {outage: 4s}, until: 20s, runs: {
 		after-a-crash: {clients: [{at: n3}], timeline: [{at: 5s, crash: n3, for: 100ms}, {at: 7s, partition: [[n1, n2], [n3]], for: 8s}]},
 		few-keys: {protocol: quorumstore, parameters: {n: 1, r: 1, w: 1}, regions: {a: 7, b: 7, c: 1}, round-trips: {a <-> b: 2ms, a <-> c: 2ms, b <-> c: 2ms},
-			clients: [{at: a}], timeline: [{at: 5s, crash: c, for: 12s}]}}}`, 1)
-	for _, row := range r.Rows {
-		if row.Targets.Status != verdict.Violated {
+			clients: [{at: a}], timeline: [{at: 5s, crash: c, for: 12s}]}}}`, 4)
+	for _, row := range r.Rows { // A few keys without service get too few requests to say for how long.
+		if row.Targets.Status == verdict.Holds || row.Targets.Status == verdict.Unknown && row.ID != "few-keys" {
 			t.Errorf("%s: %s", row.ID, row.Targets.Describe())
 		}
 	}
@@ -274,7 +277,7 @@ func TestTargetsOfOtherWorkloads(t *testing.T) {
 func TestWritesOnStoppedNodesAreNotLost(t *testing.T) {
 	p := summarizeScenario(t, `{name: halted, protocol: raft, workload: {random: {from: 4s, rate: 2/s, keys: 20}}, until: 15s,
 		timeline: [{at: 5s, crash: n3, for: 5100ms}, {at: 10s, crash: [n1, n2], for: 60s}]}`, 1).Rows[0].Phases[0]
-	if p.LostWrites.Lost > 0 || p.LostWrites.UnsettledRuns == 0 || findGroup(p.Sides, sideOtherNodes).findKind(history.Write).IsAvailable {
+	if p.LostWrites.Lost > 0 || p.LostWrites.UnsettledRuns == 0 || p.Sides[0].Total.AllAnswered() {
 		t.Errorf("%+v, %+v", p.LostWrites, p.Sides)
 	}
 }
@@ -286,8 +289,8 @@ func TestLostSiteTakesItsWrites(t *testing.T) {
 		timeline: [{at: 3s, partition: {groups: [[main], [standby]]}, for: 5s}, {at: 7s, crash: main, power: true}],
 		runs: {async: {parameters: {replication: async}}, sync: {}}}`, 1)
 	wantNear(t, "lost writes", float64(r.Rows[0].Phases[0].LostWrites.Lost), 40, 3*math.Sqrt(40))
-	if lost := r.Rows[1].Phases[0].LostWrites.Lost; lost > 0 || r.Rows[0].Targets.Status != verdict.Violated {
-		t.Errorf("synchronous replication has lost %d writes; asynchronous: %s", lost, r.Rows[0].Targets.Describe())
+	if async, sync := r.Rows[0].Targets, r.Rows[1].Targets; async.Status != verdict.Violated || sync.Status != verdict.Holds {
+		t.Errorf("asynchronous: %s; synchronous: %s", async.Describe(), sync.Describe())
 	}
 }
 
@@ -305,12 +308,15 @@ func TestMachineWithoutPowerIsSilent(t *testing.T) {
 func TestExamples(t *testing.T) {
 	for name, want := range map[string][]string{
 		"three-zones": {"zab", "quorum"}, "three-regions": {"raft", "raft-lease"}, "two-sites-and-a-witness": {"with-witness"},
+		"github-2018": {"any-one", "raft"}, "cloudflare-2020": {"prevote", "zab"},
 	} {
 		text, err := os.ReadFile("examples/" + name + ".yaml")
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, row := range summarizeScenario(t, string(text), 1).Rows {
+		_, m := collectScenario(t, string(text), 1)
+		checkFirstScreen(t, m)
+		for _, row := range m.Summarize("", "").Rows {
 			if isMet := row.Targets.Status == verdict.Holds; isMet != slices.Contains(want, row.ID) || row.Targets.Status == verdict.Unknown {
 				t.Errorf("%s, %s: %s", name, row.ID, row.Targets.Describe())
 			}
@@ -342,7 +348,7 @@ func TestUnsupportedCommandsAreNoOutage(t *testing.T) {
 		timeline: [{at: 6s, partition: {isolate: n3}, for: 6s}]}`, 1).Rows[0]
 	for _, side := range row.Phases[0].Sides {
 		if side.findKind(history.CAS) != nil || side.Total.Percent.Median < 95 {
-			t.Errorf("%s: %+v", row.Tradeoff, side)
+			t.Errorf("%+v", side)
 		}
 	}
 }
@@ -374,32 +380,66 @@ func TestLatencyIsThatOfTheNamedLeader(t *testing.T) {
 	}
 }
 
-// Flexible Paxos survives the loss of one of two equal regions only if its leader is in the other.
-func TestVerdictNamesUntriedLeaders(t *testing.T) {
+// Flexible Paxos with quorums of three and two survives the loss of one of two equal regions only if its leader is in the
+// other (Howard, Malkhi and Spiegelman, 2016).
+func TestWorstLeaderCounts(t *testing.T) {
 	r := summarizeScenario(t, `{name: leaders, protocol: paxos, parameters: {q1: 3, q2: 2}, regions: {a: 2, b: 2}, round-trips: {a <-> b: 2ms},
-		clients: [{at: b}], workload: {random: {from: 6s, rate: 1/s}}, failures: {gone: {at: 8s, crash: a}}, until: 15s, targets: {outage: 3s},
-		runs: {lucky: {timeline: [{at: 5s, lead: b}]}, unlucky: {timeline: [{at: 5s, lead: a}]}}}`, 1)
-	lucky, unlucky := r.Rows[0].Targets, r.Rows[1].Targets
-	if lucky.Status != verdict.Holds || !slices.Equal(lucky.UntriedLeaders, []string{"a"}) || unlucky.Status != verdict.Violated {
-		t.Errorf("%s, and then %s", lucky.Describe(), unlucky.Describe())
-	}
-	if title := r.targetSections()[0].Title; !title.Has("report.targets.if-leader") {
-		t.Errorf("the heading is %s", title)
+		clients: [{at: b}], workload: {random: {from: 6s, rate: 2/s}}, failures: {gone: {at: 8s, crash: a}}, until: 15s, targets: {outage: 3s},
+		runs: {fixed: {timeline: [{at: 5s, lead: b}]}, free: {}}}`, 1)
+	fixed, free := &r.Rows[0], &r.Rows[1]
+	if fixed.Targets.Status != verdict.Holds || free.Targets.Status != verdict.Violated || free.Phases[0].Runs != 4 || free.cell(measureOutage).Leader[0] != 'a' {
+		t.Errorf("%+v, and then %+v", fixed.cell(measureOutage), free.cell(measureOutage))
 	}
 }
 
-func TestBriefFiguresClaimNoFalseBound(t *testing.T) {
-	figureOf := func(least, median, most float64) *Figure {
-		f := new(Figure)
-		f.Min, f.Max = least, most
-		f.Median = median
-		return f
+func TestSetUpIsNotTheFailure(t *testing.T) {
+	r := summarizeScenario(t, `{name: set-up, protocol: raft, cluster: {nodes: 4, members: 3}, workload: {random: {rate: 5/s}}, until: 20s,
+		failures: {one: {at: 12s, crash: n2, for: 6s}}, targets: {outage: 3s, write-latency: {limit: 50ms, percentile: 90%}}, runs: {
+		plain: {}, grown: {timeline: [{at: 3s, reconfigure: {add: n4}}]}, slower: {timeline: [{at: 1s, disk: n1, slow: 1ms}, {at: 2s, lead: n3}]}}}`, 1)
+	for _, row := range r.Rows {
+		if failure := row.Phases[0].Timeline.Failure; row.Targets.Status != verdict.Holds || failure.From != 12e9 || failure.To != 18e9 {
+			t.Errorf("%s has the failure %v: %s", row.ID, failure, row.Targets.Describe())
+		}
 	}
-	if got := figureOf(97.5, 100, 100).describePercent(); got.Text != "97–100%" {
-		t.Errorf("the share is %s", got)
+}
+
+func TestPartialPartitionHasPlaces(t *testing.T) {
+	row := summarizeScenario(t, `{name: partial, protocol: raft, workload: {random: {from: 4s, rate: 3/s}}, until: 16s,
+		timeline: [{at: 3s, lead: n3}, {at: 6s, partition: {cut: [n1 <-> n3]}, for: 8s}]}`, 1).Rows[0]
+	sides := row.Phases[0].Sides
+	if len(sides) != 3 || findGroup(sides, "n1").Outage.Max < 7000 || findGroup(sides, "n2").Outage.Max > 0 || row.CAP != capCP {
+		t.Errorf("it is %s, with the places %+v", row.CAP, sides)
 	}
-	if got := figureOf(9000, 9500, 10_000).describeLongest(); !got.Equal(figureOf(10_000, 10_000, 10_000).describeTime()) {
-		t.Errorf("the longest time is %s", got)
+}
+
+// 100 writes of 2 kB a second do not fit through links of 125 kB/s, whatever the targets are and however few clients send them.
+func TestLoadThatIsNotCarriedMisses(t *testing.T) {
+	r := summarizeScenario(t, `{name: load, protocol: raft, links: {delay: 30ms, bandwidth: 125kB/s}, clients: [{at: n1}], until: 12s,
+		timeline: [{at: 3s, lead: n1}], targets: {lost-writes: 0}, runs: {
+		light: {workload: {random: {from: 4s, rate: 30/s, size: 2000, mix: {write: 1}}}},
+		heavy: {workload: {random: {from: 4s, rate: 100/s, size: 2000, mix: {write: 1}}}}}}`, 1)
+	if light, heavy := r.Rows[0].Targets, r.Rows[1].cell(measureLoad); light.Status != verdict.Holds || heavy.Status != verdict.Violated {
+		t.Errorf("%s, and then %+v", light.Describe(), heavy)
+	}
+}
+
+func TestFrozenBackupGivesStaleReads(t *testing.T) {
+	row := summarizeScenario(t, `{name: frozen, protocol: primarybackup, parameters: {replication: async, reads: local}, cluster: {nodes: 2},
+		workload: {random: {from: 1s, rate: 5/s, keys: 2}}, timeline: [{at: 3s, partition: [[n1], [n2]], for: 20s}], until: 25s}`, 1).Rows[0]
+	wantNear(t, "stale reads", *row.cell(measureStale).Value, 50, 15) // Half of the reads go to the backup.
+}
+
+// One message in five takes 100 ms longer. A read from the one other node needs two, so 36% of them are late, and 4% twice.
+func TestPercentilesAgreeWithTheDelays(t *testing.T) {
+	const spikes = "{delay: {uniform: [1ms, 1ms], spikes: {chance: 20%, delay: [100ms, 100ms]}}}"
+	r := summarizeScenario(t, `{name: tail, protocol: quorumstore, parameters: {n: 2, r: 2, w: 2, writeback: off, sync_every: 0}, cluster: {nodes: 2},
+		clients: [{at: n1}], workload: {random: {rate: 2/s, mix: {read: 1}}}, until: 400s, timeline: [{at: 150s, links: `+spikes+`}], runs: {
+		before: {targets: {read-latency: {limit: 1s, percentile: 99%}}},
+		median: {targets: {read-latency: {limit: 1s, during-failure: true}}},
+		p80: {targets: {read-latency: {limit: 1s, percentile: 80%, during-failure: true}}},
+		p99: {targets: {read-latency: {limit: 1s, percentile: 99%, during-failure: true}}}}}`, 1)
+	for i, want := range []float64{5, 2, 102, 202} {
+		wantNear(t, r.Rows[i].ID, *r.Rows[i].cell(measureRead).Value, want, 6)
 	}
 }
 
@@ -412,7 +452,7 @@ func TestAnyKBackupsAgreeWithRoundTripsAndCounting(t *testing.T) {
 				regions: {a: 1, b: 1, c: 1, d: 1}, clients: [{at: a}], workload: {random: {from: 2s, rate: 2/s, keys: 100}},
 				round-trips: {a <-> b: 20ms, a <-> c: 60ms, a <-> d: 100ms, b <-> c: 60ms, b <-> d: 100ms, c <-> d: 100ms},
 				timeline: [{at: 10s, crash: %s}], until: 16s}`, k, nodes), 1).Rows[0]
-			writes := row.Phases[0].Regions[0].findKind(history.Write)
+			writes := row.Phases[0].Sides[0].findKind(history.Write)
 			served := 0.0
 			if k+down+1 <= len(roundTrips) {
 				served = 100
@@ -436,7 +476,7 @@ func TestRegionalQuorumsAgreeWithRoundTripsAndCounting(t *testing.T) {
 				clients: [{at: east}, {at: europe}, {at: west}], workload: {random: {from: 2s, rate: 2/s, keys: 100}},
 				timeline: [{at: 12s, partition: {isolate: europe}}], until: 18s}`, read, write), 1).Rows[0]
 			for kind, isEach := range map[history.Kind]float64{history.Read: float64(r), history.Write: float64(w)} {
-				for i, region := range row.Phases[0].Regions {
+				for i, region := range row.Phases[0].Sides {
 					what, got := fmt.Sprint("r=", read, " w=", write, ": ", kind, " in ", region.Side), region.findKind(kind)
 					wantNear(t, what+", latency", *got.LatencyBefore.P50, isEach*furthest[i], 4)
 					wantNear(t, what+", availability", got.Availability.Percent.Median, 100*(1-isEach), 3)

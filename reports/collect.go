@@ -13,9 +13,11 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
 )
 
 // Measurements holds the raw results of all runs for a report that compares protocols, before they
@@ -36,44 +38,27 @@ type Measurements struct {
 // Seeds returns the random seeds with which all simulations for the report were completed.
 func (m *Measurements) Seeds() []uint64 { return m.seeds }
 
-// Collect gathers the data for a report that compares protocols. Each of rows is a protocol with a
-// choice of parameters and a list of simulations, such as a partition and a crash. Collect runs
-// every simulation with each of seeds, on all cores. The result does not depend on the number of
-// cores. If ctx ends early, Collect returns the results of the seeds completed so far together with
-// the error. If progress is not nil, it is called after each run, never concurrently.
+// Collect gathers the data for a report. It runs every phase of every row with each of seeds, and with the leader at
+// each node that can have it, on all cores. The result does not depend on the number of cores. If ctx ends early,
+// Collect returns the results of the seeds completed so far together with the error. If progress is not nil, it is
+// called after each run, never concurrently.
 func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, total int)) (*Measurements, error) {
 	m := &Measurements{rows: slices.Clone(rows), models: modelHierarchy(slices.ContainsFunc(rows, Row.hasTransactions))}
-	type job struct {
-		row *Row
-		// phase is nil for the experiment on visibility.
-		phase   *Phase
-		samples *[]sample
-	}
 	var jobs []job // These are repeated for each seed.
 	for r := range m.rows {
-		row := &m.rows[r]
-		protocol, _ := lab.ProtocolOf(row.Phases[0].Run)
-		row.IsCommitProtocol = protocol.Sharded
-		row.places = placesToProbe(row.Phases[0].Run, protocol)
-		row.samples = make([][]sample, len(row.Phases))
-		for p := range row.Phases {
-			jobs = append(jobs, job{row, &row.Phases[p], &row.samples[p]})
-		}
-		if row.places != nil {
-			jobs = append(jobs, job{row, nil, &row.visibility})
-		}
+		jobs = append(jobs, m.rows[r].plan(lab)...)
 	}
 	samples := make([]*sample, len(seeds)*len(jobs)) // Ordered by seed, so that an interrupted report has all rows.
 	var mu sync.Mutex
 	done := 0
 	err := runner.Parallel(ctx, runtime.GOMAXPROCS(0), uint64(len(samples)), func(ctx context.Context, i uint64) error {
 		j, seed := jobs[int(i)%len(jobs)], seeds[int(i)/len(jobs)]
-		s, err := j.row.measure(ctx, lab, j.phase, seed, m.models)
+		s, err := j.measure(ctx, lab, seed, m.models)
 		if err != nil {
 			return fmt.Errorf("%s, seed %d: %w", j.row.ID, seed, err)
 		}
 		if seed != seeds[0] { // Only the plot of latencies needs these, and it shows the first seed.
-			s.ops, s.service().ops = nil, nil
+			s.ops = nil
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -90,34 +75,86 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 			break
 		}
 		for i, j := range jobs {
-			*j.samples = append(*j.samples, *samples[i])
+			j.phase.samples = append(j.phase.samples, *samples[i])
 		}
 		m.seeds, samples = append(m.seeds, seed), samples[len(jobs):]
 	}
 	return m, err
 }
 
-// measure executes one phase with one seed, as it is written, without requests after its faults, and with probes.
-// If phase is nil, it measures visibility.
-func (r *Row) measure(ctx context.Context, lab *scenarios.Lab, phase *Phase, seed uint64, models []Model) (*sample, error) {
-	if phase == nil {
-		return r.measureVisibility(ctx, lab, seed, models)
+// job is a run that a report repeats with every seed.
+type job struct {
+	row   *Row
+	phase *Phase
+	// leader is the node that is to lead, or 0.
+	leader protocols.NodeID
+}
+
+// plan adds the report's own experiments to a row, and returns all its jobs.
+func (r *Row) plan(lab *scenarios.Lab) (jobs []job) {
+	r.Phases, r.experiments = slices.Clone(r.Phases), nil
+	first := r.Phases[0].Run
+	protocol, _ := lab.ProtocolOf(first)
+	r.IsCommitProtocol = protocol.Sharded
+	for p := range r.Phases {
+		leaders := leadersToTry(r.Phases[p].Run, protocol)
+		if r.isInComparison() { // Its nodes are all alike, and its faults aim at the leader.
+			leaders = []protocols.NodeID{0}
+		}
+		for _, leader := range leaders {
+			jobs = append(jobs, job{r, &r.Phases[p], leader})
+		}
 	}
-	options := runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: true, Cost: !phase.hasFaults()}
-	result, err := lab.Execute(ctx, r.Scenario, keepingNotes(*phase.Run), options)
+	if !protocol.Sharded && len(registerClients(first)) > 0 {
+		r.experiments = append(r.experiments, Phase{Name: phaseVisibility, Run: first})
+	}
+	if !r.isInComparison() && isKeyValue(first) && len(first.Servers()) > 1 {
+		r.experiments = append(r.experiments, Phase{Name: phaseAddedPartition, Run: newPartitionRun(*first)})
+	}
+	for p := range r.experiments {
+		jobs = append(jobs, job{r, &r.experiments[p], 0})
+	}
+	return jobs
+}
+
+// newRun returns the job's run with one seed.
+func (j job) newRun(ctx context.Context, lab *scenarios.Lab, seed uint64) (*spec.Run, error) {
+	if j.phase.Name == phaseVisibility {
+		return j.row.newVisibilityRun(ctx, lab, seed)
+	}
+	return withStream(lab, withLeader(*j.phase.Run, j.leader), seed), nil
+}
+
+// measure executes the job with one seed. To time convergence, it does so again with the stream cut short.
+func (j job) measure(ctx context.Context, lab *scenarios.Lab, seed uint64, models []Model) (*sample, error) {
+	run, err := j.newRun(ctx, lab, seed)
 	if err != nil {
 		return nil, err
 	}
+	isOwn := j.phase.Name != phaseVisibility && j.phase.Name != phaseAddedPartition
+	options := runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: isOwn, Cost: isOwn && !j.phase.hasFaults()}
+	result, err := lab.Execute(ctx, j.row.Scenario, keepingNotes(*run), options)
+	if err != nil {
+		return nil, err
+	}
+	if !isOwn {
+		models = models[:1]
+	}
 	s := measureRun(ctx, result, seed, models)
-	if result.Failure != nil {
+	s.placedLeader = j.leader
+	s.isLeaderMisplaced = j.leader != 0 && s.leader != "" && s.leader != run.Cluster.Nodes[j.leader-1].Name
+	if j.phase.Name == phaseVisibility {
+		s.visibility = measure.Visibility(result.History, int64(visibilityInterval(run)), visibilityPoints)
+	}
+	if result.Failure != nil || len(j.phase.Run.Random) == 0 {
 		return s, nil
 	}
 	options = runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: true, MaxSearchSteps: 1} // The verdicts are not used.
-	for _, run := range newQuietRuns(result) {
-		if len(phase.Run.Random) == 0 || s.convergenceMillis == nil {
+	for _, run := range newQuietRuns(result, s.faults) {
+		if s.convergenceMillis == nil {
 			break
 		}
-		quiet, err := lab.Execute(ctx, r.Scenario, run, options)
+		quiet, err := lab.Execute(ctx, j.row.Scenario, run, options)
 		if err != nil {
 			return nil, err
 		}
@@ -125,21 +162,6 @@ func (r *Row) measure(ctx context.Context, lab *scenarios.Lab, phase *Phase, see
 		s.steps += quiet.Steps
 		s.failure = cmp.Or(s.failure, quiet.Failure)
 	}
-	if r.places == nil {
-		return s, nil
-	}
-	run := newProbedRun(*phase.Run, r.places)
-	interval := run.addRegularProbes(probingPeriod(s, r.places[0].workload))
-	if run.probeClients == nil {
-		return s, nil
-	}
-	options.GroundTruth = false
-	if result, err = lab.Execute(ctx, r.Scenario, keepingNotes(run.Run), options); err != nil {
-		return nil, err
-	}
-	s.probed = measureProbes(result, run, interval)
-	s.steps += result.Steps
-	s.failure = cmp.Or(s.failure, result.Failure)
 	return s, nil
 }
 
@@ -183,7 +205,7 @@ func MeasureRecordings(ctx context.Context, recordings []Recording) (*Measuremen
 		s := r.measure()
 		s.modelResults = r.check(ctx, m.models)
 		m.rows = append(m.rows, Row{
-			Configuration: Configuration{ID: r.Name, Title: i18n.Plain(r.Name)}, Phases: []Phase{{Name: phaseMain}}, samples: [][]sample{{s}},
+			Configuration: Configuration{ID: r.Name, Title: i18n.Plain(r.Name)}, Phases: []Phase{{Name: phaseMain, samples: []sample{s}}},
 		})
 	}
 	return m, ctx.Err()
@@ -201,21 +223,28 @@ func (r *Recording) measure() sample {
 			s.end = max(s.end, ops[i].Return)
 		}
 	}
-	s.setWindows()
-	deadline := int64(time.Second)
-	if r.Clock == history.LineNumbers {
-		deadline = math.MaxInt64 / 2 // Without times, no operation is late.
+	s.setWindows(0)
+	if s.deadline = int64(time.Second); r.Clock == history.LineNumbers {
+		s.deadline = math.MaxInt64 / 4 // Without times, no operation is late.
 	}
 	var faults []measure.Window
 	for _, f := range r.Faults {
 		faults = append(faults, measure.Window{From: f.From, To: f.To})
 	}
-	s.faultWindows = measure.FaultWindows(faults, deadline, s.end)
+	s.faultWindows = measure.FaultWindows(faults, s.deadline, s.end)
 	s.measureHistory()
-	s.groups[bySide] = s.measureGroups(ops, deadline)
+	var places []place
+	for i := range ops {
+		findOrAppend(&places, func(p *place) bool { return p.name == ops[i].Side }, place{name: ops[i].Side})
+	}
+	s.measurePlaces(places, func(op *measure.Operation) int {
+		return slices.IndexFunc(places, func(p place) bool { return p.name == op.Side })
+	})
 	if r.Clock == history.LineNumbers {
-		s.groups[bySide].latencies, s.groups[bySide].timeline = nil, nil
-		s.goodput = [3]*float64{}
+		s.ops = nil
+		for i := range s.places {
+			s.places[i].waits, s.places[i].strip = nil, Strip{}
+		}
 		for i := range s.reads {
 			s.reads[i].Age = 0
 		}

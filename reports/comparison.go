@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 	"text/template"
+	"unicode/utf8"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -45,16 +45,6 @@ type Configuration struct {
 // that puts all protocols through the same faults, as opposed to a user's scenario or a recorded
 // history.
 func (c *Configuration) isInComparison() bool { return c.FaultTarget != "" }
-
-// shortName returns the name of this protocol configuration in plots and summary tables. In the
-// built-in comparison of protocols, that is its title. A configuration from a scenario is named by
-// its ID, because its title is a whole sentence.
-func (c *Configuration) shortName() i18n.Message {
-	if c.isInComparison() {
-		return c.Title
-	}
-	return i18n.Plain(c.ID)
-}
 
 // describeFaultTarget returns a phrase for the node that is isolated and crashed when protocols are
 // compared: the leader or, without one, a fixed coordinator.
@@ -125,23 +115,33 @@ type Row struct {
 	// Phases lists the situations in which the protocol is simulated. All rows of a report have the same ones.
 	Phases []Phase
 
-	// places lists the places from which probes are sent.
-	places []place
-	// samples holds the measurements of the runs, indexed by phase and then by seed.
-	samples [][]sample
-	// visibility holds those of the experiment on visibility, by seed. It is nil without places.
-	visibility []sample
+	// experiments lists the phases that the report adds by itself. They check only linearizability.
+	experiments []Phase
 }
 
-// Phase is a run of a row's scenario, which is repeated with every seed.
+// everyPhase returns the row's phases, and then its experiments.
+func (r *Row) everyPhase() []Phase { return slices.Concat(r.Phases, r.experiments) }
+
+// samplesOf returns the measurements of all runs of the given phases.
+func samplesOf(phases []Phase) (samples []sample) {
+	for _, p := range phases {
+		samples = append(samples, p.samples...)
+	}
+	return samples
+}
+
+// Phase is a run of a row's scenario, which is repeated with every seed and every place of the leader.
 type Phase struct {
 	// Name is a key of the scenario's `failures`, or "main" if it has none.
 	Name string
 	// Run is nil for a recorded history.
 	Run *spec.Run
+
+	samples []sample
 }
 
-func (p Phase) hasFaults() bool { return runner.HasFaults(p.Run) }
+// hasFaults reports whether the timeline has more than set-up.
+func (p Phase) hasFaults() bool { return p.Run != nil && failureStart(p.Run) < p.Run.Until }
 
 // ComparisonRows returns the rows for a report that compares protocols: one for each protocol
 // configuration, all with the same workload and the same faults. If any names are given, it returns
@@ -163,6 +163,9 @@ func ComparisonRows(lab *scenarios.Lab, names []string) ([]Row, error) {
 	return rows, nil
 }
 
+// titleLengthMax is the length of the longest title of a run that names its row. A longer one is a sentence.
+const titleLengthMax = 36
+
 // ScenarioRows returns the rows for a report that compares the runs of one scenario, with one row
 // for each key of its section `runs`. If any protocol names are given, it returns only the runs of those protocols.
 func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
@@ -178,9 +181,18 @@ func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 		}
 		slices.Sort(parameters)
 		id := cmp.Or(run.Design, run.Name)
-		c := Configuration{ID: id, Title: i18n.Plain(cmp.Or(run.Title, id)), Protocol: run.Protocol, Parameters: strings.Join(parameters, ", ")}
+		c := Configuration{ID: id, Title: i18n.Plain(id), Protocol: run.Protocol, Parameters: strings.Join(parameters, ", ")}
+		switch {
+		case id == spec.MainRun:
+			c.Title = i18n.Plain(run.Protocol)
+		case run.Title == "" || run.Title == scenario.Title:
+		case utf8.RuneCountInString(run.Title) <= titleLengthMax:
+			c.Title = i18n.Plain(run.Title)
+		default:
+			c.Description = i18n.Plain(run.Title)
+		}
 		row := findOrAppend(&rows, func(r *Row) bool { return r.ID == id }, Row{Configuration: c, Scenario: scenario})
-		row.Phases = append(row.Phases, Phase{cmp.Or(run.Failure, phaseMain), run})
+		row.Phases = append(row.Phases, Phase{Name: cmp.Or(run.Failure, phaseMain), Run: run})
 	}
 	return rows
 }
@@ -191,8 +203,9 @@ const (
 	phaseMain = spec.MainRun
 	// phasePartition is the failure in comparison.yaml.tmpl that real servers play too.
 	phasePartition = "partition"
-	// phaseVisibility is the experiment on visibility. No failure can have this name.
-	phaseVisibility = "fresh reads"
+	// phaseVisibility and phaseAddedPartition are the report's own experiments. No failure can have such a name.
+	phaseVisibility     = "fresh reads"
+	phaseAddedPartition = "added partition"
 )
 
 // comparisonTemplate is the text template of the scenario that puts every protocol through the same
@@ -253,19 +266,14 @@ type comparisonClient struct {
 	Node    int    // Node is the number, from 1, of the only node that the client contacts.
 }
 
-// comparisonClients returns the clients of the scenario with which a report compares protocols. The
+// comparisonClients returns the clients of the scenario with which a report compares protocols, four at each node. The
 // first letter of a client's name gives its workload: c reads and writes registers, p writes keys
-// once to detect lost writes, t makes bank transfers, and l runs list-append transactions. Each c
-// client pauses between requests for about as long as its timeout, so an unanswered request delays
-// few later ones.
+// once to detect lost writes, t makes bank transfers, and l runs list-append transactions.
 func comparisonClients() []comparisonClient {
 	var clients []comparisonClient
-	for _, group := range []struct {
-		prefix, timeout string
-		perNode         int
-	}{{"c", "1s", 4}, {"p", "1s", 1}, {"t", "2s", 1}, {"l", "2s", 1}} {
-		for i := range group.perNode * comparisonNodes {
-			clients = append(clients, comparisonClient{fmt.Sprintf("%s%d", group.prefix, i+1), group.timeout, i%comparisonNodes + 1})
+	for _, group := range []struct{ prefix, timeout string }{{"c", "1s"}, {"p", "1s"}, {"t", "2s"}, {"l", "2s"}} {
+		for node := 1; node <= comparisonNodes; node++ {
+			clients = append(clients, comparisonClient{fmt.Sprint(group.prefix, node), group.timeout, node})
 		}
 	}
 	return clients

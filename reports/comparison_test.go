@@ -162,8 +162,8 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 			}
 			continue
 		}
-		if lost := row.describeLostWrites(); lost != nil {
-			t.Errorf("%s: %v", row.ID, lost)
+		if lost := row.cell(measureLost); *lost.Value > 0 || row.CAP != capCP {
+			t.Errorf("%s is %s: %+v", row.ID, row.CAP, lost)
 		}
 		if row.Verdicts[0].Status != verdict.Holds || row.PACELC.Label != "PC/EC" {
 			t.Errorf("%s is %s, %s: %s", row.ID, row.Verdicts[0].Status, row.PACELC.Label, row.Verdicts[0].UnknownReason)
@@ -175,9 +175,9 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 			t.Errorf("%s: its transactions: %s, %d dependencies checked", row.ID, v.Status, v.Exercised)
 		}
 		if row.ID == "paxos" || row.ID == "zab" {
-			outage := findGroup(partition.Sides, sideMajority).findKind(history.Write).Outage
-			if majority[history.Write] < 0.8 || outage.Min < 100 || outage.Max > 2000 || partition.Election == nil {
-				t.Errorf("%s: majority %v, outage %v, election %v", row.ID, majority, outage, partition.Election)
+			outage := findGroup(partition.Sides, sideMajority).Outage
+			if majority[history.Write] < 0.8 || outage.Min < 100 || outage.Max > 2000 {
+				t.Errorf("%s: majority %v, outage %v", row.ID, majority, outage)
 			}
 		}
 	}

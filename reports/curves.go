@@ -16,7 +16,7 @@ import (
 func (m *Measurements) plottedSamples(r *Report, row *RowReport) []sample {
 	for i := range r.Rows {
 		if &r.Rows[i] == row {
-			return m.rows[i].samples[slices.IndexFunc(m.rows[i].Phases, func(p Phase) bool { return p.Name == row.mainPhase().Name })]
+			return find(m.rows[i].Phases, func(p *Phase) bool { return p.Name == row.mainPhase().Name }).samples
 		}
 	}
 	return nil
@@ -26,89 +26,11 @@ func (m *Measurements) plottedSamples(r *Report, row *RowReport) []sample {
 // title is the name of the protocol configuration that row describes. The periods in which the
 // given run had a fault are shaded.
 func (r *Report) timePanel(row *RowReport, run *sample, series []charts.Series) charts.Panel {
-	panel := charts.Panel{Title: r.translate(row.shortName()), Series: series}
+	panel := charts.Panel{Title: r.translate(row.Title), Series: series}
 	for _, f := range run.faults {
 		panel.Bands = append(panel.Bands, charts.Band{From: f.From.Seconds(), To: f.To.Seconds()})
 	}
 	return panel
-}
-
-// availabilityPlot returns the plot of the share of requests that were answered in each second. It
-// has a panel for each protocol configuration in rows, except those with too few requests to plot.
-// It returns nil if every request was answered.
-func (m *Measurements) availabilityPlot(r *Report, rows []*RowReport) *plot {
-	chart := &charts.Lines{X: r.axis("time"), Y: r.percentAxis("answered"), BandName: r.legend("fault")[0]}
-	var outages []rowValue
-	for _, row := range rows {
-		p := row.mainPhase()
-		if len(m.plottedSamples(r, row)[0].service().ops) < plottedOperationsMin {
-			continue
-		}
-		for _, samples := range splitOutcomes(m.plottedSamples(r, row), p.grouping()) {
-			var all []charts.Series
-			for _, side := range sumTimelines(samples, p.grouping()) {
-				series := charts.Series{Name: r.translate(i18n.New("report.legend.side", "Side", sideName(side.Side)))}
-				for second, share := range side.Shares {
-					if ratio, ok := share.Ratio(); ok {
-						series.Points = append(series.Points, charts.Point{X: float64(second) + 0.5, Y: 100 * ratio})
-					}
-				}
-				all = append(all, series)
-			}
-			panel := r.timePanel(row, &samples[0], all)
-			if len(samples) < p.Runs {
-				panel.Title = r.translate(i18n.New("report.legend.outcome", "Row", row.shortName(), "Part", len(samples), "Total", p.Runs))
-			}
-			if all != nil {
-				chart.Panels = append(chart.Panels, panel)
-			}
-		}
-		if longest := newFigure(m.plottedSamples(r, row), "ms", 0, longestOutageMillis); longest != nil {
-			outages = append(outages, rowValue{row, longest.Max})
-		}
-	}
-	if !slices.ContainsFunc(chart.Panels, hasLoss) {
-		return nil
-	}
-	title := i18n.New("report.plot.availability.unanswered")
-	if outages != nil {
-		title = i18n.New("report.plot.availability.outages", "Range", describeRange(outages, describeMillis))
-	}
-	return &plot{title, i18n.New("report.plot.availability.caption"), "availability.svg", chart}
-}
-
-func longestOutageMillis(s *sample) *float64 {
-	if longest := s.longestOutage(func(*outage) bool { return true }); longest != nil {
-		return &longest.millis
-	}
-	return nil
-}
-
-// hasLoss reports whether availability ever falls below 100% in the given panel of the availability
-// plot.
-func hasLoss(panel charts.Panel) bool {
-	return slices.ContainsFunc(panel.Series, func(s charts.Series) bool {
-		return slices.ContainsFunc(s.Points, func(at charts.Point) bool { return at.Y < 100 })
-	})
-}
-
-// sumTimelines adds up, over several runs, the availability of each group of clients in each
-// second. In the result, the groups that a scenario defines come first, sorted by name. The
-// built-in groups, such as the majority side of a partition, follow in the order of standardSides.
-func sumTimelines(samples []sample, by grouping) (sums []measure.SideTimeline) {
-	for i := range samples {
-		for _, t := range samples[i].service().groups[by].timeline {
-			sum := findOrAppend(&sums, func(sum *measure.SideTimeline) bool { return sum.Side == t.Side }, measure.SideTimeline{Side: t.Side})
-			for second, share := range t.Shares {
-				if second == len(sum.Shares) {
-					sum.Shares = append(sum.Shares, measure.Share{})
-				}
-				sum.Shares[second].Add(share)
-			}
-		}
-	}
-	slices.SortFunc(sums, func(a, b measure.SideTimeline) int { return compareSides(a.Side, b.Side) })
-	return sums
 }
 
 const (
@@ -140,7 +62,7 @@ func (m *Measurements) latencyPlot(r *Report, rows []*RowReport) *plot {
 			}
 			all = append(all, series)
 		}
-		if run.groups[bySide].timeline != nil && latencies != nil {
+		if latencies != nil {
 			chart.Panels, slowest = append(chart.Panels, r.timePanel(row, run, all)), append(slowest, rowValue{row, slices.Max(latencies)})
 			operationsMax = max(operationsMax, len(latencies))
 		}
@@ -172,7 +94,7 @@ func (m *Measurements) stalenessPlot(r *Report, rows []*RowReport) *plot {
 			continue
 		}
 		slices.Sort(ages)
-		series := charts.Series{Name: r.translate(row.shortName())}
+		series := charts.Series{Name: r.translate(row.Title)}
 		for percent := range 101 {
 			age, _ := measure.Percentile(ages, 10*percent)
 			series.Points = append(series.Points, charts.Point{X: float64(age) / 1e9, Y: float64(percent)})
@@ -203,7 +125,7 @@ func (r *Report) visibilityPlot(rows []*RowReport) *plot {
 			flawless = append(flawless, row)
 			continue
 		}
-		panel.Series = append(panel.Series, visibilitySeries(r.translate(row.shortName()), row.Visibility))
+		panel.Series = append(panel.Series, visibilitySeries(r.translate(row.Title), row.Visibility))
 		if first := row.Visibility[0]; first.Fresh < first.Reads {
 			misses = append(misses, rowValue{row, 1 - float64(first.Fresh)/float64(first.Reads)})
 		}
@@ -212,7 +134,7 @@ func (r *Report) visibilityPlot(rows []*RowReport) *plot {
 		return nil
 	}
 	if flawless != nil {
-		name := flawless[0].shortName()
+		name := flawless[0].Title
 		if len(flawless) > 1 {
 			name = i18n.New("report.legend.others", "Count", len(flawless))
 		}
@@ -223,7 +145,7 @@ func (r *Report) visibilityPlot(rows []*RowReport) *plot {
 	title := i18n.New("report.plot.visibility.late-misses")
 	if misses != nil {
 		worst := slices.MaxFunc(misses, compareValues)
-		title = i18n.New("report.plot.visibility.title", "Row", worst.row.shortName(), "Percent", formatWholePercent(worst.value), "Millis", formatNumber(worst.row.Visibility[0].ToMillis))
+		title = i18n.New("report.plot.visibility.title", "Row", worst.row.Title, "Percent", formatWholePercent(worst.value), "Millis", formatNumber(worst.row.Visibility[0].ToMillis))
 	}
 	chart := &charts.Lines{X: r.axis("since-acknowledgement"), Y: r.percentAxis("fresh"), Panels: []charts.Panel{panel}}
 	return &plot{title, i18n.New("report.plot.visibility.caption"), "visibility.svg", chart}

@@ -6,15 +6,13 @@
 // A report is made in four steps:
 //
 //  1. [ComparisonRows] or [ScenarioRows] chooses the configurations, which are the report's rows.
-//  2. [Collect] runs each phase of each row with each seed. [MeasureRecordings] reads recorded
+//  2. [Collect] runs each phase of each row with each seed and leader. [MeasureRecordings] reads recorded
 //     histories instead.
 //  3. [Measurements.Summarize] aggregates the runs into a [Report].
 //  4. [Measurements.Write] writes the report as HTML, Markdown, JSON and JUnit XML, with plots and
 //     with a trace of each counterexample.
 //
-// The page begins with an overview that fits a laptop's screen: a chart, and the tables for CAP and BASE.
-// A sentence for each row and the plots follow. The plots are each titled with a finding that is computed from its data, and everything
-// else is folded.
+// The page begins with a screen that has the answer in one sentence, the inputs and one [Table]. Everything else is folded.
 //
 // All text is built from the messages in sim/render/*/report.yaml, and is rendered in the report's
 // language when a file is written.

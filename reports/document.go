@@ -2,6 +2,7 @@ package reports
 
 import (
 	"slices"
+	"strings"
 
 	"quorumlab/protocols/i18n"
 )
@@ -30,14 +31,14 @@ type section struct {
 	IsFolded bool
 	// Class is the CSS class, such as "violation".
 	Class string
+	// ID is the anchor to which links lead, or "".
+	ID string
 }
 
 // item is an entry of a bulleted list.
 type item struct {
 	// Term is what the entry is about, and is printed in bold before Text. It may be empty.
 	Term, Text i18n.Message
-	// Link follows the text, unless its path is "".
-	Link link
 }
 
 // itemsOf returns a bulleted list with one entry for each of the texts.
@@ -54,94 +55,68 @@ type link struct {
 	Path string
 }
 
-// unfoldedRowsMax is the largest number of protocol configurations for which a report's section of
-// plots is initially expanded. With more, the section is collapsed, because the page would show
-// more than 1,800 words.
-const unfoldedRowsMax = 11
-
-// sections returns the content of the report's page: first the overview, which fits a laptop's
-// screen, then the plots, and last the details, which are collapsed. The plot whose file is
-// tradeoffFile goes into the overview.
-func (r *Report) sections(plots []plot) []section {
-	all := []section{r.titleSection()}
-	for _, bug := range r.Bugs {
-		all = append(all, section{Text: i18n.New("report.bug.notice", "Bug", bug), Class: "bug"})
-	}
-	all = append(all, r.targetSections()...)
-	overview := section{Class: "overview"}
-	figures := section{Level: 2, Title: i18n.New("report.heading.plots"), Class: "plots", IsFolded: len(r.Rows) > unfoldedRowsMax}
-	for i, p := range plots {
-		if figure := (section{Plot: &plots[i], Note: p.Caption, Class: "plot"}); p.File == tradeoffFile {
-			overview.Parts = append(overview.Parts, figure)
-		} else {
-			figures.Parts = append(figures.Parts, figure)
+// sections returns the details of a report, which follow its first screen. Each is folded.
+func (r *Report) sections(plots []plot) (all []section) {
+	figures := func(files ...string) (parts []section) {
+		for i, p := range plots {
+			if slices.Contains(files, p.File) {
+				parts = append(parts, section{Plot: &plots[i], Note: p.Caption, Class: "plot"})
+			}
 		}
+		return parts
 	}
-	overview.Parts = append(overview.Parts, section{Class: "compact", Parts: r.overviewTables()})
-	overview.Parts = append(append(overview.Parts, r.baseSections()...), r.sentenceSection())
-	all = append(all, overview)
-	if !r.Recorded {
-		all = append(all, r.failureSection())
+	add := func(name string, parts ...section) {
+		parts = slices.DeleteFunc(parts, func(s section) bool { return s.Columns != nil && s.Rows == nil })
+		if len(parts) > 0 {
+			all = append(all, section{Title: i18n.New("report.heading." + name), Class: name, Parts: parts, IsFolded: true})
+		}
 	}
 	if len(r.Partition) > 0 {
 		all = append(all, r.measuredSection())
 	}
-	if figures.Parts != nil {
-		all = append(all, figures)
-	}
-	details := section{Level: 2, Title: i18n.New("report.heading.details")}
-	measurements := section{Title: i18n.New("report.heading.measurements"), Note: i18n.New("report.note.legend")}
-	for _, t := range r.detailTables() {
-		t.IsFolded = true
-		measurements.Parts = append(measurements.Parts, t)
-	}
-	for _, s := range slices.Concat(r.violationSections(), []section{
-		r.explanationSection(), r.modelTable(), measurements, r.reproductionSection(), r.limitationsSection(),
-	}) {
-		s.IsFolded = true
-		details.Parts = append(details.Parts, s)
-	}
-	return append(all, details)
+	add("failures", append([]section{r.findingTable()}, r.placeTables()...)...)
+	add("latency", append(figures("latency.svg", "cost.svg"), r.costTable())...)
+	add("consistency", slices.Concat(figures("staleness.svg", "visibility.svg"), []section{r.dataTable(), r.modelTable()})...)
+	add("violations", r.violationSections()...)
+	add("in-doubt", append(figures("in-doubt.svg"), r.inDoubtTable())...)
+	add("method", r.methodSections()...)
+	return all
 }
 
-// titleSection returns the title of the report, with a note on its runs and seeds.
-func (r *Report) titleSection() section {
+// methodSections says how a report was made and what it has assumed, and lists its designs.
+func (r *Report) methodSections() []section {
+	method := section{Text: i18n.New("report.version", "Version", r.CodeVersion), Code: r.Command}
 	if r.Recorded {
-		return section{Level: 1, Title: i18n.New("report.heading.recorded"), Note: i18n.New("report.note.recorded")}
+		method.Items = itemsOf(i18n.New("report.method.recorded"), i18n.New("report.method.no-proof"))
+		return []section{method}
 	}
-	note := i18n.New("report.note.seeds", "Runs", r.Runs, "First", r.Seeds.First, "Last", r.Seeds.Last)
-	if r.Seeds.N == 1 {
-		note = i18n.New("report.note.single-seed", "Count", r.Runs, "Seed", r.Seeds.First)
+	for _, name := range []string{"stream", "places", "outage", "lost-writes", "base", "cap", "virtual-time", "no-proof"} {
+		method.Items = append(method.Items, item{Text: i18n.New("report.method." + name)})
 	}
-	note = i18n.Sentences(note, r.DescribeScope())
-	if !r.isComparison() {
-		return section{Level: 1, Title: i18n.New("report.heading.scenario", "Scenario", r.Rows[0].Scenario), Note: note}
-	}
-	return section{Level: 1, Title: i18n.New("report.heading.comparison"), Note: i18n.Sentences(i18n.New("report.note.setup"), note)}
-}
-
-// DescribeScope says which failure the overview is about, if the report has several.
-func (r *Report) DescribeScope() i18n.Message {
-	if len(r.Rows[0].Phases) == 1 {
-		return i18n.Message{}
-	}
-	return i18n.New("report.note.main-phase", "Failure", r.Rows[0].mainPhase().describeName())
-}
-
-// explanationSection returns the section of the report that describes each compared protocol
-// configuration. It gives the reasons for the configuration's PACELC class (consistency versus
-// availability or latency), and for measurements that may surprise.
-func (r *Report) explanationSection() section {
-	s := section{Title: i18n.New("report.heading.explanations")}
+	designs := section{Columns: columns("design", "protocol", "parameters", "pacelc", "unsupported", "remarks")}
 	for _, row := range r.Rows {
-		items := append([]item{{Term: i18n.Plain(row.PACELC.Label), Text: row.PACELC.Reason}}, itemsOf(row.Explanations...)...)
-		s.Parts = append(s.Parts, section{Level: 3, Title: row.Title, Text: row.Description, Items: items})
+		var unsupported []i18n.Message
+		for _, kind := range row.Unsupported {
+			unsupported = append(unsupported, kindName(kind))
+		}
+		designs.Rows = append(designs.Rows, []i18n.Message{
+			row.Title, i18n.Plain(row.Protocol), i18n.Plain(row.Parameters), i18n.Plain(row.PACELC.Label), i18n.List(unsupported...), i18n.Sentences(row.Explanations...),
+		})
 	}
-	return s
+	inputs := section{Level: 3, Title: i18n.New("report.heading.inputs"), Text: r.Inputs.RoundTrips, Code: strings.TrimSpace(r.Inputs.text), ID: inputsID}
+	if r.Rows[0].isInComparison() { // Each design has its own file, with a long script.
+		inputs.Code = ""
+		for _, row := range r.Rows {
+			inputs.Links = append(inputs.Links, link{row.Title, row.ScenarioFile})
+		}
+	}
+	return []section{method, designs, inputs}
 }
 
-// violationSections returns the part of the report that lists consistency violations: a section with
-// a part for each counterexample, or nil if there is none. If the same counterexample violates
+// inputsID is the anchor of the section that shows the scenario.
+const inputsID = "inputs"
+
+// violationSections returns a section for each counterexample. If the same counterexample violates
 // several consistency models that are listed next to each other, those models share a section.
 func (r *Report) violationSections() []section {
 	var all []section
@@ -160,10 +135,7 @@ func (r *Report) violationSections() []section {
 			all[len(all)-1].Title = violationTitle(r.Rows[i].Title, models)
 		}
 	}
-	if len(all) == 0 {
-		return nil
-	}
-	return []section{{Title: i18n.New("report.heading.violations"), Parts: all}}
+	return all
 }
 
 // violationTitle returns the heading for a counterexample, which says that a protocol violates some
@@ -191,30 +163,4 @@ func (c *Counterexample) section() section {
 		s.Links = append(s.Links, link{i18n.New("report.violation.history", "Key", c.Key), c.HistoryPage})
 	}
 	return s
-}
-
-// reproductionSection returns the section with the command, version and scenarios that reproduce the report.
-func (r *Report) reproductionSection() section {
-	s := section{Title: i18n.New("report.heading.reproduce"), Text: i18n.New("report.version", "Version", r.CodeVersion), Code: r.Command}
-	if r.Recorded {
-		return s
-	}
-	s.Note, s.Columns = i18n.New("report.note.reproduce", "Steps", r.Steps), columns("configuration", "protocol", "parameters", "scenario")
-	for _, row := range r.Rows {
-		s.Rows = append(s.Rows, []i18n.Message{row.Title, i18n.Plain(row.Protocol), i18n.Plain(row.Parameters), i18n.Plain(row.ScenarioFile)})
-	}
-	return s
-}
-
-// limitationsSection returns the section that lists the conclusions that the report does not support.
-func (r *Report) limitationsSection() section {
-	exercised := sumOf(r.Rows, func(row RowReport) int { return row.linearizability().Exercised })
-	items := []i18n.Message{
-		i18n.New("report.limit.no-proof", "Operations", exercised),
-		i18n.New("report.limit.search", "Linearizable", maxLinearizableSteps, "Sequential", maxSequentialSteps),
-	}
-	if !r.Recorded {
-		items = append(items, i18n.New("report.limit.virtual-time"), i18n.New("report.limit.clients"), i18n.New("report.limit.quartiles"))
-	}
-	return section{Title: i18n.New("report.heading.limitations"), Items: itemsOf(items...)}
 }

@@ -3,6 +3,7 @@ package reports
 import (
 	"slices"
 
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 )
 
@@ -11,8 +12,6 @@ import (
 type Figure struct {
 	// Spread holds the median and the quartiles over the runs that have a value.
 	measure.Spread
-	// Groups describes the lower and the upper values, if one gap takes up most of their range. Otherwise it is nil.
-	Groups []measure.Spread `json:"groups,omitempty"`
 	// Unit is the unit of the values, such as "ms".
 	Unit string `json:"unit"`
 	// Missing counts the runs that have no value because the awaited event never happened.
@@ -34,21 +33,8 @@ func newFigure[Run any](runs []Run, unit string, expectedCount int, valueOf func
 	if !ok {
 		return nil
 	}
-	f := &Figure{Spread: spread, Unit: unit, Missing: max(0, expectedCount-spread.N)}
-	slices.Sort(values)
-	for i := 1; i < len(values) && f.varies(0); i++ {
-		if values[i]-values[i-1] > 0.75*(spread.Max-spread.Min) {
-			lower, _ := measure.SpreadOf(values[:i])
-			upper, _ := measure.SpreadOf(values[i:])
-			f.Groups = []measure.Spread{lower, upper}
-		}
-	}
-	return f
+	return &Figure{Spread: spread, Unit: unit, Missing: max(0, expectedCount-spread.N)}
 }
-
-// varies reports whether the values differ by more than a fifth and by more than the tolerance, so that no one of them can
-// stand for all.
-func (f *Figure) varies(tolerance float64) bool { return f.Max-f.Min > max(tolerance, f.Max/5) }
 
 // Availability is the share of operations that succeeded in several runs.
 type Availability struct {
@@ -59,17 +45,18 @@ type Availability struct {
 	Percent *Figure `json:"percent"`
 }
 
-// newAvailability computes the share of successful operations over several runs. Each sample holds
-// the measurements of one run. The function shareOf returns a sample's number of successful
-// operations and its total number of operations.
-func newAvailability(samples []sample, shareOf func(*sample) measure.Share) (a Availability) {
-	for i := range samples {
-		a.Add(shareOf(&samples[i]))
+// newAvailability returns the share of the requests of the given kinds, or of all, that a place has had answered in several runs.
+func newAvailability(runs []*place, kinds ...history.Kind) (a Availability) {
+	shares := make([]measure.Share, len(runs))
+	for i, p := range runs {
+		for _, s := range p.shares {
+			if kinds == nil || slices.Contains(kinds, s.Kind) {
+				shares[i].Add(s.Share)
+			}
+		}
+		a.Add(shares[i])
 	}
-	a.Percent = newFigure(samples, "%", 0, func(s *sample) *float64 {
-		ratio, ok := shareOf(s).Ratio()
-		return optional(100*ratio, ok)
-	})
+	a.Percent = newFigure(shares, "%", 0, func(s *measure.Share) *float64 { return mean(100*s.Answered, s.Total) })
 	return a
 }
 
@@ -88,9 +75,12 @@ type Latency struct {
 	Median *Figure `json:"median"`
 }
 
-// newLatency summarizes the latencies of several runs. Each run's latencies are in nanoseconds and
-// must be sorted in ascending order.
-func newLatency(runs [][]int64) Latency {
+// newLatency summarizes the latencies of those selected requests that a place has had served in several runs.
+func newLatency(places []*place, key waitKey) Latency {
+	var runs [][]int64
+	for _, p := range places {
+		runs = append(runs, slices.DeleteFunc(slices.Sorted(slices.Values(p.waits[key])), func(wait int64) bool { return wait == history.Never }))
+	}
 	all := slices.Sorted(slices.Values(slices.Concat(runs...)))
 	return Latency{
 		N: len(all), P50: percentileMillis(all, 500), P99: percentileMillis(all, 990), P999: percentileMillis(all, 999),

@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -12,14 +11,12 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -50,7 +47,11 @@ func (m *Measurements) write(ctx context.Context, lab *scenarios.Lab, r *Report,
 			lab: lab, row: &m.rows[i], lang: r.Lang, create: create, withEvidence: withEvidence,
 			runs: map[string]*stepper.Tree{}, replayPages: map[string]string{},
 		}
-		if err := w.writeFolder(ctx, &r.Rows[i], m.seeds[0]); err != nil {
+		err := w.writeFolder(ctx, &r.Rows[i], m.seeds[0])
+		if err == nil {
+			err = m.writeReplay(ctx, &w, r, i)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", m.rows[i].ID, err)
 		}
 	}
@@ -58,7 +59,7 @@ func (m *Measurements) write(ctx context.Context, lab *scenarios.Lab, r *Report,
 	sections := r.sections(plots)
 	files := map[string]func(io.Writer) error{
 		"report.md":   func(w io.Writer) error { return r.writeMarkdown(w, sections) },
-		"report.html": func(w io.Writer) error { return r.writeHTML(w, sections) },
+		"report.html": func(w io.Writer) error { return r.writePage(w, sections) },
 		"junit.xml":   r.writeJUnit,
 		"report.json": func(w io.Writer) error { return render.WriteJSON(w, r) },
 	}
@@ -99,9 +100,8 @@ type rowWriter struct {
 	replayPages map[string]string
 }
 
-// writeFolder writes the folder of a report that belongs to one protocol configuration: the scenario file, the
-// counterexamples, and a replay and the history of one run. That is the run with the first counterexample or, if there is
-// none, the main phase with the seed firstSeed. The paths of the files are recorded in the argument report.
+// writeFolder writes the scenario of one design, its counterexamples, and the history of one run. That is the run with the
+// first counterexample or, if there is none, the main phase with the seed firstSeed. It records the paths in report.
 func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSeed uint64) error {
 	report.ScenarioFile = path.Join(w.row.ID, "scenario.yaml")
 	if err := w.create(report.ScenarioFile, textWriter(w.row.Scenario.Text)); err != nil {
@@ -119,49 +119,32 @@ func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSee
 			return err
 		}
 	}
+	if !w.withEvidence {
+		return nil
+	}
 	tree, err := w.repeatRun(ctx, shown)
 	if err != nil {
 		return err
 	}
-	result := tree.Branch().Result()
-	if report.ReplayPage = shown.ReplayPage; report.ReplayPage == "" {
-		report.ReplayPage = path.Join(w.row.ID, "replay.html")
-		err = w.writeReplay(report.ReplayPage, tree, firstFailureStep(tree.Branch()), i18n.Message{})
-	}
-	if err != nil || !w.withEvidence {
-		return err
-	}
-	return result.WriteHistory(w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
-}
-
-// firstFailureStep returns the step that ends the first request which fails after a fault or, if none does, the first request.
-func firstFailureStep(branch *stepper.Branch) int {
-	result := branch.Result()
-	var first uint64
-	for i, op := range result.History {
-		step := result.OperationSteps[i].Return
-		if step == 0 || op.Error == measure.Unsupported || len(result.Faults) > 0 && op.Invoke < int64(result.Faults[0].From) {
-			continue
-		}
-		if first = cmp.Or(first, step); !measure.IsServed(&op) {
-			return int(step)
-		}
-	}
-	return max(1, int(first))
+	return tree.Branch().Result().WriteHistory(w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
 }
 
 // These are the numbers of simulator steps that a replay shows before and after the step at which it opens.
 const replayStepsBefore, replayStepsAfter = 20, 4
 
-// writeReplay writes a page that opens a run at the given step. reason describes the violation there, if there is one.
-func (w *rowWriter) writeReplay(name string, tree *stepper.Tree, step int, reason i18n.Message) error {
+// writeViolation writes a page that opens a run at the given step. reason describes the violation there.
+func (w *rowWriter) writeViolation(name string, tree *stepper.Tree, step int, reason i18n.Message) error {
 	options := site.ExportOptions{From: max(1, step-replayStepsBefore), To: step + replayStepsAfter, At: step, Reason: reason, Lang: w.lang}
 	return w.create(name, func(out io.Writer) error { return site.Formats()[0].Write(tree, options, out) })
 }
 
 // pathPrefix returns how the names of the files about a counterexample's run begin.
 func (w *rowWriter) pathPrefix(c *Counterexample) string {
-	return path.Join(w.row.ID, fmt.Sprintf("%s-seed%d", strings.ReplaceAll(c.Phase, " ", "_"), c.Seed))
+	name := fmt.Sprintf("%s-seed%d", strings.ReplaceAll(c.Phase, " ", "_"), c.Seed)
+	if c.Leader != 0 {
+		name += fmt.Sprint("-leader", int(c.Leader))
+	}
+	return path.Join(w.row.ID, name)
 }
 
 // writeCounterexample writes the trace and the web pages for a violation of the named consistency
@@ -195,7 +178,7 @@ func (w *rowWriter) writeCounterexample(ctx context.Context, model string, c *Co
 	}
 	c.ReplayPage = path.Join(w.row.ID, "not-"+strings.ReplaceAll(model, " ", "-")+".html")
 	w.replayPages[key] = c.ReplayPage
-	err = w.writeReplay(c.ReplayPage, tree, int(c.Step), verdictCell(verdict.Violated, c.Explanation))
+	err = w.writeViolation(c.ReplayPage, tree, int(c.Step), verdictCell(verdict.Violated, c.Explanation))
 	if err == nil && w.withEvidence && model == property.Linearizable {
 		return w.writeHistoryPage(ctx, c, result)
 	}
@@ -207,18 +190,11 @@ func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.
 	if tree := w.runs[w.pathPrefix(c)]; tree != nil {
 		return tree, nil
 	}
-	scenario, index := w.row.Scenario, 0
-	if phase := find(w.row.Phases, func(p *Phase) bool { return p.Name == c.Phase }); phase != nil {
-		index = slices.IndexFunc(scenario.Runs, func(run spec.Run) bool { return run.Name == phase.Run.Name })
-	} else {
-		run, err := w.row.newVisibilityRun(ctx, w.lab, c.Seed)
-		if err != nil {
-			return nil, err
-		}
-		scenario = &spec.Scenario{Heading: spec.Heading{Name: scenario.Name}, Runs: []spec.Run{*run}}
-		scenario.Canonical = spec.Render(scenario)
+	run, err := job{w.row, find(w.row.everyPhase(), func(p *Phase) bool { return p.Name == c.Phase }), c.Leader}.newRun(ctx, w.lab, c.Seed)
+	if err != nil {
+		return nil, err
 	}
-	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: scenario, Seed: c.Seed}, index)
+	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: scenarioOf(w.row.Scenario.Heading, *run), Seed: c.Seed}, 0)
 	w.runs[w.pathPrefix(c)] = tree
 	return tree, err
 }

@@ -2,13 +2,12 @@ package reports
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
+	"quorumlab/network"
 	"quorumlab/protocols/i18n"
 )
 
@@ -26,35 +25,8 @@ func phaseName(phase string) i18n.Message { return i18n.Lookup("report.phase."+p
 // partition. A group that a scenario defines has no translation.
 func sideName(side string) i18n.Message { return i18n.Lookup("report.side."+side, side) }
 
-// placeName returns a phrase that says where a group of clients is, such as "on the majority side" or "in east".
-func placeName(group string) i18n.Message {
-	if slices.Contains(standardSides, group) {
-		return i18n.New("report.place." + group)
-	}
-	return i18n.New("report.custom-place", "Side", group)
-}
-
-// describeName returns a noun phrase for the phase's failure.
-func (p *PhaseReport) describeName() i18n.Message {
-	if p.Name == phaseMain {
-		return i18n.New("report.failure.main")
-	}
-	return i18n.New("report.failure.named", "Name", phaseName(p.Name))
-}
-
 // kindName returns the plural name of a kind of operation, such as "reads".
 func kindName(kind history.Kind) i18n.Message { return expect.DescribeOperations("", kind) }
-
-// joinLines joins messages with line breaks, for a table cell with several lines.
-func joinLines(lines []i18n.Message) (joined i18n.Message) {
-	for i, line := range lines {
-		if i > 0 {
-			line = i18n.New("report.lines", "First", joined, "Second", line)
-		}
-		joined = line
-	}
-	return joined
-}
 
 // formatNumber rounds a number to about three significant digits, but never rounds its integer part.
 func formatNumber(v float64) string {
@@ -88,22 +60,8 @@ func formatOptional(v *float64) string {
 // formatSeconds converts milliseconds to seconds with one decimal, without a unit.
 func formatSeconds(millis float64) string { return fmt.Sprintf("%.1f", millis/1000) }
 
-// formatPercent formats a ratio as a percentage. It never rounds to 0% or 100%, so that those
+// formatWholePercent formats a ratio as a percentage without decimals. It never rounds to 0% or 100%, so that those
 // always mean none and all.
-func formatPercent(ratio float64) string {
-	switch {
-	case ratio == 1:
-		return "100%"
-	case ratio > 0.999:
-		return ">99.9%"
-	case ratio > 0 && ratio < 0.001:
-		return "<0.1%"
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", 100*ratio), ".0") + "%"
-}
-
-// formatWholePercent formats a ratio as a percentage without decimals. Like formatPercent, it never
-// rounds to 0% or 100%.
 func formatWholePercent(ratio float64) string {
 	switch {
 	case ratio > 0.99 && ratio < 1:
@@ -122,103 +80,36 @@ func describeFraction(part, total int) i18n.Message {
 	return i18n.New("report.fraction", "Part", part, "Total", total)
 }
 
-// formatQuartiles returns the lower and upper quartiles of the measured values, in brackets after a
-// space, such as " [1–2]". It returns "" if f is nil or the quartiles are equal.
-func (f *Figure) formatQuartiles() string {
-	if f == nil || f.Low == f.High {
-		return ""
-	}
-	return fmt.Sprintf(" [%s–%s]", formatNumber(f.Low), formatNumber(f.High))
-}
-
-// describe formats the median and the quartiles of the measured values without a unit, or returns a
-// dash if f is nil.
+// describe returns the highest of the measured values without a unit, or a dash if f is nil.
 func (f *Figure) describe() i18n.Message {
 	if f == nil {
 		return noValue
 	}
-	text := i18n.Plain(formatNumber(f.Median) + f.formatQuartiles())
-	if f.Groups != nil {
-		text = f.describeBriefly(formatNumber, 0)
-	}
-	if f.Missing > 0 {
-		return i18n.New("report.figure.sometimes-missing", "Figure", text, "Missing", f.Missing, "Runs", f.Missing+f.N)
-	}
-	return text
+	return i18n.Plain(formatNumber(f.Max))
 }
 
-// describeBriefly returns the median if the runs were alike. Otherwise it returns their two groups, as in "0 or 10", or
-// their range. It returns a dash if f is nil.
-func (f *Figure) describeBriefly(format func(float64) string, tolerance float64) i18n.Message {
+// describeTime is like describe for times in milliseconds, and gives the unit. The highest is a lower bound if a run has none.
+func (f *Figure) describeTime() i18n.Message {
 	switch {
 	case f == nil:
 		return noValue
-	case !f.varies(tolerance) || format(f.Min) == format(f.Max):
-		return i18n.Plain(format(f.Median))
-	case f.Groups != nil && format(f.Groups[0].Median) != format(f.Groups[1].Median):
-		return i18n.New("report.either", "First", format(f.Groups[0].Median), "Second", format(f.Groups[1].Median))
+	case f.Missing > 0:
+		return i18n.New("report.bound", "Sign", "≥", "Value", describeMillis(f.Max))
 	}
-	return i18n.Plain(strings.TrimSuffix(format(f.Min), "%") + "–" + format(f.Max))
+	return describeMillis(f.Max)
 }
 
-func (f *Figure) describePercent() i18n.Message {
-	if f != nil && f.Median == 100 && f.Min < 100 && !f.varies(0) { // "100%" would claim that no run had less.
-		return i18n.Plain(fmt.Sprintf("%d–100%%", int(f.Min)))
-	}
-	return f.describeBriefly(func(percent float64) string { return formatWholePercent(percent / 100) }, 0)
-}
-
-func (f *Figure) describeCount() i18n.Message {
-	return f.describeBriefly(func(count float64) string { return fmt.Sprintf("%.0f", count) }, 0)
-}
-
-// describeMillis and describeSeconds describe a time that was measured in milliseconds, without the unit.
-func (f *Figure) describeMillis() i18n.Message  { return f.describeBriefly(formatBriefly, 1) }
-func (f *Figure) describeSeconds() i18n.Message { return f.describeBriefly(formatSeconds, 0) }
-
-// describeLongest is describeTime for use after "up to": a single number is the maximum, and not the median.
-func (f *Figure) describeLongest() i18n.Message {
-	longest := *f
-	longest.Median = f.Max
-	return longest.describeTime()
-}
-
-// describeTime describes a time that was measured in milliseconds, with the unit that suits it. f must not be nil.
-func (f *Figure) describeTime() i18n.Message {
-	if f.Max >= 300 {
-		return i18n.New("report.seconds", "Value", f.describeSeconds())
-	}
-	if f.Max > 0 && f.Max < 1 {
-		return i18n.New("report.millis", "Value", "<1")
-	}
-	return i18n.New("report.millis", "Value", f.describeMillis())
-}
-
-// describePercent returns the percentage of successful operations. There must have been some.
-func (a Availability) describePercent() i18n.Message {
-	ratio, _ := a.Ratio()
-	if a.Percent.Groups != nil {
-		return a.Percent.describePercent()
-	}
-	return i18n.Plain(formatPercent(ratio))
-}
-
-// describe formats the percentage of successful operations, the quartiles of that percentage across
-// the individual runs, and the number of operations.
-func (a Availability) describe() i18n.Message {
-	if a.Total == 0 {
+// percentCell returns part/total as a table cell, or a dash if total is 0.
+func percentCell(part, total int) i18n.Message {
+	if total == 0 {
 		return noValue
 	}
-	return i18n.New("report.availability", "Percent", a.describePercent(), "Quartiles", a.Percent.formatQuartiles(), "Total", a.Total)
+	return i18n.Plain(formatWholePercent(float64(part) / float64(total)))
 }
 
-// describe formats latency statistics from several runs: the 50th, 99th and 99.9th percentiles, the
-// quartiles of the per-run medians, and the number of operations.
-func (l Latency) describe() i18n.Message {
-	if l.N == 0 {
-		return noValue
-	}
-	return i18n.Plain(fmt.Sprintf("%s / %s / %s%s, n=%d", formatOptional(l.P50), formatOptional(l.P99), formatOptional(l.P999), l.Median.formatQuartiles(), l.N))
+// formatMillionths formats a probability as a percentage with four decimals, without the sign.
+func formatMillionths(p network.Probability) string {
+	return fmt.Sprintf("%d.%04d", p/10_000, p%10_000)
 }
 
 // describe says whether the consistency model held, was violated or could not be decided, and in
@@ -247,22 +138,4 @@ func (v *VerdictReport) describeViolatingRuns() i18n.Message {
 		counts = append(counts, i18n.New("report.runs.of-phase", "Part", c.Violated, "Total", c.Runs, "Phase", phaseName(c.Phase)))
 	}
 	return i18n.And(counts...)
-}
-
-// describeFaults lists the distinct faults of a run.
-func describeFaults(faults []checker.FaultSpan) i18n.Message {
-	var phrases []i18n.Message
-	for _, f := range faults {
-		phrase := i18n.Lookup("report.fault-kind."+string(f.Kind), string(f.Kind))
-		switch {
-		case f.Node != "":
-			phrase = i18n.New("report.fault.of-node", "Fault", phrase, "Node", f.Node)
-		case splitsCluster(f):
-			phrase = i18n.New("report.fault.partition", "Groups", f.FormatGroups())
-		}
-		if !slices.ContainsFunc(phrases, phrase.Equal) {
-			phrases = append(phrases, phrase)
-		}
-	}
-	return i18n.First(i18n.List(phrases...), i18n.New("report.none"))
 }

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -19,14 +20,24 @@ import (
 // predictedID is the configuration that is both simulated and measured on real processes.
 const predictedID = "zab"
 
-// RealScenario returns the scenario that real servers must play for AddRealRuns, and the name of its run. Without a foreign
-// server, it runs the same protocol as a simulated row, which must be there.
-func (m *Measurements) RealScenario() (*spec.Scenario, string, error) {
+// predictedRow returns the row that real servers are compared with.
+func (m *Measurements) predictedRow() (*Row, error) {
 	row := find(m.rows, func(r *Row) bool { return r.ID == predictedID && r.isInComparison() })
 	if row == nil {
-		return nil, "", errors.New("real servers are compared with the simulation of " + predictedID + ", which the report must include")
+		return nil, errors.New("real servers are compared with the simulation of " + predictedID + ", which the report must include")
 	}
-	return row.Scenario, phasePartition, nil
+	return row, nil
+}
+
+// RealScenario returns the scenario that real servers must play for AddRealRuns, with the stream of one seed, and the
+// name of its run. Without a foreign server, it runs the same protocol as a simulated row, which must be there.
+func (m *Measurements) RealScenario(lab *scenarios.Lab, seed uint64) (*spec.Scenario, string, error) {
+	row, err := m.predictedRow()
+	if err != nil {
+		return nil, "", err
+	}
+	phase := find(row.Phases, func(p *Phase) bool { return p.Name == phasePartition })
+	return scenarioOf(row.Scenario.Heading, *withStream(lab, *phase.Run, seed)), phasePartition, nil
 }
 
 // realRow holds the runs of one real server.
@@ -78,7 +89,9 @@ func newPartitionRow(title i18n.Message, isReal bool, samples []sample) Partitio
 		if why := s.whyPartitionIsUnmeasured(); isReal && !why.IsZero() {
 			return unmeasuredRow(title, why)
 		}
-		shares = append(shares, s.groups[bySide].shares...)
+		for _, p := range s.places {
+			shares = append(shares, p.shares...)
+		}
 		for _, read := range s.reads {
 			row.StaleReads += min(1, read.K)
 		}
@@ -90,13 +103,16 @@ func newPartitionRow(title i18n.Message, isReal bool, samples []sample) Partitio
 	row.Failover = newFigure(samples, "ms", len(samples), func(s *sample) *float64 { return s.failoverMillis })
 	row.WriteLatency = newFigure(samples, "ms", len(samples), func(s *sample) *float64 {
 		var latencies []int64
-		for _, side := range standardSides {
-			latencies = append(latencies, s.groups[bySide].latencies[latencyKey{beforeFault, side, history.Write}]...)
+		for _, p := range s.places {
+			latencies = append(latencies, p.waits[waitKey{beforeFault, history.Write}]...)
 		}
 		return percentileMillis(slices.Sorted(slices.Values(latencies)), 500)
 	})
 	return row
 }
+
+// minAvailability is the share of the requests that a real server must answer before the partition.
+const minAvailability = 0.8
 
 // whyPartitionIsUnmeasured says why a real run shows nothing about a partition, or returns the zero Message.
 func (s *sample) whyPartitionIsUnmeasured() i18n.Message {
@@ -130,7 +146,7 @@ func (m *Measurements) partitionRows() (rows []PartitionRow) {
 		}
 	}
 	for _, r := range m.rows {
-		row := newPartitionRow(r.Title, false, r.samples[slices.IndexFunc(r.Phases, func(p Phase) bool { return p.Name == phasePartition })])
+		row := newPartitionRow(r.Title, false, find(r.Phases, func(p *Phase) bool { return p.Name == phasePartition }).samples)
 		if r.ID == predictedID {
 			rows = slices.Insert(rows, 0, row)
 		} else if !r.IsCommitProtocol {
@@ -157,7 +173,7 @@ func (r *Report) measuredSection() section {
 			source = i18n.New("report.measured.real", "Count", row.Runs)
 		}
 		s.Rows = append(s.Rows, slices.Concat([]i18n.Message{row.Title, source}, sideCells(row.Answered), []i18n.Message{
-			row.WriteLatency.describeMillis(), row.Failover.describeMillis(), i18n.Plain(formatNumber(float64(row.StaleReads))), i18n.Plain(row.Linearizable.Symbol()),
+			row.WriteLatency.describeTime(), row.Failover.describeTime(), i18n.Plain(formatNumber(float64(row.StaleReads))), i18n.Plain(row.Linearizable.Symbol()),
 		}))
 	}
 	return s
@@ -171,7 +187,7 @@ func (r *Report) Prediction() i18n.Message {
 	var clauses []i18n.Message
 	for _, row := range r.Partition[:2] {
 		cells := sideCells(row.Answered)
-		clauses = append(clauses, i18n.New("report.measured.figures", "Majority", cells[1], "Minority", cells[3], "Failover", row.Failover.describeMillis(), "Latency", row.WriteLatency.describeMillis()))
+		clauses = append(clauses, i18n.New("report.measured.figures", "Majority", cells[1], "Minority", cells[3], "Failover", row.Failover.describeTime(), "Latency", row.WriteLatency.describeTime()))
 	}
 	return i18n.New("report.measured.prediction", "Simulated", clauses[0], "Real", clauses[1])
 }

@@ -25,7 +25,7 @@ func TestRealRowsAreMeasuredLikeSimulatedOnes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario, name, err := m.RealScenario()
+	scenario, name, err := m.RealScenario(lab, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

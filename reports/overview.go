@@ -1,205 +1,241 @@
 package reports
 
 import (
-	"maps"
+	"cmp"
 	"slices"
+	"strings"
 
-	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 )
 
-// isComparison reports whether the report is the built-in comparison of protocols, as opposed to a
-// report on a user's scenario or on recorded histories.
-func (r *Report) isComparison() bool { return len(r.Rows) > 0 && r.Rows[0].isInComparison() }
+// Table is the table on a report's first screen. The page, the Markdown and the terminal all show it.
+type Table struct {
+	// Columns holds the headings. The first column names the designs.
+	Columns []Column
+	// Rows holds a cell for each column of each design.
+	Rows [][]TableCell
+	// Note explains the figures.
+	Note i18n.Message
+	// Legend explains the characters of the strips.
+	Legend i18n.Message
+}
 
-// groups returns the rows of the replicated stores and those of the commit protocols. The two do
-// different jobs, so the overview and the plots never rank one against the other. The stores that
-// were not found to be linearizable come first.
-func (r *Report) groups() (stores, commit []*RowReport) {
-	var linearizable []*RowReport
-	for i := range r.Rows {
-		switch row := &r.Rows[i]; {
-		case row.IsCommitProtocol:
-			commit = append(commit, row)
-		case row.linearizability().Status == verdict.Holds:
-			linearizable = append(linearizable, row)
-		default:
-			stores = append(stores, row)
+// Column is the heading of a column of a Table.
+type Column struct {
+	// Title names the measure.
+	Title i18n.Message
+	// Note gives its target or says more. It may be empty.
+	Note i18n.Message
+	// IsStrips is true for the column that shows who was served.
+	IsStrips bool
+}
+
+// TableCell is a cell of a Table.
+type TableCell struct {
+	// Text is the content, except in the column of the strips.
+	Text i18n.Message
+	// Status is "" unless the cell has a target.
+	Status verdict.Status
+	// Strips holds a line for each place, under the failure that the column's note names.
+	Strips []StripLine
+
+	class string
+	row   *RowReport
+}
+
+// StripLine is a strip as text.
+type StripLine struct {
+	// Place names the clients.
+	Place i18n.Message
+	// Glyphs has a character for each part of the time.
+	Glyphs string
+}
+
+// Table returns the table of the first screen.
+func (r *Report) Table() *Table {
+	glyphs := []any{"Answered", string(glyphAnswered), "Anomaly", string(glyphAnomaly), "Unanswered", string(glyphUnanswered)}
+	t := &Table{Note: i18n.New("report.note.worst"), Legend: i18n.New("report.note.glyphs", glyphs...)}
+	rows := slices.Concat(r.groups())
+	t.Rows = make([][]TableCell, len(rows))
+	add := func(column Column, cellOf func(*RowReport) TableCell) {
+		t.Columns = append(t.Columns, column)
+		for i, row := range rows {
+			cell := cellOf(row)
+			cell.row = row
+			t.Rows[i] = append(t.Rows[i], cell)
 		}
 	}
-	return append(stores, linearizable...), commit
-}
-
-// service counts the requests that some clients made during a fault, by what became of them.
-type service struct {
-	// Share counts all requests, and those that were answered in time.
-	measure.Share
-	// anomalies is the number of answered requests that were stale reads or lost writes.
-	anomalies float64
-}
-
-// overviewKinds returns the kinds of operation that the overview counts, so that similar protocols are compared on the same
-// work: transfers between nodes for a commit protocol, reads and writes for a store, or else all that clients have requested.
-func (r *RowReport) overviewKinds() []history.Kind {
-	requested := slices.Sorted(maps.Keys(r.BaselineLatency))
-	switch {
-	case r.IsCommitProtocol && slices.Contains(requested, history.Transfer):
-		return []history.Kind{history.Transfer}
-	case r.mainPhase().IsProbed && slices.Contains(requested, history.Write):
-		return []history.Kind{history.Read, history.Write}
+	addMeasures := func(names ...string) {
+		for _, name := range slices.DeleteFunc(names, func(name string) bool { return !r.showsMeasure(name) }) {
+			first := rows[0].cell(name)
+			add(Column{Title: first.heading, Note: first.describeTarget()}, func(row *RowReport) TableCell { return row.cell(name).tableCell(first) })
+		}
 	}
-	return requested
-}
-
-// serviceOf adds up the requests of the given kinds from the given groups of clients.
-func serviceOf(groups []SideReport, kinds ...history.Kind) (sum service) {
-	for _, group := range groups {
-		for _, k := range group.Kinds {
-			if slices.Contains(kinds, k.Kind) {
-				sum.Add(k.Availability.Share)
-				sum.anomalies += float64(k.AnomalyShare * float64(k.Availability.Answered))
+	add(Column{Title: i18n.New("report.column.design")}, func(row *RowReport) TableCell { return TableCell{Text: row.Title} })
+	if !r.Recorded {
+		add(Column{Title: i18n.Plain("CAP")}, func(row *RowReport) TableCell {
+			return TableCell{Text: i18n.New("report.cap." + cmp.Or(row.CAP, "unknown")), class: "cap " + row.CAP}
+		})
+	}
+	addMeasures(measureLoad, measureRead, measureWrite, measureOutage, measureInDoubt, measureLost, measureStale, measureConsistency)
+	if shown := r.shownPhase(); slices.ContainsFunc(rows, func(row *RowReport) bool { return len(row.Phases[shown].Timeline.Strips) > 0 }) {
+		add(Column{Title: i18n.New("report.measure.available"), Note: rows[0].Phases[shown].describeTime(), IsStrips: true}, func(row *RowReport) (cell TableCell) {
+			timeline := &row.Phases[shown].Timeline
+			for i := range timeline.Strips {
+				cell.Strips = append(cell.Strips, StripLine{sideName(timeline.Strips[i].Place), timeline.text(&timeline.Strips[i])})
 			}
-		}
+			return cell
+		})
 	}
-	return sum
-}
-
-// percentCell returns part/total as a table cell, or a dash if total is 0.
-func percentCell(part, total int) i18n.Message {
-	if total == 0 {
-		return noValue
-	}
-	return i18n.Plain(formatWholePercent(float64(part) / float64(total)))
-}
-
-// overviewCells maps the name of each column of the overview's tables to the function that returns
-// its cell for a row.
-var overviewCells = map[string]func(*RowReport) i18n.Message{
-	"pacelc": func(r *RowReport) i18n.Message {
-		if r.PACELC.Partition == "?" && r.PACELC.Else == "?" {
-			return noValue
-		}
-		return i18n.Plain(r.PACELC.Label)
-	},
-	"linearizable":        func(r *RowReport) i18n.Message { return r.linearizability().describeAsCell() },
-	"strict-serializable": func(r *RowReport) i18n.Message { return r.findVerdict("strict-serializable").describeAsCell() },
-	"answered":            (*RowReport).answeredCell,
-	"stale-reads":         func(r *RowReport) i18n.Message { return r.mainPhase().Staleness.PercentInFault.describePercent() },
-	"read-latency":        func(r *RowReport) i18n.Message { return r.latencyCell(history.Read) },
-	"write-latency":       func(r *RowReport) i18n.Message { return r.latencyCell(history.Write) },
-	"transfer-latency":    func(r *RowReport) i18n.Message { return r.latencyCell(history.Transfer) },
-	"in-doubt":            func(r *RowReport) i18n.Message { return r.crashPhase().longestInDoubt().describeSeconds() },
-	"strongest":           (*RowReport).strongestModel,
-}
-
-// findVerdict returns the result of checking this protocol configuration against the named
-// consistency model, such as linearizability, or nil if it was not checked.
-func (r *RowReport) findVerdict(model string) *VerdictReport {
-	return find(r.Verdicts, func(v *VerdictReport) bool { return v.Model == model })
-}
-
-// describeAsCell returns a one-word table cell that says whether the consistency model that v is
-// about held. It returns a dash if v is nil or no run exercised the model.
-func (v *VerdictReport) describeAsCell() i18n.Message {
-	switch {
-	case v == nil || v.Runs == 0:
-		return noValue
-	case v.Status == verdict.Holds:
-		return i18n.New("report.cell.holds")
-	case v.Status == verdict.Violated:
-		return i18n.New("report.cell.violated")
-	}
-	return i18n.New("report.unknown")
-}
-
-// answeredCell returns a table cell with the percentage of requests that were answered in time, for each outcome.
-func (r *RowReport) answeredCell() i18n.Message {
-	var percentages []i18n.Message
-	for _, outcome := range r.mainPhase().Outcomes {
-		s := serviceOf(outcome.Groups, r.overviewKinds()...)
-		percentages = append(percentages, percentCell(s.Answered, s.Total))
-	}
-	return i18n.Or(percentages...)
-}
-
-// latencyCell returns the median latency of the given kind of operation before any fault, in milliseconds. If there are
-// regions, it gives the range of their medians.
-func (r *RowReport) latencyCell(kind history.Kind) i18n.Message {
-	var medians []*float64
-	for _, region := range r.Phases[0].Regions {
-		if k := region.findKind(kind); k != nil && k.LatencyBefore.Median != nil {
-			medians = append(medians, &k.LatencyBefore.Median.Min, &k.LatencyBefore.Median.Max)
-		}
-	}
-	ofRegions := newFigure(medians, "ms", 0, func(median **float64) *float64 { return *median })
-	if ofRegions == nil {
-		return r.BaselineLatency[kind].Median.describeMillis()
-	}
-	ofRegions.Groups = nil
-	return ofRegions.describeMillis()
-}
-
-// overviewTables returns the summary tables at the top of the report, one for the replicated stores
-// and one for the commit protocols, followed by a note that explains their columns. Empty tables
-// are omitted.
-func (r *Report) overviewTables() (tables []section) {
-	add := func(rows []*RowReport, heading string, names ...string) {
-		if len(rows) > 0 {
-			tables = append(tables, overviewTable(rows, heading, names))
-		}
-	}
-	stores, commit := r.groups()
-	if r.Recorded {
-		add(stores, "history", "linearizable", "strongest", "answered", "stale-reads", "read-latency", "write-latency")
-		return append(tables, section{Note: i18n.New("report.note.recorded-overview")})
-	}
-	model := "strict-serializable"
-	if slices.ContainsFunc(stores, func(row *RowReport) bool { return row.linearizability().Runs > 0 }) {
-		model = "linearizable"
-	}
-	add(stores, "cap", "pacelc", model, "stale-reads", "read-latency", "write-latency")
-	add(commit, "commit", "pacelc", "linearizable", "strict-serializable", "transfer-latency", "in-doubt")
-	note := i18n.New("report.note.overview")
-	if len(commit) > 0 {
-		note = i18n.Sentences(note, i18n.New("report.note.overview-in-doubt", "Failure", commit[0].crashPhase().describeName()))
-	}
-	return append(tables, section{Note: note})
-}
-
-// overviewTable returns a summary table with one line for each protocol configuration in rows. The
-// first column holds the configuration's name, and `heading` selects its title. `names` lists the
-// other columns, as keys of overviewCells. A column without any value is omitted.
-func overviewTable(rows []*RowReport, heading string, names []string) section {
-	names = slices.DeleteFunc(names, func(name string) bool {
-		return !slices.ContainsFunc(rows, func(row *RowReport) bool { return !overviewCells[name](row).Equal(noValue) })
-	})
-	t := section{Columns: columns(append([]string{heading}, names...)...)}
-	for _, row := range rows {
-		cells := []i18n.Message{row.shortName()}
-		for _, name := range names {
-			cells = append(cells, overviewCells[name](row))
-		}
-		t.Rows = append(t.Rows, cells)
-	}
+	addMeasures(measureSoftState, measureConvergence)
 	return t
 }
 
-// sentenceSection returns a list with one sentence for each protocol configuration, which says what
-// it gave up, such as consistency or availability. Each entry links to a replay.
-func (r *Report) sentenceSection() section {
-	s := section{Class: "sentences"}
-	if len(r.Rows) > 2*unfoldedRowsMax {
-		s.Title, s.IsFolded = i18n.New("report.heading.tradeoffs"), true
-	}
-	for _, row := range slices.Concat(r.groups()) {
-		entry := item{Term: row.shortName(), Text: row.Tradeoff}
-		if !row.Title.Equal(entry.Term) {
-			entry.Text = i18n.New("report.titled-tradeoff", "Title", row.Title, "Tradeoff", row.Tradeoff)
+// showsMeasure reports whether the table has a column for a measure. With targets it has theirs, those of BASE, and
+// any that shows a harm. Without, it has what was measured.
+func (r *Report) showsMeasure(name string) bool {
+	return slices.ContainsFunc(r.Rows, func(row RowReport) bool {
+		switch c := row.cell(name); {
+		case name == measureLoad:
+			return c.Status == verdict.Violated
+		case c.Limit != nil:
+			return true
+		case c.Value == nil:
+			return false
+		case name == measureLost || name == measureStale:
+			return row.Targets == nil || *c.Value > 0 && row.cell(measureConsistency).Limit == nil
+		case name == measureRead:
+			return row.Targets == nil && !row.isInComparison()
 		}
-		entry.Link = link{i18n.New("report.violation.see"), row.ReplayPage}
-		s.Items = append(s.Items, entry)
+		return row.Targets == nil || name == measureSoftState || name == measureConvergence
+	})
+}
+
+// shownPhase returns the index of the phase whose strips are shown first: the main one, unless only another shows an
+// outage that misses a target.
+func (r *Report) shownPhase() int {
+	first := &r.Rows[0]
+	main := slices.IndexFunc(first.Phases, func(p PhaseReport) bool { return p.Name == first.mainPhase().Name })
+	showsMiss := func(phase int) bool {
+		return slices.ContainsFunc(r.Rows, func(row RowReport) bool {
+			limit := row.cell(measureOutage).Limit
+			return limit != nil && toMillis(row.Phases[phase].Timeline.longestOutage) > *limit
+		})
 	}
-	return s
+	for phase := range first.Phases {
+		if !showsMiss(main) && showsMiss(phase) {
+			return phase
+		}
+	}
+	return main
+}
+
+// describeTime says what a phase's strips cover.
+func (p *PhaseReport) describeTime() i18n.Message {
+	if p.Name == phaseMain || p.RunsWithFault == 0 {
+		return i18n.New("report.strips.run")
+	}
+	return i18n.New("report.strips.failure", "Failure", phaseName(p.Name))
+}
+
+// groups returns the rows of the replicated stores and those of the commit protocols. The two do different jobs, so
+// the plots never rank one against the other.
+func (r *Report) groups() (stores, commit []*RowReport) {
+	for i := range r.Rows {
+		if row := &r.Rows[i]; row.IsCommitProtocol {
+			commit = append(commit, row)
+		} else {
+			stores = append(stores, row)
+		}
+	}
+	return stores, commit
+}
+
+// tableCell returns c as a cell of the table. first is the cell whose target the column's heading gives.
+func (c *Cell) tableCell(first *Cell) TableCell {
+	text := c.describeValue()
+	if c.Status != "" {
+		text = verdictCell(c.Status, text)
+	}
+	if own := c.describeTarget(); !own.Equal(first.describeTarget()) || !c.heading.Equal(first.heading) {
+		if c.Measure == measureConsistency {
+			own = c.heading
+		}
+		text = i18n.New("report.remarked", "Text", text, "Remark", own)
+	}
+	return TableCell{Text: text, Status: c.Status}
+}
+
+// format returns a figure in the unit of the cell's measure.
+func (c *Cell) format(value float64) i18n.Message {
+	switch c.Measure {
+	case measureLoad, measureStale, measureSoftState:
+		return i18n.Plain(formatWholePercent(value / 100))
+	case measureLost:
+		return describeCount(int(value))
+	case measureConsistency:
+		if value > 0 {
+			return i18n.New("report.no")
+		}
+		return i18n.New("report.yes")
+	}
+	return describeMillis(value)
+}
+
+func (c *Cell) describeValue() i18n.Message {
+	switch {
+	case c.Value == nil:
+		return noValue
+	case c.IsLowerBound && (c.Measure == measureRead || c.Measure == measureWrite):
+		return i18n.New("report.legend.unanswered")
+	case c.Status == verdict.Violated && c.format(*c.Value).Equal(c.format(*c.Limit)):
+		return i18n.New("report.bound", "Sign", ">", "Value", c.format(*c.Value))
+	case c.Status != verdict.Violated && !c.IsLowerBound && *c.Value < c.resolution:
+		return i18n.New("report.bound", "Sign", "<", "Value", c.format(c.resolution))
+	case c.IsLowerBound && c.Measure == measureConsistency:
+		return i18n.New("report.not-promised")
+	case c.IsLowerBound && *c.Value == 0:
+		return i18n.New("report.none-seen")
+	case c.IsLowerBound:
+		return i18n.New("report.bound", "Sign", "≥", "Value", c.format(*c.Value))
+	}
+	return c.format(*c.Value)
+}
+
+// describeTarget returns the second line of the heading of the cell's column.
+func (c *Cell) describeTarget() i18n.Message {
+	switch {
+	case !c.target.IsZero():
+		return c.target
+	case c.Measure == measureLoad || c.Measure == measureSoftState || c.Limit == nil && (c.Measure == measureConvergence || c.Measure == measureOutage):
+		return i18n.New("report.measure." + c.Measure + ".note")
+	case c.Limit == nil:
+		return i18n.Message{}
+	case *c.Limit == 0:
+		return c.format(0)
+	}
+	return i18n.New("report.bound", "Sign", "≤", "Value", c.format(*c.Limit))
+}
+
+// describeLatencyTarget returns a text such as "p99 ≤ 300 ms". limit may be nil.
+func describeLatencyTarget(target spec.LatencyTarget, limit *float64) i18n.Message {
+	text := i18n.New("report.median")
+	if target.Percentile != spec.Median {
+		text = i18n.Plain("p" + strings.TrimRight(strings.TrimRight(formatMillionths(target.Percentile), "0"), "."))
+	}
+	if limit != nil {
+		text = i18n.New("report.pair", "First", text, "Second", i18n.New("report.bound", "Sign", "≤", "Value", describeMillis(*limit)))
+	}
+	if target.DuringFailure {
+		text = i18n.List(text, i18n.New("report.during-failure"))
+	}
+	return text
+}
+
+// DescribeFinding returns the cell with its measure and its target, and why it is open if it is.
+func (c *Cell) DescribeFinding() i18n.Message {
+	finding := i18n.New("report.finding", "Measure", c.heading, "Value", c.describeValue(), "Target", c.describeTarget())
+	return i18n.Sentences(finding, c.Doubt)
 }

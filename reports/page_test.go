@@ -1,14 +1,17 @@
 package reports
 
 import (
+	"bytes"
 	"html"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"quorumlab/protocols/i18n"
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
 	"quorumlab/reports/internal/charts"
+	"quorumlab/scenarios"
 	"quorumlab/sim/render"
 	"quorumlab/sim/render/rendertest"
 )
@@ -23,76 +26,71 @@ func plotsOf(t *testing.T, ids ...string) []plot {
 	return m.drawPlots(r)
 }
 
-// countUnfoldedWords counts the words of an HTML or Markdown page outside its details elements,
-// including the text of inline plots. Two Chinese characters count as a word.
-func countUnfoldedWords(page string) int {
-	var text strings.Builder
-	depth := 0
-	page = regexp.MustCompile(`(?s)<head>.*</head>`).ReplaceAllString(page, "")
-	for _, token := range regexp.MustCompile(`<[a-z/!][^>]*>|<?[^<]*`).FindAllString(page, -1) {
-		switch {
-		case strings.HasPrefix(token, "<details"):
-			depth++
-		case token == "</details>":
-			depth--
-		case depth == 0 && !(strings.HasPrefix(token, "<") && strings.HasSuffix(token, ">")):
-			text.WriteString(html.UnescapeString(token) + " ")
-		}
+// countWords counts the words that a page shows at first outside its table. Two Chinese characters count as a word.
+func countWords(page string) int {
+	for _, hidden := range []string{`<head>.*</head>`, `<table id="answer">.*?</table>`, `</summary>.*?</details>`, `<[^>]*>`} {
+		page = regexp.MustCompile("(?s)"+hidden).ReplaceAllString(page, " ")
 	}
-	return len(regexp.MustCompile(`\p{Han}{1,2}|[^\s\p{Han}|]+`).FindAllString(text.String(), -1))
+	return len(regexp.MustCompile(`\p{Han}{1,2}|[^\s\p{Han}\p{P}]\S*`).FindAllString(html.UnescapeString(page), -1))
 }
 
-func TestAtMost1800WordsAreUnfolded(t *testing.T) {
+func checkFirstScreen(t *testing.T, m *Measurements) {
+	t.Helper()
+	for _, lang := range []string{"en", "zh"} {
+		r := m.Summarize("quorumlab report", lang)
+		var page strings.Builder
+		if err := r.writePage(&page, r.sections(nil)); err != nil {
+			t.Fatal(err)
+		}
+		if words := countWords(page.String()); words > 120 || words < 40 {
+			t.Errorf("%s in %s has %d words outside its table", r.Inputs.Title, lang, words)
+		}
+	}
+}
+
+func TestFirstScreen(t *testing.T) {
 	full := fullComparison(t)
-	for _, c := range []struct {
-		lang     string
-		rowCount int
-	}{{"en", len(full.report.Rows)}, {"zh", len(full.report.Rows)}, {"en", unfoldedRowsMax}, {"en", 2 * unfoldedRowsMax}} {
-		r, m := *full.report, *full.measurements
-		r.Lang, r.Rows, m.rows = c.lang, slices.Repeat(r.Rows, 3)[:c.rowCount], slices.Repeat(m.rows, 3)[:c.rowCount]
-		sections := r.sections(m.drawPlots(&r))
-		var page, markdown strings.Builder
-		if r.writeHTML(&page, sections) != nil || r.writeMarkdown(&markdown, sections) != nil {
-			t.Fatal("the pages cannot be written")
-		}
-		for name, text := range map[string]string{"HTML": page.String(), "Markdown": markdown.String()} {
-			if words := countUnfoldedWords(text); words > 1800 || words < 300 {
-				t.Errorf("%+v: %s has %d words outside its details", c, name, words)
-			}
-		}
+	checkFirstScreen(t, full.measurements)
+	r := full.report
+	if table := r.Table(); len(table.Rows) != len(r.Rows) || !r.Answer.Has("report.answer.both") {
+		t.Fatalf("%d of %d rows, and the answer %s", len(table.Rows), len(r.Rows), r.Answer)
 	}
-}
-
-// The overview has one value in each cell, and measures commit protocols apart, by their longest wait.
-func TestOverview(t *testing.T) {
-	r := fullComparison(t).report
-	tables := r.overviewTables()
-	stores, commit := tables[0], tables[1]
-	if len(stores.Rows)+len(commit.Rows) != len(r.Rows) || len(r.sentenceSection().Items) != len(r.Rows) || len(commit.Rows) != 3 {
-		t.Fatalf("%d stores and %d commit protocols in %d rows", len(stores.Rows), len(commit.Rows), len(r.Rows))
-	}
-	value := regexp.MustCompile(`^([<>]?[0-9.]+%?|P./E.|[0-9.]+%?(–| or )[0-9.]+%?|[✓✗] \w+)$`)
-	for _, cells := range slices.Concat(stores.Rows, commit.Rows) {
-		for _, cell := range cells[1:] {
-			if text := render.English(cell); !value.MatchString(text) {
-				t.Errorf("%s: the cell %q is not one value", cells[0], text)
-			}
-		}
-	}
-	column := slices.IndexFunc(commit.Columns, i18n.New("report.column.in-doubt").Equal)
-	for id, want := range map[string]string{"2pc": `^10\.`, "paxos-commit": `^[01]\.`} {
-		row := mustFindRow(t, r, id)
-		cells := *find(commit.Rows, func(cells *[]i18n.Message) bool { return (*cells)[0].Equal(row.Title) })
-		if !regexp.MustCompile(want).MatchString(render.English(cells[column])) {
-			t.Errorf("%s: %s s in doubt; %s; %s", id, cells[column].Text, row.Tradeoff, row.Explanations)
-		}
+	if blocked, brief := mustFindRow(t, r, "2pc").cell(measureInDoubt), mustFindRow(t, r, "paxos-commit").cell(measureInDoubt); *blocked.Value < 10_000 || *brief.Value > 2000 {
+		t.Errorf("two-phase commit is in doubt for %.0f ms, and Paxos Commit for %.0f ms", *blocked.Value, *brief.Value)
 	}
 	for _, row := range r.Rows {
-		sides := row.mainPhase().Sides
-		minority, majority := serviceOf(sides[:1], row.overviewKinds()...), serviceOf(sides[1:], row.overviewKinds()...)
-		if letter := row.PACELC.Partition; letter == "A" && min(minority.anomalies, majority.anomalies) == 0 || letter == "C" && minority.anomalies+majority.anomalies > 0 {
-			t.Errorf("%s is %s, with %+v and %+v on its sides", row.ID, row.PACELC.Label, minority, majority)
+		for _, strip := range row.mainPhase().Timeline.Strips {
+			if row.CAP == capAP && strip.Anomalies == nil || row.CAP == capCP && (strip.Anomalies != nil || strip.Place == sideMinority && strip.Outages == nil) {
+				t.Errorf("%s is %s, with %+v", row.ID, row.CAP, strip)
+			}
 		}
+	}
+}
+
+// The replay of an AP design has a CP design beside it, and shows the stale read that this one refuses.
+func TestReplayShowsTheTradeoff(t *testing.T) {
+	files := fullComparison(t).files
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("replay.yaml", bytes.NewReader(files["async-primary-backup/replay.yaml"]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	played, err := lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: *scenario.Seed})
+	if err != nil || len(played.Runs) != 2 || scenario.Runs[0].Beside != scenario.Runs[1].Name {
+		t.Fatalf("%d runs: %v", len(played.Runs), err)
+	}
+	for i, run := range played.Runs {
+		isStale := slices.ContainsFunc(measure.Staleness(run.History), func(r measure.ReadStaleness) bool { return r.K > 0 })
+		isRefused := slices.ContainsFunc(run.History, func(op history.Operation) bool { return op.Outcome != history.OK })
+		if isStale != (i == 0) || isRefused != (i == 1) {
+			t.Errorf("%s: stale %t, refused %t", run.Run.Name, isStale, isRefused)
+		}
+	}
+	if !bytes.Contains(files["async-primary-backup/replay.html"], []byte(scenario.Runs[1].Title)) {
+		t.Error("the page does not show the other design")
 	}
 }
 
@@ -103,7 +101,7 @@ func TestPlotsHaveALegendAndAxesWithUnits(t *testing.T) {
 		r := *full.report
 		r.Lang = lang
 		plots := full.measurements.drawPlots(&r)
-		if len(plots) != 7 {
+		if len(plots) != 5 {
 			t.Errorf("%d plots", len(plots))
 		}
 		for _, p := range plots {
@@ -146,16 +144,13 @@ func TestPlotsFollowTheChoiceOfProtocols(t *testing.T) {
 		want map[string]string
 	}{
 		{[]string{"async-primary-backup", "zab", "2pc"}, map[string]string{
-			"tradeoff":     "<report.plot.tradeoff.stores Total=2 Losses=<report.plot.tradeoff.both Inconsistent=1 Unavailable=1>>",
-			"availability": "<report.range HighRow=Zab>",
-			"visibility":   "<report.plot.visibility.title Row=<report.variant.async-primary-backup.title>>",
-			"staleness":    anything, "latency": anything, "cost": anything, "in-doubt": anything,
+			"visibility": "<report.plot.visibility.title Row=<report.variant.async-primary-backup.title>>",
+			"staleness":  anything, "latency": anything, "cost": anything, "in-doubt": anything,
 		}},
-		{[]string{"raft"}, map[string]string{"tradeoff": "<report.plot.tradeoff.single Row=Raft>", "availability": anything, "latency": anything}},
+		{[]string{"raft"}, map[string]string{"latency": anything}},
 		{[]string{"2pc", "paxos-commit"}, map[string]string{
-			"tradeoff":     "<report.plot.tradeoff.commit Total=2 Losses=<report.plot.tradeoff.availability Count=2>>",
-			"in-doubt":     "<report.range HighRow=<report.variant.2pc.title> LowRow=Paxos.Commit>",
-			"availability": anything, "latency": anything,
+			"in-doubt": "<report.range HighRow=<report.variant.2pc.title> LowRow=Paxos.Commit>",
+			"latency":  anything,
 		}},
 	} {
 		plots := plotsOf(t, c.ids...)
@@ -186,7 +181,7 @@ func TestVisibilityCurves(t *testing.T) {
 			t.Errorf("%s does not rise to 100%%: %+v", row.ID, curve)
 		}
 	}
-	if low, high := (VisibilityBucket{Reads: 100, Fresh: 90}).confidenceInterval(); formatPercent(low) != "82.6%" || formatPercent(high) != "94.5%" {
+	if low, high := (VisibilityBucket{Reads: 100, Fresh: 90}).confidenceInterval(); formatNumber(100*low) != "82.6" || formatNumber(100*high) != "94.5" {
 		t.Errorf("90 of 100: from %v to %v", low, high)
 	}
 }

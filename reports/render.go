@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"quorumlab/protocols/i18n"
@@ -30,22 +31,49 @@ func (r *Report) label(term i18n.Message) string {
 	return r.translate(i18n.New("report.term", "Term", term))
 }
 
-// writeHTML writes the given sections of the report as one self-contained HTML page, with the plots
-// inline.
+// writePage writes the report as one self-contained HTML page: its first screen, and then the given sections.
+func (r *Report) writePage(w io.Writer, sections []section) error {
+	title := r.Answer
+	if r.Inputs != nil {
+		title = r.Inputs.Title
+	}
+	return r.writeTemplate(w, title, "report", map[string]any{"Report": r, "Table": r.Table(), "Sections": sections})
+}
+
+// writeHTML writes a page that has only the given sections. The first gives its title.
 func (r *Report) writeHTML(w io.Writer, sections []section) error {
-	t := template.Must(template.New("report").Funcs(template.FuncMap{
-		"translate": r.translate,
-		"isViolated": func(cell i18n.Message) bool {
-			return cell.Has("report.verdict.violated") || cell.Has("report.cell.violated")
-		},
-		"inlineSVG": inlineSVG,
-		"label":     r.label,
+	return r.writeTemplate(w, sections[0].Title, "sections", sections)
+}
+
+func (r *Report) writeTemplate(w io.Writer, title i18n.Message, name string, data any) error {
+	t := template.Must(template.New("").Funcs(template.FuncMap{
+		"translate":   r.translate,
+		"text":        func(id string) string { return r.translate(i18n.New(id)) },
+		"isViolated":  func(cell i18n.Message) bool { return cell.Has("report.verdict.violated") },
+		"inlineSVG":   inlineSVG,
+		"label":       r.label,
+		"sideName":    sideName,
+		"shownPhase":  r.shownPhase,
+		"phaseTime":   (*PhaseReport).describeTime,
+		"strip":       (*Timeline).svg,
+		"regions":     func() template.HTML { return r.Inputs.picture(r.translate) },
+		"classOf":     func(c TableCell) string { return c.class + string(c.Status) },
+		"rowOf":       func(c TableCell) *RowReport { return c.row },
+		"describeBug": describeBug,
 	}).Parse(reportTemplate))
 	var body strings.Builder
-	if err := t.Execute(&body, sections); err != nil {
+	if err := t.ExecuteTemplate(&body, name, data); err != nil {
 		return err
 	}
-	return site.Page{Title: r.translate(sections[0].Title), Lang: r.Lang, Style: template.CSS(reportStyle), Body: template.HTML(body.String())}.Write(w)
+	return site.Page{Title: r.translate(title), Lang: r.Lang, Style: template.CSS(reportStyle), Body: template.HTML(body.String())}.Write(w)
+}
+
+func describeBug(bug i18n.Message) i18n.Message { return i18n.New("report.bug.notice", "Bug", bug) }
+
+// DescribeAssumptions returns the line that says what a report of simulated runs has assumed.
+func (r *Report) DescribeAssumptions() i18n.Message {
+	seeds := i18n.New("report.input.seeds", "Count", r.Seeds.N)
+	return i18n.New("report.assumed", "Inputs", i18n.Clauses(append(slices.Clone(r.Inputs.Assumptions), seeds)...))
 }
 
 // svgSize matches the attributes that fix the size of a plot, which the page's style sheet replaces.
@@ -62,15 +90,45 @@ func inlineSVG(p *plot) template.HTML {
 // markdownCellEscaper escapes the characters that would end a cell or a row of a Markdown table.
 var markdownCellEscaper = strings.NewReplacer("|", `\|`, "\n", "<br>")
 
-// writeMarkdown writes the given sections of the report as Markdown, which refers to the plots by
-// their file names.
+// writeMarkdown writes the report as Markdown, which refers to the plots by their file names.
 func (r *Report) writeMarkdown(w io.Writer, sections []section) error {
+	first := []section{{Level: 1, Title: r.Answer, Text: r.Price}}
+	if r.Inputs != nil {
+		first = []section{{Text: r.Inputs.Title}, first[0], {Text: r.DescribeAssumptions(), Note: r.Inputs.RoundTrips}}
+	}
+	for _, bug := range r.Bugs {
+		first = append(first, section{Text: describeBug(bug)})
+	}
 	var b strings.Builder
-	for _, s := range sections {
+	for _, s := range slices.Concat(first, []section{r.markdownTable()}, sections) {
 		r.appendMarkdown(&b, s)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// markdownTable returns the table of the first screen with each cell as text.
+func (r *Report) markdownTable() section {
+	t := r.Table()
+	s := section{Note: i18n.Sentences(t.Note, t.Legend)}
+	for _, c := range t.Columns {
+		s.Columns = append(s.Columns, i18n.Plain(strings.TrimSpace(r.translate(c.Title)+"\n"+r.translate(c.Note))))
+	}
+	for _, cells := range t.Rows {
+		var texts []i18n.Message
+		for _, cell := range cells {
+			var lines []string
+			for _, strip := range cell.Strips {
+				lines = append(lines, "`"+strings.ReplaceAll(strip.Glyphs, " ", "\u00a0")+"`\u00a0"+r.translate(strip.Place))
+			}
+			texts = append(texts, i18n.First(cell.Text, i18n.Plain(strings.Join(lines, "\n"))))
+		}
+		if page := cells[0].row.ReplayPage; page != "" {
+			texts[0] = i18n.Plain(fmt.Sprintf("%s [▶](%s)", r.translate(texts[0]), page))
+		}
+		s.Rows = append(s.Rows, texts)
+	}
+	return s
 }
 
 // appendMarkdown appends a section of the report and its subsections to b as Markdown. A section
@@ -111,9 +169,6 @@ func (r *Report) appendMarkdown(b *strings.Builder, s section) {
 		text := r.translate(entry.Text)
 		if !entry.Term.IsZero() {
 			text = "**" + r.label(entry.Term) + "** " + text
-		}
-		if entry.Link.Path != "" {
-			text += fmt.Sprintf(" [%s](%s)", r.translate(entry.Link.Text), entry.Link.Path)
 		}
 		items = append(items, text)
 	}

@@ -52,15 +52,15 @@ func (r *replicaFigures) includeQuietRun(quiet replicaFigures) {
 // quietTicks is the least time before the end of a fault at which clients fall silent, so that nodes have stopped retrying.
 const quietTicks = 20
 
-// newQuietRuns returns copies of an executed run, one for each fault. The clients fall silent for good well before
+// newQuietRuns returns copies of an executed run, one for each of the faults. The clients fall silent for good well before
 // the end of that fault, but after a write in it.
 //
 // Eventual consistency is a promise about the time after the last update (Vogels, "Eventually Consistent",
 // 2008). A later request, or one that a node is still retrying, repairs its key. The busier the clients, the sooner the replicas
 // would then seem to converge.
-func newQuietRuns(result *runner.Result) (runs []*spec.Run) {
+func newQuietRuns(result *runner.Result, faults []checker.FaultSpan) (runs []*spec.Run) {
 	var starts []time.Duration
-	for _, fault := range result.Faults {
+	for _, fault := range faults {
 		from := fault.To
 		if first := find(result.Run.Script, func(op *spec.Operation) bool { return op.Kind != spec.Read && op.At >= fault.From }); first != nil {
 			silence := max((fault.To-fault.From)/2, quietTicks*result.Run.Cluster.Tick)
@@ -104,12 +104,17 @@ func (s *sample) earlierConvergence(replicas *measure.Replicas) (longest int64) 
 func (s *sample) hasCountedAllLosses(result *runner.Result) bool {
 	truth := result.GroundTruth
 	_, hasConverged := truth.ConvergenceTime(s.during.To)
+	if s.promises.durability && guaranteesOf(result).WaitsForAllNodes {
+		return true
+	}
 	return !truth.HasHalted && (hasConverged && !truth.HasUntracedWrites || s.promises.durability)
 }
 
 // promises says what a design guarantees with its parameters.
 type promises struct {
 	linearizability, durability, convergence bool
+	// waivesLinearizability is true if it says that it is not linearizable, whatever happens in the run.
+	waivesLinearizability bool
 }
 
 // guaranteesOf returns what the protocol of a run declares for its parameters.
@@ -127,20 +132,20 @@ func guaranteesOf(result *runner.Result) protocols.Guarantees {
 func breaksAssumptions(result *runner.Result) bool {
 	losesData := len(result.Health.DiskLosses) > 0
 	g := guaranteesOf(result)
-	hasWrongClocks := hasFault(result, sim.FaultClock) || len(result.Run.Cluster.Clocks) > 0
+	hasWrongClocks := hasFault(result.Faults, sim.FaultClock) || len(result.Run.Cluster.Clocks) > 0
 	hasDeletes := slices.ContainsFunc(result.Run.Script, func(op spec.Operation) bool { return op.Kind == spec.Delete })
 	mayForgetDeletes := hasDeletes && g.TombstoneAge > 0 && (g.TombstoneAge <= result.Duration || hasWrongClocks)
 	return losesData || g.NeedsClocks && hasWrongClocks || mayForgetDeletes
 }
 
-func hasFault(result *runner.Result, kind sim.FaultClass) bool {
-	return slices.ContainsFunc(result.Faults, func(f checker.FaultSpan) bool { return f.Kind == kind })
+func hasFault(faults []checker.FaultSpan, kind sim.FaultClass) bool {
+	return slices.ContainsFunc(faults, func(f checker.FaultSpan) bool { return f.Kind == kind })
 }
 
 // findPromises returns the promises of a run's design. There are none if it declares none, if a node's parameters
 // are edited, or if it has violated an invariant.
 func findPromises(result *runner.Result) promises {
-	if result.World.Setup().Protocol.Lab.Guarantees == nil || hasFault(result, sim.FaultEdit) {
+	if result.World.Setup().Protocol.Lab.Guarantees == nil || hasFault(result.Faults, sim.FaultEdit) {
 		return promises{}
 	}
 	g := guaranteesOf(result)
@@ -150,7 +155,7 @@ func findPromises(result *runner.Result) promises {
 		convergence:     !slices.Contains(g.Waived, property.Convergence),
 	}
 	if breaksAssumptions(result) {
-		return promises{convergence: p.convergence}
+		return promises{convergence: p.convergence, durability: g.WaitsForAllNodes && len(result.Health.DiskLosses) < len(result.Run.Servers())}
 	}
 	for _, v := range result.Verdicts {
 		if v.Invariant && v.Status == verdict.Violated {

@@ -5,15 +5,15 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
 // schemaVersion is the version of the format of report.json.
-const schemaVersion = 3
+const schemaVersion = 4
 
 // Report compares several protocol configurations, or several client histories loaded from files.
 // It gives their consistency, availability, latency and cost, aggregated over all runs. Its JSON
@@ -38,6 +38,12 @@ type Report struct {
 	Runs int `json:"runs"`
 	// Models lists the consistency models and isolation levels that were checked, strongest first.
 	Models []Model `json:"models"`
+	// Answer says in one sentence what the report has found.
+	Answer i18n.Message `json:"answer"`
+	// Price says what the best design gives up. It may be empty.
+	Price i18n.Message `json:"price,omitzero"`
+	// Inputs says what was assumed. It is nil for recorded histories.
+	Inputs *Inputs `json:"inputs,omitempty"`
 	// Rows holds the results of each configuration.
 	Rows []RowReport `json:"rows"`
 	// Partition puts real servers beside the simulated stores. It is empty unless some were measured.
@@ -72,27 +78,25 @@ type RowReport struct {
 	ScenarioFile string `json:"scenario_file,omitempty"`
 	// Scenario is the name of the scenario, or "" for a recorded history.
 	Scenario string `json:"scenario,omitempty"`
+	// CAP is "CP", "AP" or "neither", or "" if the runs do not show it.
+	CAP string `json:"cap"`
 	// PACELC is the classification that follows from the measurements.
 	PACELC PACELC `json:"pacelc"`
-	// Tradeoff says in one sentence which guarantees, such as availability or consistency, the
-	// configuration sacrificed.
-	Tradeoff i18n.Message `json:"tradeoff"`
+	// Cells holds the worst figure of all runs for each measure.
+	Cells []Cell `json:"worst"`
 	// Targets is nil unless the scenario states some.
 	Targets *TargetReport `json:"targets,omitempty"`
-	// ReplayPage is the path of a page that shows the trade-off in one of the runs.
+	// ReplayPage is the path of a page that plays a few requests on this design beside the best other one.
 	ReplayPage string `json:"replay_page,omitempty"`
 	// Unsupported lists the kinds of operation that the protocol rejects. No figure counts them.
 	Unsupported []history.Kind `json:"unsupported,omitempty"`
-	// Explanations says what has happened in the runs behind the figures.
+	// Explanations describes the design, and says what its figures do not.
 	Explanations []i18n.Message `json:"explanations"`
 	// Phases holds the results in each simulated situation, such as a partition.
 	Phases []PhaseReport `json:"phases"`
 	// Verdicts holds the verdict over all runs on each of the consistency models in Report.Models,
 	// in the same order.
 	Verdicts []VerdictReport `json:"verdicts"`
-	// BaselineLatency is the latency of each kind of operation before any fault, in the first
-	// simulated situation.
-	BaselineLatency map[history.Kind]Latency `json:"baseline_latency"`
 	// Connected counts the runs with enough reads in which no fault has done more than change the links' conditions, and those
 	// of them that were not linearizable.
 	Connected PhaseCount `json:"connected_runs"`
@@ -117,8 +121,6 @@ type PACELC struct {
 	Partition string `json:"partition"`
 	// Else is "L", "C", or "?" if the runs do not show it.
 	Else string `json:"else"`
-	// Reason names the measurements from which the label follows.
-	Reason i18n.Message `json:"reason"`
 }
 
 // PhaseReport holds one protocol configuration's results in one phase. A phase is a situation, such
@@ -128,35 +130,18 @@ type PhaseReport struct {
 	Name string `json:"name"`
 	// Title describes the phase. It is empty except in the built-in comparison.
 	Title i18n.Message `json:"title"`
-	// Runs is the number of runs, one for each seed.
+	// Runs is the number of runs, one for each seed and place of the leader.
 	Runs int `json:"runs"`
-	// Faults describes the faults of the first run.
-	Faults i18n.Message `json:"faults_of_first_run"`
 	// RunsWithFault counts the runs in which a fault took effect.
 	RunsWithFault int `json:"runs_with_fault"`
-	// HasPartition is true if a partition has split the nodes in some run.
+	// HasPartition is true if a partition has cut links in some run.
 	HasPartition bool `json:"partition"`
 	// HasCrash is true if a node has crashed in some run.
 	HasCrash bool `json:"crash"`
-	// IsProbed is true if availability and outages are those of probes, and not of the workload's clients.
-	IsProbed bool `json:"probed"`
-	// Sides holds the availability and latency for each group of clients, such as those on the
-	// majority side of a partition.
+	// Sides holds the availability and latency at each place, such as a region or the majority side of a partition.
 	Sides []SideReport `json:"sides"`
-	// Regions holds the same for each region or side that the scenario names. It is empty if that names none.
-	Regions []SideReport `json:"regions"`
-	// Outcomes divides the runs by which clients were served. It has one element if they were all alike.
-	Outcomes []Outcome `json:"outcomes"`
-	// CAPAvailability is the share of requests to nodes that did not crash which eventually succeeded.
-	CAPAvailability Availability `json:"cap_availability"`
-	// Goodput is the number of successful operations per second before, during and after the fault.
-	Goodput [3]*Figure `json:"goodput_per_second"`
-	// Errors counts the operations that ended in each error during the fault.
-	Errors []measure.ErrorCount `json:"errors"`
-	// Election is the time from the first fault until another node led. It is nil if none did while the faults lasted.
-	Election *Figure `json:"election"`
-	// ElectionRuns says in which runs that happened, unless it did in all.
-	ElectionRuns i18n.Message `json:"election_runs,omitzero"`
+	// Timeline shows who was served in the worst run.
+	Timeline Timeline `json:"timeline"`
 	// Staleness says how many reads were stale, and by how much.
 	Staleness StalenessReport `json:"staleness"`
 	// Replicas says how far replicas diverged. It is nil if keys are not replicated or not observable.
@@ -176,23 +161,15 @@ type PhaseReport struct {
 	Verdicts []verdict.Status `json:"verdicts"`
 }
 
-// Outcome describes those runs of a phase in which the same clients were served.
-type Outcome struct {
-	// Runs is their number.
-	Runs int `json:"runs"`
-	// Description says which they are. It is empty if they are all.
-	Description i18n.Message `json:"description,omitzero"`
-	// Groups is like PhaseReport.Regions or, if that is empty, like PhaseReport.Sides.
-	Groups []SideReport `json:"groups"`
-}
-
-// SideReport holds the availability that one group of clients (a side) saw during a fault. A group
-// is, for example, the clients on the minority side of a partition, or those of a crashed node.
+// SideReport holds what the clients at one place saw during a fault, such as those in a region, on the minority side of
+// a partition, or at a crashed node.
 type SideReport struct {
 	// Side is the name of the group of clients, such as "majority".
 	Side string `json:"side"`
 	// Total is the availability of all supported kinds of operation together.
 	Total Availability `json:"total"`
+	// Outage is the time without service (see measure.Outages).
+	Outage *Figure `json:"outage"`
 	// LostWrites is the number of these clients' acknowledged writes that a run has lost.
 	LostWrites *Figure `json:"lost_writes"`
 	// Kinds holds the results for each kind of operation that the clients requested.
@@ -210,15 +187,6 @@ type KindReport struct {
 	Latency Latency `json:"latency"`
 	// LatencyBefore is the latency before the first fault.
 	LatencyBefore Latency `json:"latency_before"`
-	// AnomalyShare is the share of the workload's answered operations that were stale reads, or writes that were later lost.
-	AnomalyShare float64 `json:"anomaly_share"`
-	// Outage is the time without service at the group's worst place (see measure.Outage). It is nil without probes.
-	Outage *Figure `json:"outage"`
-	// IsOutageOpen is true if an outage may be longer: it has lasted until the last probe, or the probes were sparse.
-	IsOutageOpen bool `json:"outage_open"`
-	// IsAvailable is true if no outage has lasted nearly as long as the fault or until the end, and a fifth of the
-	// answers came in time. Without probes, 80% must have been answered.
-	IsAvailable bool `json:"available"`
 }
 
 // StalenessReport describes the stale reads of one protocol configuration in one simulated
@@ -357,6 +325,8 @@ type Counterexample struct {
 	Phase string `json:"phase"`
 	// Seed is the seed of the run.
 	Seed uint64 `json:"seed"`
+	// Leader is the number of the node at which the report has placed the leader, or 0.
+	Leader protocols.NodeID `json:"leader,omitempty"`
 	// Explanation describes the anomaly.
 	Explanation i18n.Message `json:"explanation"`
 	// Operations holds the IDs of the operations in the run's history.
@@ -418,7 +388,7 @@ func (r *RowReport) partitionPhase() *PhaseReport {
 	return find(r.Phases, func(p *PhaseReport) bool { return p.HasPartition })
 }
 
-// mainPhase returns the phase that the overview shows: the first with a partition, or else with any fault, or else the first.
+// mainPhase returns the phase that the plots show: the first with a partition, or else with any fault, or else the first.
 func (r *RowReport) mainPhase() *PhaseReport {
 	return cmp.Or(r.partitionPhase(), find(r.Phases, func(p *PhaseReport) bool { return p.RunsWithFault > 0 }), &r.Phases[0])
 }
@@ -430,22 +400,6 @@ func (r *RowReport) crashPhase() *PhaseReport {
 
 // longestInDoubt returns how long participants were in doubt, or nil if none was.
 func (p *PhaseReport) longestInDoubt() *Figure { return cmp.Or(p.InDoubt, &InDoubtReport{}).Longest }
-
-// grouping returns how the pages divide the clients: as the scenario does, if it names any groups.
-func (p *PhaseReport) grouping() grouping {
-	if len(p.Regions) > 0 {
-		return byRegion
-	}
-	return bySide
-}
-
-// groups returns the results under that grouping.
-func (p *PhaseReport) groups() []SideReport {
-	if p.grouping() == byRegion {
-		return p.Regions
-	}
-	return p.Sides
-}
 
 // findGroup returns the named group of clients, or nil.
 func findGroup(groups []SideReport, name string) *SideReport {

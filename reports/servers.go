@@ -78,11 +78,11 @@ func nameOfServer(server *foreign.Server) string { return cmp.Or(server, &foreig
 func (m *Measurements) playOnServer(
 	ctx context.Context, lab *scenarios.Lab, server *foreign.Server, prefix string, options ServerOptions,
 ) (results []*runner.Result, err error) {
-	scenario, run, err := m.RealScenario()
-	if err != nil {
-		return nil, err
-	}
 	for _, seed := range m.Seeds()[:min(len(m.Seeds()), realSeedsMax)] {
+		scenario, run, err := m.RealScenario(lab, seed)
+		if err != nil {
+			return nil, err
+		}
 		plan, err := cluster.NewPlan(lab.Runner, scenario, cluster.Selection{Run: run, Seed: seed, Server: server, SkipsFinalReads: true})
 		if err != nil {
 			return nil, err

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"quorumlab/checker"
-	"quorumlab/checker/expect"
 	"quorumlab/checker/measure"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
@@ -33,14 +32,6 @@ func compareSides(a, b string) int {
 	return cmp.Or(slices.Index(standardSides, a)-slices.Index(standardSides, b), cmp.Compare(a, b))
 }
 
-// keepingNotes returns a copy of a run whose result will say who has led and who has voted.
-func keepingNotes(run spec.Run) *spec.Run {
-	for _, kind := range []protocols.NoteKind{protocols.Leading, protocols.MembershipChanged} {
-		run.Sometimes = append(slices.Clip(run.Sometimes), expect.Condition{Note: kind, Count: expect.Bound{Relation: expect.AtLeast}})
-	}
-	return &run
-}
-
 // votersAt returns the voters at the given time.
 func votersAt(result *runner.Result, at time.Duration) []protocols.NodeID {
 	voters := result.Run.Cluster.Voters()
@@ -54,16 +45,6 @@ func votersAt(result *runner.Result, at time.Duration) []protocols.NodeID {
 		}
 	}
 	return voters
-}
-
-// leaderAt returns the announcement of the leader in the highest term up to the given time. Its Node is "" if there is none.
-func leaderAt(result *runner.Result, at time.Duration) (leader checker.Note) {
-	for _, note := range result.Notes {
-		if note.Kind == protocols.Leading && note.At <= at && note.Term >= leader.Term {
-			leader = note
-		}
-	}
-	return leader
 }
 
 // splitsCluster reports whether a fault is a partition that left the nodes in separate groups.

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
@@ -28,18 +27,19 @@ func (m *Measurements) Summarize(commandLine, lang string) *Report {
 	}
 	for i := range m.rows {
 		r.Rows = append(r.Rows, m.rows[i].summarize(m.models))
-		for _, s := range m.rows[i].allSamples() {
+		for _, s := range samplesOf(m.rows[i].everyPhase()) {
 			r.Steps, r.Runs, r.Failure = r.Steps+s.steps, r.Runs+1, cmp.Or(r.Failure, s.failure)
 		}
 	}
 	for i := range r.Rows {
-		r.interpret(&r.Rows[i])
+		r.Bugs = append(r.Bugs, r.findBugs(&r.Rows[i])...)
 	}
+	if !r.Recorded {
+		r.Inputs = describeInputs(m.rows)
+	}
+	r.Answer, r.Price = r.answer()
 	return r
 }
-
-// allSamples returns the measurements of all the row's runs.
-func (r *Row) allSamples() []sample { return append(slices.Concat(r.samples...), r.visibility...) }
 
 // connectedReadsMin is the number of reads that a linearizable run needs to say anything about a design without faults.
 const connectedReadsMin = 100
@@ -49,15 +49,15 @@ const connectedReadsMin = 100
 func (r *Row) summarize(models []Model) RowReport {
 	row := RowReport{
 		Configuration: r.Configuration, ViolatedInvariants: []string{}, Cost: []CostReport{}, Explanations: []i18n.Message{},
-		Visibility: r.summarizeVisibility(), BaselineLatency: map[history.Kind]Latency{},
+		Visibility: r.summarizeVisibility(), Unsupported: r.unsupportedKinds(),
 	}
 	if r.Scenario != nil {
 		row.Scenario = r.Scenario.Name
 	}
 	for p := range r.Phases {
-		row.Phases = append(row.Phases, r.summarizePhase(p, models))
+		row.Phases = append(row.Phases, r.summarizePhase(&r.Phases[p], models))
 	}
-	for _, s := range r.allSamples() {
+	for _, s := range samplesOf(r.everyPhase()) {
 		for _, name := range s.violatedInvariants {
 			if !slices.Contains(row.ViolatedInvariants, name) {
 				row.ViolatedInvariants = append(row.ViolatedInvariants, name)
@@ -72,32 +72,35 @@ func (r *Row) summarize(models []Model) RowReport {
 			row.Connected.Runs++
 		}
 	}
-	row.addCosts(r.allSamples())
-	phases, samples := append(slices.Clone(r.Phases), Phase{Name: phaseVisibility}), append(slices.Clone(r.samples), r.visibility)
-	row.Verdicts = append(row.Verdicts, summarizeVerdicts(0, models[0].Name, phases, samples))
+	row.addCosts(samplesOf(r.Phases))
+	row.Verdicts = append(row.Verdicts, summarizeVerdicts(0, models[0].Name, r.everyPhase()))
 	for m := 1; m < len(models); m++ {
-		row.Verdicts = append(row.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases, r.samples))
+		row.Verdicts = append(row.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases))
 	}
-	isSupported := r.supportedKinds()
-	for _, kind := range slices.Sorted(maps.Keys(isSupported)) {
-		if isSupported[kind] {
-			row.BaselineLatency[kind] = newLatency(sortedLatencies(r.samples[0], bySide, latencyKey{beforeFault, "", kind}))
-		} else {
-			row.Unsupported = append(row.Unsupported, kind)
-		}
-	}
-	row.Targets = r.checkTargets(&row)
+	row.CAP, row.PACELC = r.classify(&row)
+	row.Cells, row.Targets = r.checkTargets(&row)
+	row.explain()
 	return row
 }
 
-// summarizePhase aggregates, over all random seeds, this protocol configuration's measurements in
-// the simulated situation r.Phases[phaseIndex], such as a partition. The result has a verdict on
-// each of the consistency models in models.
-func (r *Row) summarizePhase(phaseIndex int, models []Model) PhaseReport {
-	samples := r.samples[phaseIndex]
-	p := PhaseReport{Name: r.Phases[phaseIndex].Name, Runs: len(samples), Errors: []measure.ErrorCount{}, IsProbed: samples[0].probed != nil}
-	if r.Scenario != nil {
-		p.Faults = describeFaults(samples[0].faults)
+// explain fills in r.Explanations.
+func (r *RowReport) explain() {
+	if !r.Description.IsZero() {
+		r.Explanations = append(r.Explanations, r.Description)
+	}
+	for _, p := range r.Phases {
+		if p.ExpectedViolations != nil {
+			r.Explanations = append(r.Explanations, i18n.New("report.why.unsafe", "Failure", phaseName(p.Name), "Names", i18n.List(p.ExpectedViolations...)))
+		}
+	}
+}
+
+// summarizePhase aggregates the runs of one phase. The result has a verdict on each of the models.
+func (r *Row) summarizePhase(phase *Phase, models []Model) PhaseReport {
+	samples := phase.samples
+	p := PhaseReport{
+		Name: phase.Name, Runs: len(samples), Sides: summarizePlaces(samples), Timeline: worstSample(samples).timeline(),
+		Staleness: summarizeStaleness(samples), InDoubt: summarizeInDoubt(samples), Replicas: summarizeReplicas(samples),
 	}
 	if r.isInComparison() {
 		p.Title = i18n.New("report.phase-title." + p.Name)
@@ -107,41 +110,72 @@ func (r *Row) summarizePhase(phaseIndex int, models []Model) PhaseReport {
 		if len(s.faults) > 0 {
 			p.RunsWithFault++
 		}
-		p.HasPartition = p.HasPartition || slices.ContainsFunc(s.faults, splitsCluster)
-		p.HasCrash = p.HasCrash || slices.ContainsFunc(s.faults, func(f checker.FaultSpan) bool { return f.Kind == sim.FaultCrash })
-		for _, e := range s.errors {
-			sum := findOrAppend(&p.Errors, func(sum *measure.ErrorCount) bool { return sum.Error == e.Error }, measure.ErrorCount{Error: e.Error})
-			sum.Fail, sum.Info = sum.Fail+e.Fail, sum.Info+e.Info
-		}
+		p.HasPartition = p.HasPartition || hasFault(s.faults, sim.FaultPartition)
+		p.HasCrash = p.HasCrash || hasFault(s.faults, sim.FaultCrash)
 		p.DecidedTxns, p.MixedTxns = p.DecidedTxns+s.decidedTxns, p.MixedTxns+s.mixedTxns
 		p.ExpectedViolations = slices.Compact(slices.Sorted(slices.Values(append(p.ExpectedViolations, s.expectedViolations...))))
 		p.LostWrites.add(s.lostWrites)
 	}
-	measure.SortErrors(p.Errors)
-	p.CAPAvailability = newAvailability(samples, func(s *sample) measure.Share { return s.capAvailability })
-	p.LostWrites.PerRun = newFigure(samples, "writes", 0, func(s *sample) *float64 { return optional(float64(len(s.lostIDs)), s.lostWrites.isMeasured()) })
-	if p.Election = newFigure(samples, "ms", 0, func(s *sample) *float64 { return s.service().electionMillis }); p.Election != nil {
-		p.ElectionRuns = describeRuns(samples, func(s *sample) bool { return s.service().electionMillis != nil })
-	}
-	for i := range p.Goodput {
-		p.Goodput[i] = newFigure(samples, "ok/s", 0, func(s *sample) *float64 { return s.goodput[i] })
-	}
-	isSupported := r.supportedKinds()
-	p.Sides = summarizeGroups(samples, bySide, isSupported)
-	p.Regions = summarizeGroups(samples, byRegion, isSupported)
-	for _, part := range splitOutcomes(samples, p.grouping()) {
-		isInPart := func(s *sample) bool {
-			return find(part, func(other *sample) bool { return other.seed == s.seed }) != nil
-		}
-		p.Outcomes = append(p.Outcomes, Outcome{len(part), describeRuns(samples, isInPart), summarizeGroups(part, p.grouping(), isSupported)})
-	}
-	p.Staleness = summarizeStaleness(samples)
-	p.InDoubt = summarizeInDoubt(samples)
-	p.Replicas = summarizeReplicas(samples)
+	p.LostWrites.PerRun = newFigure(samples, "writes", 0, (*sample).lostCount)
 	for m := range models {
-		p.Verdicts = append(p.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases[phaseIndex:], r.samples[phaseIndex:phaseIndex+1]).Status)
+		p.Verdicts = append(p.Verdicts, summarizeVerdicts(m, models[m].Name, []Phase{*phase}).Status)
 	}
 	return p
+}
+
+// lostCount returns the number of lost writes, or nil if none could have been noticed.
+func (s *sample) lostCount() *float64 {
+	return optional(float64(len(s.lostIDs)), s.lostWrites.isMeasured())
+}
+
+// summarizePlaces aggregates, over several runs, what each place has seen.
+func summarizePlaces(samples []sample) []SideReport {
+	type visit struct {
+		*sample
+		*place
+	}
+	visits := map[string][]visit{}
+	for i := range samples {
+		for k := range samples[i].places {
+			p := &samples[i].places[k]
+			visits[p.name] = append(visits[p.name], visit{&samples[i], p})
+		}
+	}
+	sides := []SideReport{}
+	for _, name := range slices.SortedFunc(maps.Keys(visits), compareSides) {
+		var places []*place
+		for _, v := range visits[name] {
+			places = append(places, v.place)
+		}
+		sides = append(sides, SideReport{
+			Side: name, Total: newAvailability(places), Kinds: summarizeKinds(places),
+			Outage: newFigure(visits[name], "ms", 0, func(v *visit) *float64 { return optionalMillis(v.outage(v.place), v.strip.Place != "") }),
+			LostWrites: newFigure(visits[name], "writes", 0, func(v *visit) *float64 {
+				return optional(float64(v.place.lostWrites), v.sample.lostWrites.isMeasured())
+			}),
+		})
+	}
+	return sides
+}
+
+// summarizeKinds aggregates what one place has seen of each kind of request, in several runs.
+func summarizeKinds(places []*place) (kinds []KindReport) {
+	isRequested := map[history.Kind]bool{}
+	for _, p := range places {
+		for _, share := range p.shares {
+			isRequested[share.Kind] = true
+		}
+		for key := range p.waits {
+			isRequested[key.kind] = true
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(isRequested)) {
+		kinds = append(kinds, KindReport{
+			Kind: kind, Availability: newAvailability(places, kind),
+			Latency: newLatency(places, waitKey{duringFault, kind}), LatencyBefore: newLatency(places, waitKey{beforeFault, kind}),
+		})
+	}
+	return kinds
 }
 
 // add adds the counts of acknowledged and lost writes in other, which come from another run, to
@@ -155,23 +189,15 @@ func (l *LostWritesReport) add(other LostWritesReport) {
 	l.CheckedByReads += other.CheckedByReads
 }
 
-// supportedKinds reports, for each kind of operation that clients requested, whether the protocol
-// in this row of the report supports it. A kind counts as unsupported only if, in every run that
-// tried it, some such operation was rejected as unsupported and none succeeded.
-func (r *Row) supportedKinds() map[history.Kind]bool {
-	isSupported := map[history.Kind]bool{}
-	for _, run := range slices.Concat(r.samples...) {
-		for _, kind := range run.unsupportedKinds {
-			isSupported[kind] = isSupported[kind] || sumShares(run.groups[bySide].shares, "", kind).Answered > 0
-		}
-		for key := range run.service().groups[bySide].latencies {
-			isSupported[key.kind] = true
-		}
-		for _, s := range run.service().groups[bySide].shares {
-			isSupported[s.Kind] = isSupported[s.Kind] || !slices.Contains(run.unsupportedKinds, s.Kind)
-		}
+// unsupportedKinds returns the kinds of operation that the row's protocol has rejected as unsupported, and has served in no run.
+func (r *Row) unsupportedKinds() (kinds []history.Kind) {
+	samples := samplesOf(r.Phases)
+	for _, s := range samples {
+		kinds = append(kinds, s.unsupportedKinds...)
 	}
-	return isSupported
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(kinds))), func(kind history.Kind) bool {
+		return slices.ContainsFunc(samples, func(s sample) bool { return s.load[kind].Answered > 0 })
+	})
 }
 
 // summarizeReplicas aggregates how the replicas have differed in several runs. It returns nil if they could not be inspected.
@@ -212,12 +238,19 @@ func summarizeStaleness(samples []sample) (r StalenessReport) {
 		percentages[i] = mean(100*stale, len(s.reads))
 	}
 	r.Percent = newFigure(percentages, "%", 0, func(percent **float64) *float64 { return *percent })
-	r.PercentInFault = newFigure(samples, "%", 0, func(s *sample) *float64 {
-		return mean(100*sumShares(s.groups[bySide].anomalies, "", history.Read).Answered, sumShares(s.groups[bySide].shares, "", history.Read).Answered)
-	})
+	r.PercentInFault = newFigure(samples, "%", 0, (*sample).stalePercent)
 	slices.Sort(ages)
 	r.AgeP50, r.AgeP99, r.AgeMax = percentileMillis(ages, 500), percentileMillis(ages, 990), percentileMillis(ages, 1000)
 	return r
+}
+
+// stalePercent returns the percentage of stale reads among those that were due during the faults and answered, or nil.
+func (s *sample) stalePercent() *float64 {
+	var reads measure.Share
+	for _, p := range s.places {
+		reads.Add(p.staleReads)
+	}
+	return mean(100*reads.Answered, reads.Total)
 }
 
 // summarizeInDoubt aggregates, over several runs, how long prepared participants were blocked
@@ -277,18 +310,14 @@ func (r *RowReport) addCosts(samples []sample) {
 	}
 }
 
-// summarizeVerdicts aggregates the results of many runs for one consistency model, which is given
-// by its index in Report.Models and by its name. The parameter phases names the simulated
-// situations, such as "partition". samples[i][j] holds the measurements of phases[i] with the j-th
-// seed.
-//
-// The reported counterexample is the smallest one in the first situation that violates the model;
+// summarizeVerdicts aggregates the results of the given phases for one consistency model, which is given by its index in
+// Report.Models and by its name. The counterexample is the smallest one in the first phase that violates the model;
 // ties go to the first seed.
-func summarizeVerdicts(modelIndex int, model string, phases []Phase, samples [][]sample) VerdictReport {
+func summarizeVerdicts(modelIndex int, model string, phases []Phase) VerdictReport {
 	v := VerdictReport{Model: model, Status: verdict.Holds, ViolatedIn: []PhaseCount{}}
 	var whyVacuous i18n.Message
-	for p := range samples {
-		for _, s := range samples[p] {
+	for p := range phases {
+		for _, s := range phases[p].samples {
 			result := s.modelResults[modelIndex]
 			if result.Vacuous {
 				whyVacuous = result.Explanation
@@ -302,7 +331,8 @@ func summarizeVerdicts(modelIndex int, model string, phases []Phase, samples [][
 				v.Violated, count.Violated = v.Violated+1, count.Violated+1
 				if best := v.Counterexample; best == nil || best.Phase == phase && len(result.Counterexample) < len(best.Operations) {
 					v.Counterexample = &Counterexample{
-						Phase: phase, Seed: s.seed, Explanation: result.Explanation, Key: result.Key, Operations: result.Counterexample.IDs(),
+						Phase: phase, Seed: s.seed, Leader: s.placedLeader,
+						Explanation: result.Explanation, Key: result.Key, Operations: result.Counterexample.IDs(),
 					}
 				}
 			case verdict.Unknown:

@@ -1,8 +1,8 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
@@ -28,7 +28,7 @@ func verdictCell(status verdict.Status, text i18n.Message) i18n.Message {
 // modelTable returns the table of which consistency models each compared protocol configuration
 // satisfied, followed by the definitions of the models.
 func (r *Report) modelTable() section {
-	t := section{Class: "models", Title: i18n.New("report.heading.models"), Note: i18n.New("report.note.models"), Columns: columns("protocol")}
+	t := section{Level: 3, Class: "models", Title: i18n.New("report.heading.models"), Columns: columns("design")}
 	for _, m := range r.Models {
 		t.Columns = append(t.Columns, modelName(m.Name))
 		statement := definitionOf(m.Name).Describe()
@@ -44,104 +44,81 @@ func (r *Report) modelTable() section {
 	return t
 }
 
-// detailTables returns the tables at the end of a report: the injected faults, the results in each
-// simulated situation (such as a partition), blocked transactions, and
-// cost per operation. It omits empty tables.
-func (r *Report) detailTables() []section {
-	var tables []section
-	if !r.Recorded {
-		tables = append(tables, r.faultTable())
-	}
-	for i, p := range r.Rows[0].Phases {
-		availability, data := r.availabilityTable(i), r.dataTable(i)
-		if i == 0 { // Only the tables of the first phase explain the columns.
-			availability.Note, data.Note = i18n.New("report.note.availability"), i18n.New("report.note.data")
+// findingTable returns a table of the targets that were missed or left open, each with the run that shows it.
+func (r *Report) findingTable() section {
+	t := section{Level: 3, Title: i18n.New("report.heading.findings"), Columns: columns("design", "finding", "failure", "clients", "leader", "seed")}
+	for _, row := range r.Rows {
+		for _, c := range row.Cells {
+			if c.Status == "" || c.Status == verdict.Holds {
+				continue
+			}
+			cells := []i18n.Message{row.Title, verdictCell(c.Status, c.DescribeFinding()), {}, {}, {}, {}}
+			if c.Status == verdict.Violated && c.Phase != "" {
+				copy(cells[2:], []i18n.Message{phaseName(c.Phase), sideName(c.Place), i18n.Plain(c.Leader), i18n.Plain(fmt.Sprint(c.Seed))})
+			}
+			t.Rows = append(t.Rows, cells)
 		}
-		if !p.Title.IsZero() {
-			availability.Note = i18n.Sentences(i18n.New("report.note.phase", "Title", p.Title), availability.Note)
-		}
-		tables = append(tables, availability, data)
-	}
-	tables = append(tables, r.inDoubtTable(), r.costTable())
-	return slices.DeleteFunc(tables, func(t section) bool { return len(t.Rows) == 0 })
-}
-
-// faultTable returns the report's table of the faults that each compared protocol configuration
-// suffered. It shows the runs with the first random seed as examples.
-func (r *Report) faultTable() section {
-	t := section{Title: i18n.New("report.heading.faults"), Columns: columns("protocol", "faults")}
-	if r.Rows[0].isInComparison() {
-		t.Note, t.Columns = i18n.New("report.note.faults"), columns("protocol", "target", "placement", "faults")
-	}
-	for i := range r.Rows {
-		row := &r.Rows[i]
-		cells := []i18n.Message{row.Title}
-		if row.isInComparison() {
-			cells = append(cells, row.describeFaultTarget(), row.Placement)
-		}
-		var faults []i18n.Message
-		for _, p := range row.Phases {
-			faults = append(faults, p.Faults)
-		}
-		t.Rows = append(t.Rows, append(cells, joinLines(faults)))
 	}
 	return t
 }
 
-// availabilityTable returns the report's table of availability, latency and errors in the simulated
-// situation with the index phase. The table has a line for each protocol configuration,
-// group of clients and kind of operation.
-func (r *Report) availabilityTable(phase int) section {
-	t := section{
-		Title:   i18n.New("report.heading.phase-availability", "Phase", phaseName(r.Rows[0].Phases[phase].Name)),
-		Columns: columns("protocol", "side", "kind", "succeeded", "fault-latency", "cap-availability", "goodput", "errors"),
-	}
-	for i := range r.Rows {
-		p := &r.Rows[i].Phases[phase]
-		goodput := i18n.New("report.goodput", "Before", p.Goodput[0].describe(), "During", p.Goodput[1].describe(), "After", p.Goodput[2].describe())
-		phaseCells := []i18n.Message{p.CAPAvailability.describe(), goodput, p.describeErrors()}
-		for _, side := range slices.Concat(p.Sides, p.Regions) {
-			for _, k := range side.Kinds {
-				availability, latency := k.Availability.describe(), k.Latency.describe()
-				t.Rows = append(t.Rows, append([]i18n.Message{r.Rows[i].Title, sideName(side.Side), kindName(k.Kind), availability, latency}, phaseCells...))
-				clear(phaseCells) // Figures of the whole phase appear only in the first line of each protocol.
+// placeTables returns a table for each phase, with the worst figures of each design at each place.
+func (r *Report) placeTables() (tables []section) {
+	for i, phase := range r.Rows[0].Phases {
+		t := section{Level: 3, Text: phase.Title, Class: "compact"}
+		t.Columns = columns("design", "clients", "answered", "outage", "read-before-during", "write-before-during", "lost-per-run")
+		if phase.Name != phaseMain {
+			t.Title = phaseName(phase.Name)
+		}
+		for _, row := range r.Rows {
+			name := row.Title
+			for _, side := range row.Phases[i].Sides {
+				answered := noValue
+				if side.Total.Percent != nil {
+					answered = i18n.Plain(formatWholePercent(side.Total.Percent.Min / 100))
+				}
+				t.Rows = append(t.Rows, []i18n.Message{
+					name, sideName(side.Side), answered, side.Outage.describeTime(),
+					side.findKind(history.Read).describeLatencies(), side.findKind(history.Write).describeLatencies(), side.LostWrites.describe(),
+				})
+				name = i18n.Message{}
 			}
 		}
+		tables = append(tables, t)
 	}
-	return t
+	return tables
 }
 
-// describeErrors lists the error codes that clients got while faults lasted. For each code it gives
-// the number of operations that failed, and the number whose outcome is unknown.
-func (p *PhaseReport) describeErrors() i18n.Message {
-	var counts []string
-	for _, e := range p.Errors {
-		counts = append(counts, fmt.Sprintf("%s %d + %d", e.Error, e.Fail, e.Info))
+func (k *KindReport) describeLatencies() i18n.Message {
+	if k == nil {
+		return noValue
 	}
-	return i18n.First(i18n.List(counts...), i18n.New("report.none"))
+	return i18n.New("report.before-during", "Before", k.LatencyBefore.Median.describeTime(), "During", k.Latency.Median.describeTime())
 }
 
-// dataTable returns the report's table of each protocol configuration's stale reads,
-// replica divergence and lost writes in the simulated situation with the index phase.
-func (r *Report) dataTable(phase int) section {
+// dataTable returns the table of the stale reads and the lost writes in all runs of each design and phase.
+func (r *Report) dataTable() section {
 	t := section{
-		Title:   i18n.New("report.heading.phase-data", "Phase", phaseName(r.Rows[0].Phases[phase].Name)),
-		Columns: columns("protocol", "stale-reads", "max-missed", "age", "divergence", "convergence", "lost-writes", "mixed"),
+		Level: 3, Title: i18n.New("report.heading.data"), Class: "compact",
+		Columns: columns("design", "failure", "stale-reads", "max-missed", "age", "divergence", "convergence", "lost-writes", "mixed"),
 	}
-	for i := range r.Rows {
-		p := &r.Rows[i].Phases[phase]
-		s := &p.Staleness
-		stale, ages, mixed := describeFraction(s.Stale, s.Reads), noValue, noValue
-		if s.AgeP50 != nil {
-			ages = i18n.Plain(fmt.Sprintf("%s / %s / %s", formatOptional(s.AgeP50), formatOptional(s.AgeP99), formatOptional(s.AgeMax)))
+	for _, row := range r.Rows {
+		name := row.Title
+		for _, p := range row.Phases {
+			s, replicas := &p.Staleness, cmp.Or(p.Replicas, &ReplicaReport{})
+			age, mixed := noValue, noValue
+			if s.AgeMax != nil {
+				age = describeMillis(*s.AgeMax)
+			}
+			if p.DecidedTxns > 0 {
+				mixed = describeFraction(p.MixedTxns, p.DecidedTxns)
+			}
+			t.Rows = append(t.Rows, []i18n.Message{
+				name, phaseName(p.Name), describeFraction(s.Stale, s.Reads), describeCount(s.MaxMissedWrites), age,
+				replicas.Divergence.describeTime(), replicas.Convergence.describeTime(), p.LostWrites.describe(), mixed,
+			})
+			name = i18n.Message{}
 		}
-		if p.DecidedTxns > 0 {
-			mixed = describeFraction(p.MixedTxns, p.DecidedTxns)
-		}
-		t.Rows = append(t.Rows, []i18n.Message{
-			r.Rows[i].Title, stale, describeCount(s.MaxMissedWrites), ages,
-			p.Replicas.describeDivergence(), p.Replicas.describeConvergence(), p.LostWrites.describe(), mixed,
-		})
 	}
 	return t
 }
@@ -161,14 +138,14 @@ func (l *LostWritesReport) describe() i18n.Message {
 // such as a crash of the coordinator.
 func (r *Report) inDoubtTable() section {
 	t := section{
-		Title: i18n.New("report.heading.in-doubt"), Note: i18n.New("report.note.in-doubt"),
-		Columns: columns("protocol", "phase", "longest", "worst", "lock-seconds", "blocked", "unresolved"),
+		Note: i18n.New("report.note.in-doubt"), Class: "compact",
+		Columns: columns("design", "failure", "longest", "lock-seconds", "blocked", "unresolved"),
 	}
 	for i := range r.Rows {
 		for _, p := range r.Rows[i].Phases {
 			if d := p.InDoubt; d != nil {
 				t.Rows = append(t.Rows, []i18n.Message{
-					r.Rows[i].Title, phaseName(p.Name), d.Longest.describe(), i18n.Plain(formatNumber(d.WorstMillis)),
+					r.Rows[i].Title, phaseName(p.Name), d.Longest.describeTime(),
 					d.LockSeconds.describe(), d.BlockedRequests.describe(), describeCount(d.Unresolved),
 				})
 			}
@@ -180,8 +157,8 @@ func (r *Report) inDoubtTable() section {
 // costTable returns the table of messages, bytes and fsyncs per operation.
 func (r *Report) costTable() section {
 	t := section{
-		Title: i18n.New("report.heading.cost"), Note: i18n.New("report.note.cost"),
-		Columns: columns("protocol", "kind", "operations", "messages", "bytes", "fsyncs", "message-delays", "background"),
+		Level: 3, Title: i18n.New("report.heading.cost"), Note: i18n.New("report.note.cost"), Class: "compact",
+		Columns: columns("design", "kind", "operations", "messages", "bytes", "fsyncs", "message-delays", "background"),
 	}
 	for i := range r.Rows {
 		for _, c := range r.Rows[i].Cost {

@@ -2,302 +2,402 @@ package reports
 
 import (
 	"cmp"
-	"maps"
+	"math"
 	"slices"
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols"
+	"quorumlab/network"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // A run can show that a design loses writes or violates a model, but not that it never does: that may need another key or
 // another instant. So those two targets are met only if the design promises them, and no run contradicts it.
 
+// These are the values of Cell.Measure, in the order of the table's columns.
+const (
+	measureLoad        = "load"
+	measureRead        = "read-latency"
+	measureWrite       = "write-latency"
+	measureOutage      = "outage"
+	measureInDoubt     = "in-doubt"
+	measureLost        = "lost-writes"
+	measureStale       = "stale-reads"
+	measureConsistency = "consistency"
+	measureSoftState   = "soft-state"
+	measureConvergence = "convergence"
+)
+
+// Cell is the worst figure of a design for one measure, over all failures, places, leaders and seeds.
+type Cell struct {
+	// Measure is the key of a target, or "load", "in-doubt", "stale-reads" or "soft-state".
+	Measure string `json:"measure"`
+	// Value is in milliseconds for a time, and counts writes or violating runs. It is a percentage of the requests that
+	// fail for the load, of the reads for stale reads, and of the keys for the soft state. It is nil if nothing was measured.
+	Value *float64 `json:"value"`
+	// IsLowerBound is true if the true figure may be higher. A latency is then that of requests without an answer.
+	IsLowerBound bool `json:"lower_bound,omitempty"`
+	// Limit is the target, in the unit of Value, or nil.
+	Limit *float64 `json:"limit,omitempty"`
+	// Status says whether the target was met. It is "" if there is none.
+	Status verdict.Status `json:"status,omitempty"`
+	// Doubt says why the figure does not show that a target is met.
+	Doubt i18n.Message `json:"doubt,omitzero"`
+	// Phase names the failure from which the figure comes.
+	Phase string `json:"phase,omitempty"`
+	// Place names the clients, if the figure is that of some.
+	Place string `json:"place,omitempty"`
+	// Leader names the node that led when the failure began, or is "".
+	Leader string `json:"leader,omitempty"`
+	// Seed is that of the run, or of the first of those whose latencies were pooled.
+	Seed uint64 `json:"seed,omitempty"`
+
+	// heading names the measure, and target says which requests or what limit it is about.
+	heading, target i18n.Message
+	// resolution is the value below which figures cannot be told apart.
+	resolution float64
+}
+
 // TargetReport says whether a design has met its scenario's targets in every run.
 type TargetReport struct {
 	// Status is violated if a target was missed, else unknown if one could not be measured, and else holds.
 	Status verdict.Status `json:"status"`
-	// Limits lists the targets.
-	Limits i18n.Message `json:"limits"`
 	// Findings describes each target that was missed or not measured.
 	Findings []i18n.Message `json:"findings"`
-	// Leaders lists the regions, or else the nodes, in which the leader was when the failures began.
-	Leaders []string `json:"leaders,omitempty"`
-	// UntriedLeaders lists those of the voters in which it never was for some failure. The status may be another with such a leader.
-	UntriedLeaders []string `json:"untried_leaders,omitempty"`
 }
 
-// Describe returns the result in sentences.
-func (t *TargetReport) Describe() i18n.Message {
-	text := i18n.Sentences(i18n.New("report.targets."+string(t.Status)), i18n.Sentences(t.Findings...))
-	if t.UntriedLeaders != nil {
-		text = i18n.Sentences(text, i18n.New("report.targets.leader", "Places", anyOf(t.Leaders), "Others", anyOf(t.UntriedLeaders)))
-	}
-	return verdictCell(t.Status, text)
-}
+// Describe returns the findings as one text.
+func (t *TargetReport) Describe() i18n.Message { return i18n.Clauses(t.Findings...) }
 
-func anyOf(names []string) i18n.Message {
-	var all []i18n.Message
-	for _, name := range names {
-		all = append(all, i18n.Plain(name))
-	}
-	return i18n.Or(all...)
-}
-
-// findLeaders returns the values of TargetReport.Leaders and UntriedLeaders. Both are nil if there was no leader.
-func (r *Row) findLeaders() (tried, untried []string) {
-	for i, phase := range r.Phases {
-		placeOf := func(id protocols.NodeID) string {
-			return cmp.Or(phase.Run.RegionOf(id), phase.Run.Cluster.Nodes[id-1].Name)
-		}
-		var places []string
-		for _, s := range r.samples[i] {
-			if id := s.service().leaderNode; id != 0 {
-				places = append(places, placeOf(id))
-			}
-		}
-		for _, id := range phase.Run.Cluster.Voters() {
-			if places != nil && !slices.Contains(places, placeOf(id)) {
-				untried = append(untried, placeOf(id))
-			}
-		}
-		tried = append(tried, places...)
-	}
-	slices.Sort(tried)
-	slices.Sort(untried)
-	return slices.Compact(tried), slices.Compact(untried)
-}
-
-func (t *TargetReport) miss(finding, runs i18n.Message) {
-	t.Status = verdict.Violated
-	t.Findings = append(t.Findings, i18n.New("report.sentence", "Text", qualify(finding, runs)))
-}
-
-func (t *TargetReport) leaveOpen(finding i18n.Message) {
-	if t.Status == verdict.Holds {
-		t.Status = verdict.Unknown
-	}
-	t.Findings = append(t.Findings, finding)
-}
-
-// checkTargets compares the row's runs, which report summarizes, with its targets. It returns nil if there are none.
-func (r *Row) checkTargets(report *RowReport) *TargetReport {
-	if r.Scenario == nil || r.Phases[0].Run.Targets == (spec.ServiceTargets{}) {
-		return nil
-	}
-	targets := r.Phases[0].Run.Targets
-	t := &TargetReport{Status: verdict.Holds, Limits: describeTargets(targets), Findings: []i18n.Message{}}
-	t.Leaders, t.UntriedLeaders = r.findLeaders()
-	isSupported := r.supportedKinds()
-	for _, kind := range slices.Sorted(maps.Keys(isSupported)) {
-		if !isSupported[kind] {
-			t.miss(i18n.New("report.targets.unsupported", "Operations", kindName(kind)), i18n.Message{})
-		}
-	}
-	latest := 0 // The phase whose failure begins last has the most requests without one.
-	for i := range r.Phases {
-		if r.samples[i][0].before.To > r.samples[latest][0].before.To {
-			latest = i
-		}
-	}
-	t.checkLatency(r.samples[latest], &report.Phases[latest], history.Read, targets.ReadLatency)
-	t.checkLatency(r.samples[latest], &report.Phases[latest], history.Write, targets.WriteLatency)
-	if (targets.Outage != nil || targets.Convergence != nil) && !slices.ContainsFunc(r.Phases, Phase.hasFaults) {
-		t.leaveOpen(i18n.New("report.targets.no-failure"))
-	}
-	for i, phase := range r.Phases {
-		if phase.hasFaults() {
-			isIncomplete := func(s sample) bool { return !s.hasPlayedAllFaults || !s.service().hasPlayedAllFaults }
-			if slices.ContainsFunc(r.samples[i], isIncomplete) || report.Phases[i].RunsWithFault < report.Phases[i].Runs {
-				t.leaveOpen(i18n.New("report.targets.unplayed", "Failure", report.Phases[i].describeName()))
-			}
-			t.checkOutage(r.samples[i], &report.Phases[i], targets.Outage)
-			t.checkConvergence(r.samples[i], &report.Phases[i], targets.Convergence)
-		}
-		t.checkLostWrites(r.samples[i], &report.Phases[i], targets.LostWrites)
-	}
-	switch v := report.findVerdict(targets.Consistency); {
-	case v == nil:
-	case v.Status == verdict.Violated:
-		t.miss(i18n.New("report.targets.model", "Model", modelName(v.Model), "Part", v.Violated, "Total", v.Runs), i18n.Message{})
-	case v.Status == verdict.Unknown || !report.hasWrites():
-		t.leaveOpen(i18n.New("report.targets.model-unknown", "Model", modelName(v.Model)))
-	case slices.ContainsFunc(slices.Concat(r.samples...), func(s sample) bool { return !s.isModelPromised(v.Model) }):
-		t.leaveOpen(i18n.New("report.targets.model-unpromised", "Model", modelName(v.Model)))
-	}
-	return t
-}
-
-// checkLatency checks the median latency of each group of clients before the faults of one phase.
-func (t *TargetReport) checkLatency(samples []sample, p *PhaseReport, kind history.Kind, limit *time.Duration) {
-	if limit == nil {
-		return
-	}
-	var slow []i18n.Message
-	isSlow := map[uint64]bool{} // The key is a seed.
-	groups := slices.DeleteFunc(slices.Clone(p.groups()), func(g SideReport) bool { return g.findKind(kind) == nil })
-	isMeasured := len(groups) > 0
-	for _, group := range groups {
-		k := group.findKind(kind)
-		medians := k.LatencyBefore.Median
-		isMeasured = isMeasured && medians != nil && (k.Availability.Percent == nil || medians.N >= k.Availability.Percent.N)
-		isMeasured = isMeasured && !failsOften(samples, p.grouping(), latencyKey{beforeFault, group.Side, kind})
-		if medians == nil || medians.Max <= toMillis(int64(*limit)) {
-			continue
-		}
-		slow = append(slow, i18n.New("report.amount-at", "Amount", describeMillis(medians.Max), "Place", placeName(group.Side)))
-		for i, sorted := range sortedLatencies(samples, p.grouping(), latencyKey{beforeFault, group.Side, kind}) {
-			if median := percentileMillis(sorted, 500); median != nil && *median > toMillis(int64(*limit)) {
-				isSlow[samples[i].seed] = true
-			}
-		}
-	}
-	if slow != nil {
-		t.miss(i18n.New("report.targets.slow", "Operations", kindName(kind), "Amounts", i18n.And(slow...)),
-			describeRuns(samples, func(s *sample) bool { return isSlow[s.seed] }))
-	} else if !isMeasured {
-		t.leaveOpen(i18n.New("report.targets.no-latency", "Operations", kindName(kind)))
+// offer makes a figure of one run the cell's, if it is the worst so far.
+func (c *Cell) offer(value float64, isLowerBound bool, phase *Phase, s *sample, place string) {
+	if c.Value == nil || value > *c.Value {
+		c.Value, c.IsLowerBound = &value, isLowerBound
+		c.Phase, c.Place, c.Leader, c.Seed = phase.Name, place, s.leader, s.seed
 	}
 }
 
-// failsOften reports whether over a quarter of some requests have failed. They may be the slow ones, whose clients gave up.
-func failsOften(samples []sample, by grouping, key latencyKey) bool {
-	failed := sumOf(samples, func(s sample) int { return s.service().groups[by].failures[key] })
-	return 3*failed > sumOf(samples, func(s sample) int { return len(s.service().groups[by].latencies[key]) })
+// doubt records why the figure cannot be relied on, if isDoubtful is true and there is no earlier reason.
+func (c *Cell) doubt(isDoubtful bool, reason string) {
+	if isDoubtful && c.Doubt.IsZero() {
+		c.Doubt = i18n.New("report.doubt." + reason)
+	}
 }
 
-func (t *TargetReport) checkOutage(samples []sample, p *PhaseReport, limit *time.Duration) {
-	if limit == nil {
-		return
-	}
-	isTooLong := func(o *outage) bool { return !o.isGivenUp && o.millis-o.givenUpMillis > toMillis(int64(*limit)) }
-	var groups []string
-	var longest float64
-	var resolution time.Duration
-	var outlastsFault, isOpen, isLate bool
-	isMeasured := true
-	for i := range samples {
-		s := samples[i].service()
-		isMeasured = isMeasured && s.longestOutage(func(o *outage) bool { return !o.isGivenUp }) != nil
-		resolution = max(resolution, s.resolution)
-		for _, o := range s.outages {
-			// An outage that only the end of the failure has ended would be longer in a longer one.
-			outlastsFault = outlastsFault || !o.isGivenUp && (!o.isOver || s.outlastsFault(&o, o.faultsToSurvive))
-			isLate = isLate || !o.isGivenUp && o.isLate
-			if isTooLong(&o) {
-				groups = append(groups, o.groups[p.grouping()])
-				longest = max(longest, o.millis-o.givenUpMillis)
-				isOpen = isOpen || !o.isOver
-			}
-		}
-	}
-	var places []i18n.Message
-	for _, group := range slices.Compact(slices.SortedFunc(slices.Values(groups), compareSides)) {
-		places = append(places, placeName(group))
-	}
+// judge sets the cell's status.
+func (c *Cell) judge() {
+	c.doubt(c.Value == nil, "requests")
 	switch {
-	case places != nil:
-		id := "report.targets.outage"
-		if isOpen {
-			id = "report.targets.outage-open"
-		}
-		t.miss(i18n.New(id, "Failure", p.describeName(), "Places", i18n.And(places...), "Time", describeMillis(longest)),
-			describeRuns(samples, func(s *sample) bool { return s.longestOutage(isTooLong) != nil }))
-	case !isMeasured:
-		t.leaveOpen(i18n.New("report.targets.no-outage", "Failure", p.describeName()))
-	case outlastsFault:
-		t.leaveOpen(i18n.New("report.targets.short-failure", "Failure", p.describeName()))
-	case isLate:
-		t.leaveOpen(i18n.New("report.targets.late", "Failure", p.describeName()))
-	case *limit < resolution:
-		t.leaveOpen(i18n.New("report.targets.resolution", "Failure", p.describeName(), "Time", describeMillis(toMillis(int64(resolution)))))
+	case c.Limit == nil:
+		c.Doubt = i18n.Message{}
+	case c.Value != nil && *c.Value > *c.Limit:
+		c.Status, c.Doubt = verdict.Violated, i18n.Message{}
+	case !c.Doubt.IsZero():
+		c.Status = verdict.Unknown
+	default:
+		c.Status = verdict.Holds
 	}
 }
 
-// isIdleInFault reports whether no run has put its faults to the test of a write.
-func isIdleInFault(samples []sample) bool {
-	return !slices.ContainsFunc(samples, func(s sample) bool { return s.hasWritesInFault })
-}
-
-func (t *TargetReport) checkLostWrites(samples []sample, p *PhaseReport, limit *int) {
-	switch lost := &p.LostWrites; {
-	case limit == nil:
-	case lost.PerRun != nil && int(lost.PerRun.Max) > *limit:
-		t.miss(i18n.New("report.targets.lost", "Failure", p.describeName(), "Count", int(lost.PerRun.Max)),
-			describeRuns(samples, func(s *sample) bool { return len(s.lostIDs) > *limit }))
-	case lost.InspectedRuns < p.Runs || lost.Acknowledged == 0 || lost.UnsettledRuns > 0 || isIdleInFault(samples):
-		t.leaveOpen(i18n.New("report.targets.no-lost", "Failure", p.describeName()))
-	case *limit == 0 && slices.ContainsFunc(samples, func(s sample) bool { return !s.promises.durability }):
-		t.leaveOpen(i18n.New("report.targets.lost-unpromised", "Failure", p.describeName()))
-	}
-}
-
-func (t *TargetReport) checkConvergence(samples []sample, p *PhaseReport, limit *time.Duration) {
-	if limit == nil {
-		return
-	}
-	// A run that has ended first gives a lower bound.
-	millisOf := func(s *sample) *float64 {
-		return cmp.Or(s.convergenceMillis, optionalMillis(s.end-s.during.To, s.divergenceMillis != nil && s.hasHealed()))
-	}
-	switch times := newFigure(samples, "ms", 0, millisOf); {
-	case times != nil && times.Max > toMillis(int64(*limit)):
-		t.miss(i18n.New("report.targets.convergence", "Failure", p.describeName(), "Time", describeMillis(times.Max)),
-			describeRuns(samples, func(s *sample) bool { return millisOf(s) != nil && *millisOf(s) > toMillis(int64(*limit)) }))
-	case slices.ContainsFunc(samples, func(s sample) bool { return s.convergenceMillis == nil || !s.promises.convergence }) || isIdleInFault(samples):
-		t.leaveOpen(i18n.New("report.targets.no-convergence", "Failure", p.describeName()))
-	}
-}
-
-// describeTargets lists the given targets.
-func describeTargets(targets spec.ServiceTargets) i18n.Message {
-	var all []i18n.Message
-	names := []string{"read-latency", "write-latency", "outage", "convergence"}
-	for i, limit := range []*time.Duration{targets.ReadLatency, targets.WriteLatency, targets.Outage, targets.Convergence} {
-		if limit != nil {
-			all = append(all, i18n.New("report.limit-of."+names[i], "Limit", describeMillis(toMillis(int64(*limit)))))
-		}
-	}
-	if targets.LostWrites != nil {
-		all = append(all, i18n.New("report.limit-of.lost-writes", "Limit", *targets.LostWrites))
-	}
-	if targets.Consistency != "" {
-		all = append(all, modelName(targets.Consistency))
-	}
-	return i18n.List(all...)
-}
-
-// targetSections returns the section that says which designs meet the targets, or nil if there are none.
-func (r *Report) targetSections() []section {
-	s := section{Level: 2, Class: "sentences targets"}
-	var met []i18n.Message
-	var common i18n.Message
-	for _, row := range r.Rows {
-		if row.Targets == nil {
-			continue
-		}
-		entry := item{Term: row.shortName(), Text: row.Targets.Describe()}
-		if common = i18n.First(common, row.Targets.Limits); !row.Targets.Limits.Equal(common) {
-			entry.Text = i18n.Sentences(entry.Text, i18n.New("report.targets.own", "Limits", row.Targets.Limits))
-		}
-		s.Items = append(s.Items, entry)
-		switch {
-		case row.Targets.Status != verdict.Holds:
-		case row.Targets.UntriedLeaders != nil:
-			met = append(met, i18n.New("report.targets.if-leader", "Design", row.shortName(), "Places", anyOf(row.Targets.Leaders)))
-		default:
-			met = append(met, row.shortName())
-		}
-	}
-	if s.Items == nil {
+func millisOf(d *time.Duration) *float64 {
+	if d == nil {
 		return nil
 	}
-	s.Note = i18n.New("report.note.targets", "Limits", common)
-	if s.Title = i18n.New("report.heading.targets-missed"); met != nil {
-		s.Title = i18n.New("report.heading.targets-met", "Designs", i18n.And(met...))
-	}
-	return []section{s}
+	return new(toMillis(int64(*d)))
 }
+
+// checkTargets returns the worst figures of the row's runs, which report summarizes, and what they say about its targets.
+// That is nil if it has none.
+func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
+	var targets spec.ServiceTargets
+	if r.Scenario != nil {
+		targets = r.Phases[0].Run.Targets
+	}
+	cells := []Cell{
+		r.loadCell(report, targets != spec.ServiceTargets{}),
+		r.latencyCell(measureRead, []history.Kind{history.Read}, targets.ReadLatency),
+		r.latencyCell(measureWrite, r.writeKinds(), targets.WriteLatency),
+		r.outageCell(millisOf(targets.Outage)),
+		r.inDoubtCell(report),
+		r.lostCell(targets.LostWrites),
+		r.worstCell(measureStale, (*sample).stalePercent),
+		r.consistencyCell(report, targets.Consistency),
+		r.worstCell(measureSoftState, func(s *sample) *float64 { return s.divergentPercent }),
+		r.convergenceCell(millisOf(targets.Convergence)),
+	}
+	t := &TargetReport{Status: verdict.Holds, Findings: []i18n.Message{}}
+	for i := range cells {
+		c := &cells[i]
+		for _, phase := range r.Phases {
+			for _, s := range phase.samples {
+				c.doubt(phase.hasFaults() && (!s.hasPlayedAllFaults || len(s.faults) == 0), "unplayed")
+				c.doubt(s.isLeaderMisplaced, "leader")
+			}
+		}
+		if c.judge(); c.Status == "" || c.Status == verdict.Holds {
+			continue
+		}
+		if t.Findings = append(t.Findings, c.DescribeFinding()); t.Status != verdict.Violated {
+			t.Status = c.Status
+		}
+	}
+	if targets == (spec.ServiceTargets{}) {
+		return cells, nil
+	}
+	return cells, t
+}
+
+// eachSample calls visit for every run of the row's phases.
+func (r *Row) eachSample(visit func(*Phase, *sample)) {
+	for p := range r.Phases {
+		for i := range r.Phases[p].samples {
+			visit(&r.Phases[p], &r.Phases[p].samples[i])
+		}
+	}
+}
+
+// worstCell returns the highest figure of any run.
+func (r *Row) worstCell(name string, figureOf func(*sample) *float64) Cell {
+	c := newCell(name, nil)
+	r.eachSample(func(phase *Phase, s *sample) {
+		if figure := figureOf(s); figure != nil {
+			c.offer(*figure, false, phase, s, "")
+		}
+	})
+	return c
+}
+
+// inDoubtCell returns the longest time for which a participant was in doubt. If nodes crash, only those runs count,
+// because every commit protocol may block in a partition.
+func (r *Row) inDoubtCell(report *RowReport) Cell {
+	hasCrash := report.crashPhase().HasCrash
+	c := r.worstCell(measureInDoubt, func(s *sample) *float64 {
+		if s.inDoubt == nil || hasCrash && !hasFault(s.faults, sim.FaultCrash) {
+			return nil
+		}
+		return new(1000 * s.inDoubt.LongestSeconds)
+	})
+	if hasCrash {
+		c.target = i18n.New("report.measure.in-doubt.note")
+	}
+	return c
+}
+
+// failingPercentMax is the percentage of the requests that may fail before any failure, as on links that lose some.
+// A design that fails more does not carry the load, whatever its targets are.
+const failingPercentMax = 10.0
+
+// loadCell returns the highest percentage of requests of one kind that were not served before the failure.
+func (r *Row) loadCell(report *RowReport, hasTargets bool) Cell {
+	c := newCell(measureLoad, optional(failingPercentMax, hasTargets))
+	phase := r.latestPhase()
+	type leaderAndKind struct {
+		leader string
+		kind   history.Kind
+	}
+	sums := map[leaderAndKind]measure.Share{}
+	for _, s := range phase.samples {
+		for kind, share := range s.load {
+			share.Add(sums[leaderAndKind{s.leader, kind}])
+			sums[leaderAndKind{s.leader, kind}] = share
+		}
+	}
+	c.Value = new(0.0)
+	for _, share := range sums {
+		c.Value = new(max(*c.Value, *mean(100*(share.Total-share.Answered), share.Total)))
+	}
+	if report.Unsupported != nil {
+		c.Value = new(100.0)
+	}
+	return c
+}
+
+// latestPhase returns the phase whose failure begins last, and which therefore has the most requests without one.
+func (r *Row) latestPhase() *Phase {
+	latest := &r.Phases[0]
+	for p := range r.Phases {
+		if r.Phases[p].samples[0].before.To > latest.samples[0].before.To {
+			latest = &r.Phases[p]
+		}
+	}
+	return latest
+}
+
+// writeKinds returns the kinds of request to which a target for writes applies: all but reads. The built-in comparison has
+// only plain writes in common.
+func (r *Row) writeKinds() []history.Kind {
+	if r.isInComparison() {
+		return []history.Kind{history.Write}
+	}
+	return []history.Kind{history.Write, history.CAS, history.Transfer, history.Txn, history.Request}
+}
+
+// latencyCell returns the highest percentile of the latency of one of the kinds at any place. target may be nil.
+func (r *Row) latencyCell(name string, kinds []history.Kind, target *spec.LatencyTarget) Cell {
+	c, goal := newCell(name, nil), *cmp.Or(target, &spec.LatencyTarget{Percentile: spec.Median})
+	if target != nil {
+		c.Limit = millisOf(&goal.Limit)
+	}
+	c.target = describeLatencyTarget(goal, c.Limit)
+	for _, kind := range kinds {
+		c.offerLatency(r.latestPhase(), waitKey{beforeFault, kind}, goal.Percentile)
+		for p := range r.Phases {
+			if goal.DuringFailure && r.Phases[p].hasFaults() {
+				c.offerLatency(&r.Phases[p], waitKey{duringFault, kind}, goal.Percentile)
+			}
+		}
+	}
+	c.doubt(goal.DuringFailure && !slices.ContainsFunc(r.Phases, Phase.hasFaults), "no-failure")
+	return c
+}
+
+// ownPercentileFactor says how many times the requests that a percentile needs a single run must have to be judged alone.
+const ownPercentileFactor = 5
+
+// offerLatency offers a percentile of the selected requests at each place: of all runs with the same leader together,
+// and of each single run that has enough of them.
+func (c *Cell) offerLatency(phase *Phase, key waitKey, percentile network.Probability) {
+	type pool struct {
+		first *sample
+		place string
+		waits []int64
+	}
+	offer := func(p pool) {
+		sorted := slices.Sorted(slices.Values(p.waits))
+		rank := (int64(len(sorted))*int64(percentile) + int64(network.Certain) - 1) / int64(network.Certain)
+		c.offer(toMillis(sorted[rank-1]), sorted[rank-1] == history.Never, phase, p.first, p.place)
+	}
+	needed := int(math.Ceil(float64(network.Certain) / float64(cmp.Or(network.Certain-percentile, network.Certain))))
+	var pools []pool
+	for i := range phase.samples {
+		s := &phase.samples[i]
+		for _, p := range s.places {
+			if key.period == duringFault && p.isGivenUp() || !slices.Contains(p.kinds, key.kind) {
+				continue
+			}
+			all := findOrAppend(&pools, func(other *pool) bool { return other.place == p.name && other.first.leader == s.leader }, pool{first: s, place: p.name})
+			if all.waits = append(all.waits, p.waits[key]...); len(p.waits[key]) >= ownPercentileFactor*needed {
+				offer(pool{s, p.name, p.waits[key]})
+			}
+		}
+	}
+	for _, p := range pools {
+		if c.doubt(len(p.waits) < needed, "requests"); len(p.waits) > 0 {
+			offer(p)
+		}
+	}
+}
+
+// outageCell returns the longest outage of a place that is not given up.
+func (r *Row) outageCell(limit *float64) Cell {
+	c := newCell(measureOutage, limit)
+	c.doubt(!slices.ContainsFunc(r.Phases, Phase.hasFaults), "no-failure")
+	r.eachSample(func(phase *Phase, s *sample) {
+		isMeasured := false
+		for k := range s.places {
+			p := &s.places[k]
+			if p.isGivenUp() || p.strip.Place == "" {
+				continue
+			}
+			isMeasured, c.resolution = true, toMillis(s.deadline)
+			c.offer(toMillis(s.outage(p)), !p.isOutageOver, phase, s, p.name)
+			if len(s.faults) > 0 && limit != nil {
+				c.doubt(toMillis(p.resolution) > *limit, "resolution")
+				c.doubt(!p.isOutageOver || s.outlastsFault(p, p.faultsToSurvive) || s.hasOnlyBriefFaults(), "short-failure")
+				c.doubt(s.failsLate(p, int64(*limit*1e6)), "late")
+			}
+		}
+		c.doubt(!isMeasured, "requests")
+	})
+	return c
+}
+
+// lostCell returns the most writes that one run has lost.
+func (r *Row) lostCell(limit *int) Cell {
+	c := newCell(measureLost, nil)
+	if limit != nil {
+		c = newCell(measureLost, new(float64(*limit)))
+	}
+	r.eachSample(func(phase *Phase, s *sample) {
+		isOpen := s.lostWrites.InspectedRuns == 0 || s.lostWrites.UnsettledRuns > 0
+		if count := s.lostCount(); count != nil {
+			c.offer(*count, isOpen, phase, s, "")
+		}
+		c.doubt(isIdle(phase.samples), "requests")
+		c.doubt(isOpen, "unsettled")
+		c.doubt(limit != nil && *limit == 0 && !s.promises.durability, "unpromised")
+	})
+	return c
+}
+
+// isIdle reports whether no run has put its faults to the test of a write, or has had one acknowledged.
+func isIdle(samples []sample) bool {
+	return !slices.ContainsFunc(samples, func(s sample) bool { return s.hasWritesInFault }) ||
+		!slices.ContainsFunc(samples, func(s sample) bool { return s.lostWrites.Acknowledged > 0 })
+}
+
+// consistencyCell returns the number of runs that have violated a model, or linearizability if that is "".
+func (r *Row) consistencyCell(report *RowReport, model string) Cell {
+	c := newCell(measureConsistency, optional(0, model != ""))
+	v := report.findVerdict(cmp.Or(model, property.Linearizable))
+	if strict := report.findVerdict(history.StrictSerializable); model == "" && strict != nil && !slices.ContainsFunc(samplesOf(r.Phases), func(s sample) bool { return !s.modelResults[0].Vacuous }) {
+		v = strict // The workload has only transactions.
+	}
+	c.heading = i18n.New("report.column.model", "Model", modelName(v.Model))
+	if v.Status != verdict.Unknown {
+		c.Value = new(float64(v.Violated))
+	}
+	if example := v.Counterexample; example != nil {
+		c.Phase, c.Seed = example.Phase, example.Seed
+	}
+	c.IsLowerBound = v.Status == verdict.Holds && r.waivesLinearizability() && v.Model == property.Linearizable
+	c.doubt(v.Unknown > 0, "undecided")
+	c.doubt(!report.hasWrites(), "requests")
+	r.eachSample(func(_ *Phase, s *sample) { c.doubt(!s.isModelPromised(v.Model), "unpromised") })
+	return c
+}
+
+// convergenceCell returns the longest time for which the replicas have differed after a failure.
+func (r *Row) convergenceCell(limit *float64) Cell {
+	c := newCell(measureConvergence, limit)
+	c.doubt(!slices.ContainsFunc(r.Phases, Phase.hasFaults), "no-failure")
+	r.eachSample(func(phase *Phase, s *sample) {
+		if !phase.hasFaults() {
+			return
+		}
+		if s.convergenceMillis != nil {
+			c.offer(*s.convergenceMillis, false, phase, s, "")
+		} else if s.divergenceMillis != nil && s.hasHealed() { // The run has ended first.
+			c.offer(toMillis(s.end-s.during.To), true, phase, s, "")
+		}
+		c.doubt(isIdle(phase.samples), "requests")
+		c.doubt(s.convergenceMillis == nil, "unsettled")
+		c.doubt(!s.promises.convergence, "unpromised")
+	})
+	return c
+}
+
+func newCell(name string, limit *float64) Cell {
+	c := Cell{Measure: name, Limit: limit}
+	if name != measureConsistency {
+		c.heading = i18n.New("report.measure." + name)
+	}
+	return c
+}
+
+// cell returns the row's cell for a measure.
+func (r *RowReport) cell(name string) *Cell {
+	return find(r.Cells, func(c *Cell) bool { return c.Measure == name })
+}
+
+// findVerdict returns the row's verdict on the named model, or nil if it was not checked.
+func (r *RowReport) findVerdict(model string) *VerdictReport {
+	return find(r.Verdicts, func(v *VerdictReport) bool { return v.Model == model })
+}
+
+func (c *Cell) isMissed() bool { return c.Status == verdict.Violated }

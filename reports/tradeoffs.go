@@ -2,93 +2,117 @@ package reports
 
 import (
 	"slices"
+	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 )
 
-// minAvailability is the share of each kind of operation that must succeed within the deadline for
-// the service to count as available to a group of clients, unless probes have measured its outage.
-const minAvailability = 0.8
+// These are the values of RowReport.CAP.
+const (
+	capCP      = "CP"
+	capAP      = "AP"
+	capNeither = "neither"
+)
 
-// isAvailable reports whether all of the given kinds of operation were available to a group of clients.
-func (s *SideReport) isAvailable(kinds []history.Kind) bool {
-	return !slices.ContainsFunc(s.Kinds, func(k KindReport) bool { return slices.Contains(kinds, k.Kind) && !k.IsAvailable })
-}
+// addedPartitionTicks is the length of the partition that a report adds. It is several times the usual timeouts.
+const addedPartitionTicks = 100
 
-// isFullyWritable reports whether all requests of this group of clients succeeded in time, and some were writes.
-func (s *SideReport) isFullyWritable() bool {
-	return s.findKind(history.Write) != nil && s.Total.AllAnswered()
-}
-
-// interpret draws conclusions from the measurements in row, the results of one protocol
-// configuration. It stores in row the PACELC classification, a summary of what the protocol
-// sacrificed, and explanations of surprising values. Results that only a bug can cause are added to
-// r.Bugs.
-func (r *Report) interpret(row *RowReport) {
-	row.PACELC, row.Tradeoff = row.classify(), r.describeTradeoff(row)
-	row.explain()
-	r.Bugs = append(r.Bugs, r.findBugs(row)...)
-}
-
-// classify derives this protocol configuration's PACELC classification, such as "PA/EL", from its
-// measurements.
-func (r *RowReport) classify() PACELC {
-	p, partitionReason := r.classifyPartition()
-	e, elseReason := r.classifyElse()
-	return PACELC{Label: "P" + p + "/E" + e, Partition: p, Else: e, Reason: i18n.Sentences(partitionReason, elseReason)}
-}
-
-// classifyPartition returns the "P" half of this protocol configuration's PACELC classification,
-// and a sentence that justifies it. The letter says what the protocol kept during a partition:
-// availability ("A"), consistency ("C"), neither ("–"), or unknown ("?").
-func (r *RowReport) classifyPartition() (letter string, reason i18n.Message) {
-	p := r.partitionPhase()
-	if p == nil {
-		return "?", i18n.New("report.pacelc.no-partition")
+// newPartitionRun returns the experiment that classifies a design whose scenario has no partition with requests on both
+// sides. Every node gets a client, and the first region or node is cut off.
+func newPartitionRun(design spec.Run) *spec.Run {
+	var clients []spec.Client
+	var ids []protocols.ClientID
+	var isolated []spec.Target
+	servers := design.Servers()
+	isOneRegion := design.RegionOf(1) == design.RegionOf(servers[len(servers)-1].ID)
+	for _, node := range servers {
+		clients = append(clients, spec.Client{
+			Name: "at-" + node.Name, Nodes: []protocols.NodeID{node.ID}, Region: design.RegionOf(node.ID), Side: node.Name, Timeout: 2 * design.Deadline,
+		})
+		ids = append(ids, protocols.ClientID(node.ID))
+		if node.ID == 1 || !isOneRegion && design.RegionOf(node.ID) == design.RegionOf(1) {
+			isolated = append(isolated, spec.Target{Node: node.ID})
+		}
 	}
-	sides := slices.DeleteFunc(slices.Clone(p.Sides), func(s SideReport) bool {
-		return s.Side == sideFaultyNode || s.Side == sideOtherNodes || s.Side == sideAll
-	})
-	isAvailable := !slices.ContainsFunc(sides, func(s SideReport) bool { return !s.isAvailable(r.overviewKinds()) })
-	switch {
-	case isAvailable && len(sides) < 2:
-		return "?", i18n.New("report.pacelc.no-partition")
+	run, ready := newExperiment(design, "added-partition", clients)
+	length := max(addedPartitionTicks*run.Cluster.Tick, 10*run.Deadline)
+	cut := spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{isolated, {{Role: spec.Rest}}}}
+	run.FailureAt = ready + length/10
+	run.Timeline = append(run.Timeline, spec.Entry{At: run.FailureAt, Action: spec.Partition{Cut: cut, For: length}})
+	run.Until = run.FailureAt + length + 2*run.Deadline
+	run.Random = []spec.Generator{{
+		From: ready, Until: run.FailureAt + length, Interval: max(length/30, time.Millisecond), Clients: ids,
+		Keys: []string{"cap1", "cap2", "cap3"}, Mix: []spec.Weight{{Kind: spec.Read, Weight: 1}, {Kind: spec.Write, Weight: 1}},
+	}}
+	return &run
+}
+
+// classify returns what the runs of a row say about it in the terms of CAP and PACELC. report must have its verdicts.
+func (r *Row) classify(report *RowReport) (class string, pacelc PACELC) {
+	isAvailable, isKnown := isAvailableInPartition(samplesOf(r.Phases))
+	if !isKnown || isAvailable && r.Phases[0].samples[0].promises.linearizability { // Then no request has needed the other side.
+		isAvailable, isKnown = isAvailableInPartition(samplesOf(r.experiments))
+	}
+	pacelc = PACELC{Partition: "?", Else: "?"}
+	switch status := report.linearizability().Status; {
+	case !isKnown:
 	case isAvailable:
-		return "A", i18n.New("report.pacelc.available")
-	case p.Verdicts[0] == verdict.Violated || r.Connected.Violated > 0:
-		return "–", i18n.New("report.pacelc.neither")
-	case p.Verdicts[0] == verdict.Unknown || !r.hasWrites() && !slices.ContainsFunc(sides, func(s SideReport) bool { return s.findKind(history.Write) != nil }):
-		return "?", i18n.New("report.pacelc.undecided")
+		class, pacelc.Partition = capAP, "A"
+	case status == verdict.Violated || r.waivesLinearizability():
+		class, pacelc.Partition = capNeither, "–"
+	case status == verdict.Holds:
+		class, pacelc.Partition = capCP, "C"
 	}
-	return "C", i18n.New("report.pacelc.consistent")
-}
-
-// hasWrites reports whether any operation has changed the data. Without one, every design looks consistent.
-func (r *RowReport) hasWrites() bool {
-	return slices.ContainsFunc(r.Phases, func(p PhaseReport) bool {
-		return p.LostWrites.Acknowledged > 0 || serviceOf(p.Sides, history.Txn).Answered > 0
-	})
-}
-
-// classifyElse returns the "E" half of this protocol configuration's PACELC classification, and a sentence that justifies
-// it. The letter is "L" (latency) if it was not linearizable although all nodes were connected, "C" (consistency) if it
-// was, or "?" if no run shows that. A quick answer alone decides nothing: a read under a lease is both quick and consistent.
-func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
-	switch {
-	case r.Connected.Violated > 0:
-		return "L", i18n.New("report.pacelc.inconsistent", "Violated", r.Connected.Violated, "Runs", r.Connected.Runs)
-	case r.Connected.Runs > 0:
-		return "C", i18n.New("report.pacelc.linearizable")
+	// A quick answer alone decides nothing: a read under a lease is both quick and consistent.
+	if report.Connected.Violated > 0 {
+		pacelc.Else = "L"
+	} else if report.Connected.Runs > 0 {
+		pacelc.Else = "C"
 	}
-	return "?", i18n.New("report.pacelc.no-reads")
+	pacelc.Label = "P" + pacelc.Partition + "/E" + pacelc.Else
+	return class, pacelc
 }
 
-// findBugs returns a sentence for each result in row, the results of one protocol configuration,
-// that only a bug can cause. There are two kinds. One is a violated invariant of the protocol. The
-// other contradicts the CAP theorem: a strong consistency model held although every request
-// succeeded on both sides of a partition.
+// waivesLinearizability reports whether the design says itself that it is not linearizable. The runs may have been lucky.
+func (r *Row) waivesLinearizability() bool {
+	return r.Phases[0].samples[0].promises.waivesLinearizability
+}
+
+// isAvailableInPartition reports whether the service went on or came back at every place, in every partition that split the
+// nodes. isKnown is false if no place lacked it, and no partition had requests on two sides, and a write.
+func isAvailableInPartition(samples []sample) (isAvailable, isKnown bool) {
+	for i := range samples {
+		s := &samples[i]
+		for _, fault := range s.faults {
+			if !splitsCluster(fault) {
+				continue
+			}
+			sides := map[int]bool{}
+			for k := range s.places {
+				p := &s.places[k]
+				if p.isDown(s.faults, fault) {
+					continue
+				}
+				if s.isUnservedDuring(p, fault) {
+					return false, true
+				}
+				if p.shares != nil && p.home != "" {
+					sides[sideOf(fault, p.home)] = true
+				}
+			}
+			isKnown = isKnown || len(sides) > 1 && s.hasWritesInFault
+		}
+	}
+	return isKnown, isKnown
+}
+
+// findBugs returns a sentence for each result in a row that only a bug can cause. One is a violated invariant of the
+// protocol. The other contradicts the CAP theorem: a strong consistency model held although every request succeeded on
+// both sides of a partition.
 func (r *Report) findBugs(row *RowReport) []i18n.Message {
 	var bugs []i18n.Message
 	p := row.partitionPhase()
@@ -104,4 +128,19 @@ func (r *Report) findBugs(row *RowReport) []i18n.Message {
 		bugs = append(bugs, i18n.New("report.bug.invariant", "Row", row.ID, "Invariant", name))
 	}
 	return bugs
+}
+
+// isFullyWritable reports whether all requests of this group of clients succeeded in time, and some were writes.
+func (s *SideReport) isFullyWritable() bool {
+	return s.findKind(history.Write) != nil && s.Total.AllAnswered()
+}
+
+// hasWrites reports whether any operation has changed the data. Without one, every design looks consistent.
+func (r *RowReport) hasWrites() bool {
+	return slices.ContainsFunc(r.Phases, func(p PhaseReport) bool {
+		return p.LostWrites.Acknowledged > 0 || slices.ContainsFunc(p.Sides, func(s SideReport) bool {
+			k := s.findKind(history.Txn)
+			return k != nil && k.Latency.N+k.LatencyBefore.N > 0
+		})
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 	"quorumlab/sim/render/rendertest"
 )
@@ -21,7 +22,7 @@ func newTestRow(minority, majority [2]int, verdicts ...verdict.Status) (*Report,
 		for i, kind := range []history.Kind{history.Read, history.Write} {
 			a := Availability{Share: measure.Share{Answered: answered[i], Total: 100}}
 			s.Total.Add(a.Share)
-			s.Kinds = append(s.Kinds, KindReport{Kind: kind, Availability: a, IsAvailable: answered[i] >= 80})
+			s.Kinds = append(s.Kinds, KindReport{Kind: kind, Availability: a})
 		}
 		return s
 	}
@@ -32,40 +33,10 @@ func newTestRow(minority, majority [2]int, verdicts ...verdict.Status) (*Report,
 			Name: phasePartition, Runs: 3, RunsWithFault: 3, HasPartition: true, Verdicts: verdicts,
 			Sides: []SideReport{side(sideMinority, minority), side(sideMajority, majority)},
 		}},
-		Verdicts:  []VerdictReport{{Model: property.Linearizable, Status: verdicts[0], Runs: 3}, {Model: "read-your-writes", Status: verdicts[1], Runs: 3}},
-		Connected: PhaseCount{Runs: 3}, BaselineLatency: map[history.Kind]Latency{history.Read: {}, history.Write: {}},
+		Verdicts: []VerdictReport{{Model: property.Linearizable, Status: verdicts[0], Runs: 3}, {Model: "read-your-writes", Status: verdicts[1], Runs: 3}},
 	}
-	row.Phases[0].Outcomes = []Outcome{{Runs: 3, Groups: row.Phases[0].Sides}}
 	r.Rows = []RowReport{row}
 	return r, &r.Rows[0]
-}
-
-func TestPACELCFollowsFromFigures(t *testing.T) {
-	const holds, violated, unknown = verdict.Holds, verdict.Violated, verdict.Unknown
-	for _, c := range []struct {
-		name               string
-		minority, majority [2]int
-		verdict            verdict.Status
-		change             func(*RowReport)
-		want               string
-	}{
-		{"both sides answer", [2]int{100, 100}, [2]int{100, 97}, violated, nil, "PA/EC"},
-		{"the minority waits", [2]int{0, 0}, [2]int{95, 92}, holds, nil, "PC/EC"},
-		{"one kind on one side is enough", [2]int{100, 5}, [2]int{100, 5}, holds, nil, "PC/EC"},
-		{"neither", [2]int{0, 0}, [2]int{95, 92}, violated, nil, "P–/EC"},
-		{"nobody knows", [2]int{0, 0}, [2]int{95, 92}, unknown, nil, "P?/EC"},
-		{"inconsistent without faults", [2]int{0, 0}, [2]int{95, 92}, holds, func(r *RowReport) { r.Connected.Violated = 1 }, "P–/EL"},
-		{"nothing was run without a fault", [2]int{0, 0}, [2]int{95, 92}, holds, func(r *RowReport) { r.Connected.Runs = 0 }, "PC/E?"},
-		{"no partition", [2]int{0, 0}, [2]int{95, 92}, holds, func(r *RowReport) { r.Phases[0].HasPartition = false }, "P?/EC"},
-	} {
-		_, row := newTestRow(c.minority, c.majority, c.verdict, holds)
-		if c.change != nil {
-			c.change(row)
-		}
-		if got := row.classify(); got.Label != c.want || got.Reason.IsZero() {
-			t.Errorf("%s: %s (%s), want %s", c.name, got.Label, got.Reason, c.want)
-		}
-	}
 }
 
 // A model that is not sticky available cannot hold if every request succeeds on both sides of a partition.
@@ -94,30 +65,14 @@ func TestImpossibleResultsAreBugs(t *testing.T) {
 	}
 }
 
-func TestSentencesFollowFigures(t *testing.T) {
-	r, row := newTestRow([2]int{90, 3}, [2]int{91, 4}, verdict.Holds, verdict.Holds)
-	r.interpret(row)
-	for _, side := range []string{"minority> Service=<report.service.some Percent=46%>", "majority> Service=<report.service.some Percent=48%>"} {
-		if !rendertest.Says(row.Tradeoff, "<report.place-with-service Place=<report.place."+side+">") {
-			t.Errorf("given up: %q, want %q in it", row.Tradeoff, side)
-		}
-	}
-}
-
 func TestFormatting(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
-		{formatPercent(1), "100%"},
-		{formatPercent(0.99999), ">99.9%"},
-		{formatPercent(0.00001), "<0.1%"},
-		{formatPercent(0), "0%"},
 		{formatWholePercent(0.996), ">99%"},
 		{formatWholePercent(0.004), "<1%"},
-		{formatPercent(2.0 / 3), "66.7%"},
 		{render.English((*Figure)(nil).describe()), "–"},
-		{render.English((&Figure{Spread: measure.Spread{Median: 1.5, Low: 1, High: 2, N: 3}, Unit: "ms", Missing: 1}).describe()), render.English(i18n.New("report.figure.sometimes-missing", "Figure", "1.5 [1–2]", "Missing", 1, "Runs", 4))},
-		{render.English((&Figure{Spread: measure.Spread{Median: 250, Low: 250, High: 250, N: 1}}).describe()), "250"},
-		{render.English(Availability{}.describe()), "–"},
-		{render.English(Latency{}.describe()), "–"},
+		{render.English((&Cell{Measure: measureOutage, Value: new(5020.0), Limit: new(5000.0), Status: verdict.Violated}).describeValue()), ">\u00a05\u00a0s"},
+		{render.English(describeLatencyTarget(spec.LatencyTarget{Percentile: 999_000}, nil)), "p99.9"},
+		{render.English(describeLatencyTarget(spec.LatencyTarget{Percentile: 900_000}, nil)), "p90"},
 		{formatNumber(0.001), "0.0010"},
 		{formatNumber(12.34), "12.3"},
 	} {
@@ -158,7 +113,7 @@ func TestRecordedHistories(t *testing.T) {
 			t.Errorf("clock %v: an age is known: %v", clock, timed)
 		}
 		files := memoryFiles{}
-		if err := c.Write(context.Background(), nil, r, files.create); err != nil || !rendertest.Says(string(files["report.html"]), "<report.loss.consistency>") {
+		if err := c.Write(context.Background(), nil, r, files.create); err != nil || !rendertest.Says(string(files["report.html"]), "<report.answer.recorded Count=1 Total=1>") {
 			t.Errorf("the page: %v", err)
 		}
 	}
@@ -195,7 +150,7 @@ func TestRecordedTransactions(t *testing.T) {
 			t.Errorf("%s has the counterexample %+v", v.Model, v.Counterexample)
 		}
 	}
-	if len(want) > 0 || !rendertest.Says(row.Tradeoff, "^<report.tradeoff.gave-up Losses=<report.loss.isolation Level=<report.model.consistent-view>>>$") {
-		t.Errorf("no verdict on: %v; given up: %q", want, row.Tradeoff)
+	if len(want) > 0 || *row.cell(measureConsistency).Value != 1 {
+		t.Errorf("no verdict on: %v; the table has %+v", want, row.cell(measureConsistency))
 	}
 }

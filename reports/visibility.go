@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/network"
+	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -52,66 +54,82 @@ func visibilityInterval(run *spec.Run) time.Duration {
 	}
 }
 
-// newWritingRun returns the row's design without faults, and with the given number of writes as its only requests.
-func (r *Row) newWritingRun(writes int) *probedRun {
-	run := *r.Phases[0].Run
-	run.Name = "fresh-reads"
-	run.Clients = nil
-	run.Workload = spec.Workload{}
+// registerClients returns one client for each place from which a run reads or writes single keys at random.
+func registerClients(run *spec.Run) (clients []spec.Client) {
+	for _, g := range run.Random {
+		hasOtherKeys := slices.ContainsFunc(g.Mix, func(w spec.Weight) bool { return w.Kind == spec.Transfer || w.Kind == spec.Transaction })
+		for _, id := range g.Clients {
+			c := run.Clients[id-1]
+			if isKeyValue(run) && !hasOtherKeys {
+				findOrAppend(&clients, func(other *spec.Client) bool { return slices.Equal(other.Nodes, c.Nodes) && other.Region == c.Region }, c)
+			}
+		}
+	}
+	return clients
+}
+
+// newExperiment returns a copy of a run with only its set-up, the given clients and no requests, and the time at which
+// its cluster is ready.
+func newExperiment(run spec.Run, name string, clients []spec.Client) (experiment spec.Run, ready time.Duration) {
+	failure := failureStart(&run)
 	run.Timeline = slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool {
-		return e.Action.Kind() != sim.FaultHandover || e.FollowsPrevious || e.On != nil // A handover places the leader.
+		return e.Action.Kind() == "" || e.At >= failure || e.FollowsPrevious || e.On != nil
 	})
-	start := max(r.places[0].workload.From, startupTicks*run.Cluster.Tick)
-	for _, handover := range run.Timeline {
-		start = max(start, handover.At+startupTicks*run.Cluster.Tick)
+	run.Name, run.Beside, run.Clients = name, "", slices.Clone(clients)
+	for i := range run.Clients {
+		run.Clients[i].ID, run.Clients[i].SameAs = protocols.ClientID(i+1), ""
 	}
-	probed := newProbedRun(run, r.places)
-	for i := range writes {
-		probed.addProbe(start+time.Duration(i)*visibilityGap, i%len(r.places), spec.Write, fmt.Sprint("probe", i))
+	run.Workload, run.Expect, run.Sometimes = spec.Workload{}, spec.Expectation{}, nil
+	run.Liveness, run.MaxSteps = 0, 0
+	for _, e := range run.Timeline {
+		ready = max(ready, e.At)
 	}
-	return probed
+	return run, ready + startupTicks*run.Cluster.Tick
 }
 
 // newVisibilityRun returns the experiment for one seed.
 func (r *Row) newVisibilityRun(ctx context.Context, lab *scenarios.Lab, seed uint64) (*spec.Run, error) {
-	trial := r.newWritingRun(trialWritesPerPlace * len(r.places))
-	result, err := lab.Execute(ctx, r.Scenario, &trial.Run, runner.Options{Seed: seed, SkipHash: true, SkipEvents: true})
+	design := r.Phases[0].Run
+	clients := registerClients(design)
+	run, ready := newExperiment(*design, "fresh-reads", clients)
+	var writes []spec.Operation
+	for i := range visibilityWrites {
+		key := fmt.Sprint("fresh", i)
+		writes = append(writes, spec.Operation{
+			At: ready + time.Duration(i)*visibilityGap, Client: protocols.ClientID(1 + i%len(clients)), Kind: spec.Write,
+			Key: key, Value: key + strings.Repeat("_", max(0, design.Random[0].Size-len(key))),
+		})
+	}
+	trialWrites := writes[:min(len(writes), trialWritesPerPlace*len(clients))]
+	trial, err := lab.Execute(ctx, r.Scenario, withRequests(run, trialWrites), runner.Options{Seed: seed, SkipHash: true, SkipEvents: true})
 	if err != nil {
 		return nil, err
 	}
-	latencies := make([][]time.Duration, len(r.places))
-	for op := range result.ScheduledOperations() {
-		if op.Outcome == history.OK {
-			latencies[trial.placeOf(&op)] = append(latencies[trial.placeOf(&op)], time.Duration(op.Return-op.Invoke))
+	latencies := make([][]time.Duration, len(clients))
+	for op := range trial.ScheduledOperations() {
+		if i := (op.ID - 1) % len(clients); op.Outcome == history.OK {
+			latencies[i] = append(latencies[i], time.Duration(op.Wait()))
 		}
 	}
-	run := r.newWritingRun(visibilityWrites)
-	random := sim.Stream(seed, "visibility", 0)
-	span := visibilityPoints * visibilityInterval(&run.Run)
-	for i, write := range slices.Clone(run.Script) {
-		if expected := latencies[i%len(r.places)]; expected != nil {
+	random, span, stream := sim.Stream(seed, "visibility", 0), visibilityPoints*visibilityInterval(&run), writes
+	for i, write := range writes {
+		if expected := latencies[i%len(clients)]; expected != nil {
 			at := write.At + network.Between(&random, slices.Min(expected), slices.Max(expected)+span)
-			run.addProbe(at, i/len(r.places)%len(r.places), spec.Read, write.Key)
+			stream = append(stream, spec.Operation{At: at, Client: protocols.ClientID(1 + i/len(clients)%len(clients)), Kind: spec.Read, Key: write.Key})
 		}
 	}
-	slices.SortStableFunc(run.Script, func(a, b spec.Operation) int { return cmp.Compare(a.At, b.At) })
-	return &run.Run, nil
+	slices.SortStableFunc(stream, func(a, b spec.Operation) int { return cmp.Compare(a.At, b.At) })
+	return withRequests(run, stream), nil
 }
 
-// measureVisibility executes the experiment. Its sample has only the visibility, and a verdict on linearizability.
-func (r *Row) measureVisibility(ctx context.Context, lab *scenarios.Lab, seed uint64, models []Model) (*sample, error) {
-	run, err := r.newVisibilityRun(ctx, lab, seed)
-	if err != nil {
-		return nil, err
+// withRequests returns a copy of a run with the given stream, which lasts until all of its requests have ended.
+func withRequests(run spec.Run, stream []spec.Operation) *spec.Run {
+	addStream(&run, stream)
+	run.Until = 0
+	for _, op := range stream {
+		run.Until = max(run.Until, op.At+longestWait(&run.Clients[op.Client-1]))
 	}
-	result, err := lab.Execute(ctx, r.Scenario, run, runner.Options{Seed: seed, SkipHash: true, SkipEvents: true})
-	if err != nil {
-		return nil, err
-	}
-	s := &sample{seed: seed, steps: result.Steps, reads: measure.Staleness(result.History)}
-	s.visibility = measure.Visibility(result.History, int64(visibilityInterval(run)), visibilityPoints)
-	s.check(ctx, result, models[:1])
-	return s, nil
+	return &run
 }
 
 // summarizeVisibility adds up, over all seeds, how many reads saw a write at each delay after its acknowledgement.
@@ -119,8 +137,10 @@ func (r *Row) summarizeVisibility() []VisibilityBucket {
 	buckets := []VisibilityBucket{}
 	for i := range visibilityPoints {
 		var sum measure.Share
-		for _, s := range r.visibility {
-			sum.Add(s.visibility[i])
+		for _, s := range samplesOf(r.experiments) {
+			if s.visibility != nil {
+				sum.Add(s.visibility[i])
+			}
 		}
 		if sum.Total > 0 {
 			width := toMillis(int64(visibilityInterval(r.Phases[0].Run)))

@@ -119,8 +119,8 @@ func Availability(ops iter.Seq[Operation], windows []Window, maxLatency, runEnd 
 	var shares []SideShare
 	for op := range ops {
 		window := slices.IndexFunc(windows, func(w Window) bool { return w.Contains(op.Intended) })
-		answered := op.isAnsweredWithin(maxLatency)
-		if window < 0 || op.Error == Unsupported || answered && op.Return > windows[window].To || op.isCutOff(maxLatency, runEnd) {
+		answered := op.Wait() <= maxLatency
+		if window < 0 || op.Error == Unsupported || answered && op.Return > windows[window].To || op.IsCutOff(maxLatency, runEnd) {
 			continue
 		}
 		at := slices.IndexFunc(shares, func(s SideShare) bool { return s.Side == op.Side && s.Kind == op.Kind })
@@ -169,7 +169,7 @@ func AvailabilityOverTime(ops []Operation, intervalLength, maxLatency, runEnd in
 	var sides []SideTimeline
 	for i := range ops {
 		op := &ops[i]
-		if op.Intended < 0 || op.isCutOff(maxLatency, runEnd) {
+		if op.Intended < 0 || op.IsCutOff(maxLatency, runEnd) {
 			continue
 		}
 		at := slices.IndexFunc(sides, func(s SideTimeline) bool { return s.Side == op.Side })
@@ -177,25 +177,9 @@ func AvailabilityOverTime(ops []Operation, intervalLength, maxLatency, runEnd in
 			at = len(sides)
 			sides = append(sides, SideTimeline{Side: op.Side, Shares: make([]Share, ops[len(ops)-1].Intended/intervalLength+1)})
 		}
-		sides[at].Shares[op.Intended/intervalLength].count(op.isAnsweredWithin(maxLatency))
+		sides[at].Shares[op.Intended/intervalLength].count(op.Wait() <= maxLatency)
 	}
 	return sides
-}
-
-// CAPAvailability measures availability as the CAP theorem defines it (Gilbert and Lynch, 2002). Of
-// the requests that reached a node during window, it counts those that ever got a result. It omits
-// unsupported requests, those whose node crashed before replying, and unanswered ones that arrived
-// less than timeout before runEnd. All times are in nanoseconds.
-func CAPAvailability(requests []Request, window Window, timeout, runEnd int64) Share {
-	var share Share
-	for _, r := range requests {
-		late := runEnd-r.At < timeout && !r.Answered
-		if !window.Contains(r.At) || r.Crashed || late || r.Refusal == Unsupported {
-			continue
-		}
-		share.count(r.Answered)
-	}
-	return share
 }
 
 // Goodput returns the number of operations per second that returned successfully during the window.
@@ -211,48 +195,6 @@ func Goodput(ops []Operation, window Window) (perSecond float64, ok bool) {
 		}
 	}
 	return float64(answered) / window.Seconds(), true
-}
-
-// ErrorCount counts the operations that ended with one particular error.
-type ErrorCount struct {
-	// Error is the name of the error, such as "timeout".
-	Error string `json:"error"`
-	// Fail counts the operations that definitely did not take effect.
-	Fail int `json:"fail"`
-	// Info counts the operations that may or may not have taken effect.
-	Info int `json:"info"`
-}
-
-// CountErrors counts the unsuccessful operations that were invoked during the window, by error. The
-// most frequent error comes first.
-func CountErrors(ops []Operation, window Window) []ErrorCount {
-	var counts []ErrorCount
-	for i := range ops {
-		op := &ops[i]
-		if !op.Started || op.Outcome == history.OK || !window.Contains(op.Invoke) {
-			continue
-		}
-		name := cmp.Or(op.Error, "unknown")
-		at := slices.IndexFunc(counts, func(c ErrorCount) bool { return c.Error == name })
-		if at < 0 {
-			at = len(counts)
-			counts = append(counts, ErrorCount{Error: name})
-		}
-		if op.Outcome == history.Fail {
-			counts[at].Fail++
-		} else {
-			counts[at].Info++
-		}
-	}
-	SortErrors(counts)
-	return counts
-}
-
-// SortErrors sorts counts by descending frequency, and then by the name of the error.
-func SortErrors(counts []ErrorCount) {
-	slices.SortFunc(counts, func(a, b ErrorCount) int {
-		return cmp.Or(cmp.Compare(b.Fail+b.Info, a.Fail+a.Info), cmp.Compare(a.Error, b.Error))
-	})
 }
 
 // FailoverTime returns the nanoseconds from the start of a fault until the first success of an

@@ -83,41 +83,6 @@ func TestAvailability(t *testing.T) {
 	}
 }
 
-func TestCAPAvailability(t *testing.T) {
-	requests := []measure.Request{
-		{At: 1, Answered: true},  // before the window
-		{At: 10, Answered: true}, // answered eventually
-		{At: 11},                 // refused or ignored
-		{At: 12, Crashed: true},  // its node crashed: does not count
-		{At: 95},                 // cut off by the end of the run
-	}
-	got := measure.CAPAvailability(requests, measure.Window{From: 10, To: 100}, 10, 100)
-	if want := (measure.Share{Answered: 1, Total: 2}); got != want {
-		t.Errorf("CAP availability is %v, want %v", got, want)
-	}
-}
-
-func TestGoodputAndErrors(t *testing.T) {
-	ops := []measure.Operation{
-		op(1, "", history.Read, 0, 100*ms), op(2, "", history.Read, 0, 400*ms), op(3, "", history.Read, 0, 900*ms),
-		failed(op(4, "", history.Write, 10*ms, ms), history.Fail, "no-quorum"),
-		failed(op(5, "", history.Write, 20*ms, ms), history.Info, "timeout"),
-		failed(op(6, "", history.Write, 30*ms, ms), history.Info, "timeout"),
-		failed(op(7, "", history.Write, 600*ms, ms), history.Fail, "conflict"), // after the window
-	}
-	during := measure.Window{From: 0, To: 500 * ms}
-	if rate, ok := measure.Goodput(ops, during); !ok || rate != 4 {
-		t.Errorf("goodput is %v/s, want 2 in half a second", rate)
-	}
-	if _, ok := measure.Goodput(ops, measure.Window{From: 5, To: 5}); ok {
-		t.Error("an empty window has a goodput")
-	}
-	want := []measure.ErrorCount{{Error: "timeout", Info: 2}, {Error: "no-quorum", Fail: 1}}
-	if got := measure.CountErrors(ops, during); !slices.Equal(got, want) {
-		t.Errorf("errors are %v, want %v", got, want)
-	}
-}
-
 func TestPercentile(t *testing.T) {
 	thousand := make([]int64, 1000)
 	for i := range thousand {
@@ -162,9 +127,22 @@ func TestFailover(t *testing.T) {
 	}
 }
 
+func TestGoodput(t *testing.T) {
+	ops := []measure.Operation{
+		op(1, "", history.Read, 0, 100*ms), op(2, "", history.Read, 0, 400*ms), op(3, "", history.Read, 0, 900*ms),
+		failed(op(4, "", history.Write, 10*ms, ms), history.Fail, "no-quorum"),
+	}
+	if rate, ok := measure.Goodput(ops, measure.Window{From: 0, To: 500 * ms}); !ok || rate != 4 {
+		t.Errorf("goodput is %v/s, want 2 in half a second", rate)
+	}
+	if _, ok := measure.Goodput(ops, measure.Window{From: 5, To: 5}); ok {
+		t.Error("an empty window has a goodput")
+	}
+}
+
 func TestOutage(t *testing.T) {
 	for name, test := range map[string]struct {
-		// answerAt returns when the probe that is sent at the given millisecond is answered, or 0 if it fails.
+		// answerAt returns when the request that is sent at the given millisecond is answered, or 0 if it fails.
 		answerAt func(sent int64) int64
 		want     int64
 		isOver   bool
@@ -172,20 +150,20 @@ func TestOutage(t *testing.T) {
 		"no failure":       {func(sent int64) int64 { return sent + 1 }, 0, true},
 		"a longer path":    {func(sent int64) int64 { return sent + 1 + min(sent/2000, 1)*150 }, 0, true},
 		"refused for 1 s":  {func(sent int64) int64 { return map[bool]int64{false: sent + 1}[sent/1000 == 2] }, 1001, true},
-		"held for 1 s":     {func(sent int64) int64 { return max(sent, min(sent/2000, 1)*3000) + 1 }, 1000, true},
-		"one key in five":  {func(sent int64) int64 { return map[bool]int64{false: sent + 1}[sent/2000 == 1 && sent%500 == 0] }, 1600, true},
+		"held for 1 s":     {func(sent int64) int64 { return max(sent, min(sent/2000, 1)*3000) + 1 }, 1001, true},
+		"one key in five":  {func(sent int64) int64 { return map[bool]int64{false: sent + 1}[sent/2000 == 1 && sent%500 == 0] }, 1601, true},
 		"it never returns": {func(sent int64) int64 { return map[bool]int64{true: sent + 1}[sent < 2000] }, 4000, false},
 	} {
-		var probes []measure.Operation
+		var requests []measure.Operation
 		for sent := int64(0); sent < 6000; sent += 100 {
-			probe := op(0, "", history.Write, sent*ms, (test.answerAt(sent)-sent)*ms)
+			request := op(0, "", history.Write, sent*ms, (test.answerAt(sent)-sent)*ms)
 			if test.answerAt(sent) == 0 {
-				probe = failed(probe, history.Info, "timeout")
+				request = failed(op(0, "", history.Write, sent*ms, 300*ms), history.Info, "timeout")
 			}
-			probes = append(probes, probe)
+			requests = append(requests, request)
 		}
 		fault := measure.Window{From: 2000 * ms, To: 6000 * ms}
-		periods, isOver := measure.Outage(probes, []measure.Window{fault}, 100*ms)
+		periods, isOver := measure.Outages(requests, []measure.Window{fault}, 300*ms)
 		if got := measure.Overlap(periods, fault); got != test.want*ms || isOver != test.isOver {
 			t.Errorf("%s: %d ms, over: %t", name, got/ms, isOver)
 		}

@@ -34,10 +34,13 @@ func Sent(ops iter.Seq[Operation]) iter.Seq[Operation] {
 	}
 }
 
-// isAnsweredWithin reports whether the system processed the operation within maxLatency nanoseconds
-// of its scheduled start.
-func (o *Operation) isAnsweredWithin(maxLatency int64) bool {
-	return o.Started && IsServed(&o.Operation) && o.Return-o.Intended <= maxLatency
+// Wait returns the nanoseconds from the operation's scheduled start until the system had processed it, or
+// history.Never if it did not.
+func (o *Operation) Wait() int64 {
+	if !o.Started || !IsServed(&o.Operation) {
+		return history.Never
+	}
+	return o.Return - o.Intended
 }
 
 // IsServed reports whether the system processed an operation. It did if the operation succeeded, or
@@ -46,9 +49,9 @@ func IsServed(op *history.Operation) bool {
 	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == Declined
 }
 
-// isCutOff reports whether the run ended too early to tell if the operation is answered in time: at
+// IsCutOff reports whether the run ended too early to tell if the operation is answered in time: at
 // runEnd it was unanswered, and less than maxLatency had passed since its scheduled start.
-func (o *Operation) isCutOff(maxLatency, runEnd int64) bool {
+func (o *Operation) IsCutOff(maxLatency, runEnd int64) bool {
 	return runEnd-o.Intended < maxLatency && (!o.Started || o.Return == history.Never)
 }
 

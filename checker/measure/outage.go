@@ -1,51 +1,53 @@
 package measure
 
-import "slices"
+import (
+	"slices"
 
-const (
-	// stallIntervals is the number of intervals between probes that may pass without an answer, as when a delay grows.
-	stallIntervals = 3
-	// steadyIntervals is the number of intervals without a failure after which an outage is over. So within one fault it goes on while
-	// only some of the keys are served.
-	steadyIntervals = 10
+	"quorumlab/checker/history"
 )
 
-// OutageResolution returns the length below which probes at the given interval may miss an outage.
-func OutageResolution(interval int64) int64 { return stallIntervals * interval }
+// steadyRequests is the number of good requests of one kind that must follow each other for an episode to be over. So
+// an outage goes on while only some of the keys are served.
+const steadyRequests = 10
 
-// Outage returns the periods in which a place has lacked service. probes holds requests of one kind that it has
-// sent, in order, one in each interval and without waiting for answers. An outage begins when a probe is sent that
-// fails, or when the answers pause, and it ends with the next answer. A key whose successive probes fail during one
-// of the faults lacks service between them too. isOver is false if the outage lasts until the last probe.
-func Outage(probes []Operation, faults []Window, interval int64) (periods []Window, isOver bool) {
-	var answers []int64
-	failedAt := map[string]int64{}
+// Outages returns the periods in which a place has lacked service: those Episodes whose requests were not answered
+// within the deadline.
+func Outages(requests []Operation, faults []Window, deadline int64) (periods []Window, isOver bool) {
+	return Episodes(requests, faults, deadline, func(op *Operation) bool { return op.Wait() > deadline })
+}
+
+// Episodes returns the periods in which requests went badly. requests holds those from one place, in the order in
+// which they were due. An episode begins when a bad one is due, and ends with the next good answer, or at the latest
+// one deadline after the bad one has ended. Within one of the faults it goes on while bad requests keep coming, or
+// while one key fails. isOver is false if no good answer follows the last episode. All times are in nanoseconds.
+func Episodes(requests []Operation, faults []Window, deadline int64, isBad func(*Operation) bool) (periods []Window, isOver bool) {
+	type kindAndKey struct {
+		kind history.Kind
+		key  string
+	}
 	isInOneFault := func(a, b int64) bool {
 		return slices.ContainsFunc(faults, func(f Window) bool { return f.Contains(a) && f.Contains(b) })
 	}
+	ends := episodeEnds(requests, deadline, isBad)
+	kindFailedAt, keyFailedAt, goodSince := map[history.Kind]int64{}, map[kindAndKey]int64{}, map[history.Kind]int{}
 	isOver = true
-	for i := range probes {
-		probe := &probes[i]
-		if probe.Started && IsServed(&probe.Operation) && !isOvertaken(probes, i, interval) {
-			answers = append(answers, probe.Return)
-			delete(failedAt, probe.Key)
+	for i := range requests {
+		op := &requests[i]
+		if !isBad(op) {
+			goodSince[op.Kind]++
+			delete(keyFailedAt, kindAndKey{op.Kind, op.Key})
+			isOver = true
 			continue
 		}
-		from := probe.Intended
-		if earlier, hasFailed := failedAt[probe.Key]; hasFailed && isInOneFault(earlier, probe.Intended) {
-			from = earlier
-		} else if last := len(periods) - 1; last >= 0 && from-periods[last].To < steadyIntervals*interval && isInOneFault(periods[last].To, from) {
-			from = periods[last].To
+		from := op.Intended
+		if at, hasFailed := kindFailedAt[op.Kind]; hasFailed && goodSince[op.Kind] < steadyRequests && isInOneFault(at, from) {
+			from = at
 		}
-		failedAt[probe.Key] = probe.Intended
-		periods = append(periods, Window{from, probe.Intended + interval})
-		isOver = i+steadyIntervals < len(probes)
-	}
-	slices.Sort(answers)
-	for i := 1; i < len(answers); i++ {
-		if answers[i]-answers[i-1] > OutageResolution(interval) {
-			periods = append(periods, Window{answers[i-1] + interval, answers[i]})
+		if at, hasFailed := keyFailedAt[kindAndKey{op.Kind, op.Key}]; hasFailed && isInOneFault(at, op.Intended) {
+			from = min(from, at)
 		}
+		kindFailedAt[op.Kind], keyFailedAt[kindAndKey{op.Kind, op.Key}], goodSince[op.Kind] = op.Intended, op.Intended, 0
+		periods, isOver = append(periods, Window{from, ends[i]}), false
 	}
 	if periods == nil {
 		return nil, true
@@ -53,12 +55,27 @@ func Outage(probes []Operation, faults []Window, interval int64) (periods []Wind
 	return FaultWindows(periods, 1, 0), isOver
 }
 
-// isOvertaken reports whether the probe with index i was answered long after a later one. It then counts as failed, as it would
-// have for a client with a shorter timeout.
-func isOvertaken(probes []Operation, i int, interval int64) bool {
-	return slices.ContainsFunc(probes[i+1:min(i+1+steadyIntervals, len(probes))], func(later Operation) bool {
-		return later.Started && IsServed(&later.Operation) && later.Return+steadyIntervals*interval < probes[i].Return
-	})
+// episodeEnds returns, at the index of each bad request, when the next good answer came. A kind of request that never
+// went badly says nothing about the others, as when a backup answers reads but cannot write.
+func episodeEnds(requests []Operation, deadline int64, isBad func(*Operation) bool) []int64 {
+	hasFailed := map[history.Kind]bool{}
+	for i := range requests {
+		hasFailed[requests[i].Kind] = hasFailed[requests[i].Kind] || isBad(&requests[i])
+	}
+	ends, nextAnswer := make([]int64, len(requests)), int64(history.Never)
+	for i := range slices.Backward(requests) {
+		op := &requests[i]
+		switch ended := op.Intended; {
+		case isBad(op):
+			if op.Started && op.Return != history.Never {
+				ended = op.Return
+			}
+			ends[i] = min(nextAnswer, ended+deadline)
+		case hasFailed[op.Kind]:
+			nextAnswer = min(nextAnswer, op.Return)
+		}
+	}
+	return ends
 }
 
 // Overlap returns the time that two lists of periods have in common. The periods of each list must be disjoint.

@@ -40,6 +40,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g.ForwardsRequests = value["replication"] != replicationNone
 	s := readSettings(config.ReadParameters(nil))
 	g.KeepsWrites = s.Replication == replicationSync && s.Wait != waitAlive && !s.IgnoreDiskLoss
+	g.WaitsForAllNodes = g.KeepsWrites && s.waitsForAll()
 	switch {
 	case value["replication"] == replicationNone:
 		g.Waived = []string{"linearizable", "strict-serializable", "convergence"}

@@ -6,10 +6,10 @@ cluster: {tick: 100ms}
 clients: [{at: zone-a, retry: all}, {at: zone-b, retry: all}, {at: zone-c, retry: all}]
 workload: {random: {from: 5s, rate: 5/s, keys: 10}}
 runs:
-  zab: {protocol: zab}
-  quorum: {protocol: quorumstore, parameters: {n: 3, r: 2, w: 2}}
-  synchronous: {protocol: primarybackup, parameters: {replication: sync}}
-  asynchronous: {protocol: primarybackup, parameters: {replication: async, reads: local, takeover: timeout}}
+  zab: {title: Zab, protocol: zab}
+  quorum: {title: Majority quorums, protocol: quorumstore, parameters: {n: 3, r: 2, w: 2}}
+  synchronous: {title: Synchronous backups, protocol: primarybackup, parameters: {replication: sync}}
+  asynchronous: {title: Asynchronous backups, protocol: primarybackup, parameters: {replication: async, reads: local, takeover: timeout}}
 failures:
   a-cut-off: {at: 10s, partition: {isolate: zone-a}, for: 10s}
   c-down: {at: 10s, crash: zone-c, for: 10s}

@@ -7,9 +7,9 @@ round-trips: {north <-> south: 10ms, north <-> witness: 30ms, south <-> witness:
 clients: [{at: north, count: 2}, {at: south, count: 2}]
 workload: {random: {from: 5s, rate: 2/s, keys: 10}}
 runs:
-  with-witness: {}
-  two-and-two: {regions: {witness: 0}}
-  three-and-two: {regions: {north: 3, witness: 0}}
+  with-witness: {title: Raft with a witness}
+  two-and-two: {title: Raft with 2 + 2 nodes, regions: {witness: 0}}
+  three-and-two: {title: Raft with 3 + 2 nodes, regions: {north: 3, witness: 0}}
 failures:
   north-cut-off: {at: 10s, partition: {isolate: north}, for: 10s}
   south-down: {at: 10s, crash: south, for: 10s}

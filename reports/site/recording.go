@@ -60,6 +60,30 @@ func (e *excerpt) record() *recording {
 	return r
 }
 
+// recordMoments returns the views to which Next leads from the start of the run.
+func (e *excerpt) recordMoments() *recording {
+	c := stepper.NewController(context.Background(), stepper.Config{Source: e.tree.Source, Render: e.render})
+	c.OpenTree(e.tree)
+	views := viewBuilder{controller: c, lang: e.Lang, isExport: true}
+	r := views.record(func(yield func(stepper.Command) bool) {
+		command := stepper.Command{Name: stepper.GoToStep}
+		for range replayViewsMax {
+			if !yield(command) || isAtEnd(c) {
+				return
+			}
+			command = stepper.Command{Name: stepper.Next}
+		}
+	}, func(view *View) { view.IsStop = true })
+	r.Labels = new(newLabels(e.tree.Lab, e.Lang))
+	return r
+}
+
+// isAtEnd reports whether the controller shows the last step of its run, and the last words about it.
+func isAtEnd(c *stepper.Controller) bool {
+	n := c.Narration()
+	return c.Tree.Step() == c.Tree.StepCount() && (!n.IsAtStop || n.Number == n.Count)
+}
+
 // record executes the commands, and returns the view after each. adjust may change a view before it is stored.
 func (b *viewBuilder) record(commands iter.Seq[stepper.Command], adjust func(*View)) *recording {
 	c, r := b.controller, &recording{Answers: map[string][]Narration{}, Targets: map[stepper.CommandName][]int{}}
@@ -103,7 +127,7 @@ func lessonScript(lab *scenarios.Lab, chapters []course.Chapter, lesson *course.
 		c := s.views.controller
 		runs = append(runs, s.views.record(func(yield func(stepper.Command) bool) {
 			for command := (stepper.Command{Name: stepper.GoToStep}); yield(command); {
-				if n := c.Narration(); c.Tree.Step() == c.Tree.StepCount() && (!n.IsAtStop || n.Number == n.Count) {
+				if isAtEnd(c) {
 					return
 				}
 				command = s.views.playback.resolve(c, stepper.Command{Name: Advance})

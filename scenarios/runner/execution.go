@@ -72,6 +72,11 @@ func (r *Runner) Prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	return x, r.watchDeparture(x, scenario, run, options)
 }
 
+// GenerateOperations returns a copy of a simulated run whose random operations and final reads are written out.
+func (r *Runner) GenerateOperations(run *spec.Run, seed uint64) spec.Run {
+	return r.generateOperations(run, Options{Seed: seed})
+}
+
 // generateOperations returns a copy of run whose random operations are written out. The plan of a real cluster adds its own final reads.
 func (r *Runner) generateOperations(run *spec.Run, options Options) spec.Run {
 	generated := workload.Generate(*run, options.Seed)

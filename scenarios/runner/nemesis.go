@@ -129,11 +129,15 @@ func (f faultLog) RecordAdminRequest(kind sim.FaultClass, at time.Duration) {
 // HasFaults reports whether a run has any scheduled fault.
 func HasFaults(run *spec.Run) bool { return nemesis.HasFaults(run) }
 
+// LengthOf returns for how long a fault lasts, or 0 if it does not say.
+func LengthOf(action spec.Action) time.Duration { return nemesis.LengthOf(action) }
+
 // HasPlayedAllFaults reports whether each fault of the timeline has begun, and has lasted as long as the timeline says.
+// A handover is only a request, and does not count.
 func (r *Result) HasPlayedAllFaults() bool {
 	for i, entry := range r.Run.Timeline {
 		firing := r.Playback.Firings[i]
-		if entry.Action.Kind() != "" && (!firing.HasFired || firing.Time+nemesis.LengthOf(entry.Action) > r.Duration) {
+		if kind := entry.Action.Kind(); kind != "" && kind != sim.FaultHandover && (!firing.HasFired || firing.Time+nemesis.LengthOf(entry.Action) > r.Duration) {
 			return false
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"quorumlab/network"
 	"quorumlab/protocols/i18n"
 )
 
@@ -49,16 +50,30 @@ func (s *Scenario) addRuns(d *decoder, root *tree, design *entry, failures, expe
 			timeline.items = slices.Concat(common.items, timeline.items)
 		}
 		override := &tree{kind: kindMapping, position: document.position, entries: []*entry{{"timeline", f.position, timeline}}}
-		s.Runs = append(s.Runs, d.decodeRun(run, merge(document, override, false), expect))
+		run = d.decodeRun(run, merge(document, override, false), expect)
+		run.FailureAt = d.startOf(f.value, run.Until)
+		s.Runs = append(s.Runs, run)
 	}
+}
+
+// startOf returns the earliest time of the faults in one of the `failures` of the run that was decoded last, but no later than end.
+func (d *decoder) startOf(failure *tree, end time.Duration) time.Duration {
+	for _, item := range d.items(failure, true) {
+		for _, e := range d.decodeEntries(item) {
+			if e.Action.Kind() != "" {
+				end = min(end, e.At)
+			}
+		}
+	}
+	return end
 }
 
 // ServiceTargets holds what a design must achieve with every seed and under every failure. Each number is an upper limit.
 type ServiceTargets struct {
-	// ReadLatency limits the median latency of reads in each region, while nothing has failed.
-	ReadLatency *time.Duration `yaml:"read-latency,omitempty"`
+	// ReadLatency limits the latency of reads at each place. A duration limits the median while nothing has failed.
+	ReadLatency *LatencyTarget `yaml:"read-latency,omitempty"`
 	// WriteLatency limits that of writes.
-	WriteLatency *time.Duration `yaml:"write-latency,omitempty"`
+	WriteLatency *LatencyTarget `yaml:"write-latency,omitempty"`
 	// Outage limits the time for which a failure leaves clients without reads or without writes. It does not
 	// apply to clients whose nodes are all down, or whom `isolate` or `minority` has cut off.
 	Outage *time.Duration `yaml:"outage,omitempty"`
@@ -68,6 +83,28 @@ type ServiceTargets struct {
 	Convergence *time.Duration `yaml:"convergence,omitempty"`
 	// Consistency names a model that no run may violate.
 	Consistency string `yaml:"consistency,omitempty" as:"linearizable|sequential|causal|read-your-writes|monotonic-reads|eventual"`
+}
+
+// LatencyTarget limits how long requests take from the time at which they are due. One that gets no answer takes for ever.
+type LatencyTarget struct {
+	// Limit is the longest time that the requests up to the percentile may take.
+	Limit time.Duration `yaml:"limit" jsonschema:"required"`
+	// Percentile is the share of the requests that must keep the limit, such as 99%. Default 50%.
+	Percentile network.Probability `yaml:"percentile" above0:"a share"`
+	// DuringFailure applies the limit to the requests during each failure too, at the places to which `outage` applies.
+	// Default false.
+	DuringFailure bool `yaml:"during-failure,omitempty"`
+}
+
+// Median is the default of LatencyTarget.Percentile.
+const Median = network.Certain / 2
+
+func (l *LatencyTarget) decode(d *decoder, t *tree) {
+	if *l = (LatencyTarget{Percentile: Median}); t.kind == kindMapping {
+		d.decodeStructs(t, l)
+	} else {
+		d.decodeInto(t, &l.Limit)
+	}
 }
 
 // noteUncheckedTargets records that a single run says nothing about the targets.

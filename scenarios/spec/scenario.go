@@ -82,6 +82,8 @@ type Run struct {
 	Design string
 	// Failure is the run's key in `failures`, or "". Render keeps neither this nor Design.
 	Failure string
+	// FailureAt is the earliest time of that failure's faults, or Until if it has none. Render does not keep it.
+	FailureAt time.Duration
 	// Title says in one line what this run shows.
 	Title string `yaml:"title,omitempty"`
 	// Protocol names the protocol that the nodes run; `quorumlab list protocols` lists the names.

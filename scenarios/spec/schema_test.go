@@ -201,6 +201,8 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 		return anyOf(integer, enumerated([]string{"all", "none", "random"}))
 	case Reordering:
 		return anyOf(m.scalar("share"), m.ref(Reordering{}))
+	case LatencyTarget:
+		return anyOf(time, m.ref(LatencyTarget{}))
 	case Links:
 		return m.ref(ConditionsChange{}, Links{})
 	case LinkConditions:

@@ -165,11 +165,22 @@ func TestReportPageInABrowser(t *testing.T) {
 	mustExit(t, cli.ExitOK, "report", "--protocols", "async-primary-backup,zab", "--seeds", "1", "--out", folder)
 	b.screen(1280, 800, false, "screen")
 	b.open("file://" + filepath.Join(folder, "report.html"))
-	b.shows("tbody td:nth-child(3)", `<report.cell.violated>`)
-	if n := ask[int](b, `return document.querySelectorAll("figure svg").length`); n < 6 {
+	b.shows("#answer tbody td.cap", `AP`)
+	if n := ask[int](b, `return document.querySelectorAll("figure svg").length`); n < 4 {
 		t.Errorf("%d plots", n)
 	}
+	if n := ask[int](b, `return [...document.querySelectorAll(".strips")].filter((e) => e.offsetParent).length`); n != 3 {
+		t.Errorf("the three designs show the strips of %d failures", n)
+	}
 	suitsAllMedia(t, b, "report")
+	b.click(".replay a")
+	for range 5 {
+		b.clickAndWait("#next")
+	}
+	b.shows("#values", `<playground.verdict.stale>`)
+	b.press("m", "L")
+	sound(t, b, "replay")
+	b.open("file://" + filepath.Join(folder, "report.html"))
 	b.click("details:has(.violation) > summary")
 	reason := strings.TrimSuffix(b.text(".violation p"), ".")
 	b.click(".violation .button")

@@ -21,7 +21,7 @@ type Chart interface {
 
 // These constants give the layout that all charts share, in points.
 const (
-	chartWidth vg.Length = 520
+	chartWidth vg.Length = 680
 	margin     vg.Length = 4
 	lineHeight vg.Length = 18
 	// symbolWidth is the width of the sample of a line or a bar in a legend.

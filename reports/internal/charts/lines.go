@@ -234,9 +234,9 @@ func (a Axis) canShow(v float64) bool {
 
 // Draw returns the chart as SVG. It implements Chart.
 func (l *Lines) Draw(title string) []byte {
-	columns, panelHeight := 1, vg.Length(230)
+	columns, panelHeight := 1, vg.Length(280)
 	if len(l.Panels) > 1 {
-		columns, panelHeight = 2, 140
+		columns, panelHeight = 2, 170
 	}
 	rows := (len(l.Panels) + columns - 1) / columns
 	panelHeight = max(panelHeight, 200/vg.Length(max(rows, 1))) // The label of the vertical axis must fit.

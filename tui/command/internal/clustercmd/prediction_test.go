@@ -42,7 +42,7 @@ func TestReportPredictsTheLatencyOfRealServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 3 {
-		region := simulated.Rows[0].Phases[0].Regions[i]
+		region := simulated.Rows[0].Phases[0].Sides[i]
 		for _, kind := range region.Kinds {
 			predicted, measured := *kind.Latency.P50, latencies(real, region.Side, kind.Kind)
 			if len(measured) == 0 {

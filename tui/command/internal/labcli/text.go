@@ -10,14 +10,14 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// textWidth is the number of columns at which paragraphs are wrapped.
-const textWidth = 100
+// TextWidth is the number of columns at which paragraphs are wrapped.
+const TextWidth = 100
 
 // PrintParagraph prints text wrapped at 100 columns. The first line begins with firstPrefix, and
 // the other lines with indent.
 func PrintParagraph(w io.Writer, firstPrefix, indent, text string) {
 	margin := utf8.RuneCountInString(indent)
-	for i, line := range tui.Wrap(text, textWidth-margin, tui.Columns(firstPrefix)-margin) {
+	for i, line := range tui.Wrap(text, TextWidth-margin, tui.Columns(firstPrefix)-margin) {
 		if i > 0 {
 			firstPrefix = indent
 		}

@@ -16,6 +16,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/reports"
@@ -48,13 +49,14 @@ func newReport(l *lab) *cobra.Command {
 			"same workload and seeds, and measures what each gives up in the terms of CAP and BASE.\n\n" +
 			"With --scenario it compares the runs of one scenario instead. That may have regions, several\n" +
 			"failures, and targets for latency, outage and lost writes; see reports/examples in the source.\n" +
+			"Every failure is then run with the leader at each voter, and the worst result counts.\n" +
 			"With --history it measures recorded histories, in the formats\n" +
 			"that linearize reads, including list transactions.\n\n" +
 			"With --server it also plays the partition on real processes, with the first three seeds: on\n" +
 			"quorumlab's own server, and on each that you name, as for torture. That takes about two minutes for each.\n\n" +
 			"The folder gets report.html (self-contained), report.md with its plots, report.json and\n" +
-			"junit.xml. Each row of the report comes with its scenario and a history, and each violation\n" +
-			"with a trace and pages that show it. The same seeds give the same bytes.\n\n" + cli.ExitCodesHelp,
+			"junit.xml. Each row of the report comes with its scenario, a replay and a history, and each\n" +
+			"violation with a trace and pages that show it. The same seeds give the same bytes.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab report --out /tmp/report\n" +
 			"  quorumlab report --protocols zab,2pc --seeds 1..100\n" +
 			"  quorumlab report --scenario cap-partition\n" +
@@ -74,7 +76,7 @@ func newReport(l *lab) *cobra.Command {
 	f.StringArrayVar(&flags.histories, "history", nil, "report on a recorded history in a `file`; may be repeated")
 	f.StringSliceVar(&flags.servers, "server", nil, "also measure the real servers in these `files`, or "+strings.Join(foreign.Builtins(), ", "))
 	f.StringVar(&flags.initial, "initial", "", "the initial `value` of every key of a history, or KEY=VALUE,... for each key")
-	f.StringVar(&flags.seeds, "seeds", "1..20", "one seed, or the range `A..B` with both ends included")
+	f.StringVar(&flags.seeds, "seeds", "1..6", "one seed, or the range `A..B` with both ends included")
 	f.StringVar(&flags.out, "out", "report", "the `folder` to write to")
 	l.AddLanguageFlag(cmd)
 	cli.CompleteFlag(cmd, "protocols", func() []string { return reports.ConfigurationNames(l.Lab) })
@@ -127,7 +129,7 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if err != nil {
 		return err
 	}
-	l.PrintResult(report, func() { l.printTradeoffs(report) })
+	l.PrintResult(report, func() { l.printAnswer(report) })
 	l.Hint("%s, %.0f s", filepath.Join(flags.out, "report.html"), time.Since(started).Seconds())
 	if interrupted {
 		return ctx.Err()
@@ -204,7 +206,7 @@ func (l *lab) openReportServers(names []string) (servers []*foreign.Server, err 
 
 // measureServers adds runs of real servers to m. A violation by quorumlab's own server is an error.
 func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, servers []*foreign.Server) error {
-	_, run, err := m.RealScenario()
+	_, run, err := m.RealScenario(l.Lab, m.Seeds()[0])
 	if err != nil {
 		return cli.UsageError("add it to --protocols", "%w", err)
 	}
@@ -285,36 +287,33 @@ func prepareReportFolder(folder string) (undo func(), err error) {
 	return undo, cli.CheckWritable(filepath.Join(folder, "report.html"))
 }
 
-// printTradeoffs prints the summary of a report: what each compared configuration sacrificed under
-// faults, such as consistency or availability. Commit protocols are a group of their own. It then
-// prints any results that point to a bug in quorumlab, and the scenario's expected results that were
-// not checked.
-func (l *lab) printTradeoffs(report *reports.Report) {
-	stores := slices.DeleteFunc(slices.Clone(report.Rows), func(row reports.RowReport) bool { return row.IsCommitProtocol })
-	commit := slices.DeleteFunc(slices.Clone(report.Rows), func(row reports.RowReport) bool { return !row.IsCommitProtocol })
-	printGroup := func(heading i18n.Message, rows []reports.RowReport) {
-		hasHeading := len(stores) > 0 && len(commit) > 0
-		if hasHeading {
-			fmt.Fprintln(l.Out, l.Text(i18n.New("report.term", "Term", heading)))
-		}
-		for _, row := range rows {
-			labcli.PrintParagraph(l.Out, l.Paint.Strong(l.Text(row.Title))+" ("+row.PACELC.Label+"): ", "    ", l.Text(row.Tradeoff))
-			if base := row.DescribeBASE(); !base.IsZero() {
-				labcli.PrintParagraph(l.Out, "    ", "    ", l.Text(base))
-			}
-			if row.Targets != nil {
-				labcli.PrintParagraph(l.Out, "    ", "      ", l.Text(row.Targets.Describe()))
-			}
-		}
-		if hasHeading {
-			fmt.Fprintln(l.Out)
+// printAnswer prints the first screen of a report. It then prints any results that point to a bug in quorumlab, and
+// the scenario's expected results that were not checked.
+func (l *lab) printAnswer(report *reports.Report) {
+	paragraph := func(text i18n.Message) {
+		if !text.IsZero() {
+			labcli.PrintParagraph(l.Out, "", "", l.Text(text))
 		}
 	}
-	if scope := report.DescribeScope(); !scope.IsZero() {
-		labcli.PrintParagraph(l.Out, "", "    ", l.Text(scope))
+	if report.Inputs != nil {
+		paragraph(report.Inputs.Title)
+		paragraph(report.DescribeAssumptions())
+		paragraph(report.Inputs.RoundTrips)
+		fmt.Fprintln(l.Out)
 	}
-	printGroup(i18n.New("report.column.stores"), stores)
-	printGroup(i18n.New("report.column.commit"), commit)
+	fmt.Fprintln(l.Out, l.Paint.Strong(l.Text(report.Answer)))
+	paragraph(report.Price)
+	table := report.Table()
+	l.printAnswerTable(table)
+	paragraph(table.Note)
+	paragraph(table.Legend)
+	for _, row := range report.Rows {
+		for _, cell := range row.Cells {
+			if cell.Status == verdict.Unknown {
+				labcli.PrintParagraph(l.Out, cell.Status.Symbol()+" "+l.Text(row.Title)+": ", "    ", l.Text(cell.DescribeFinding()))
+			}
+		}
+	}
 	if prediction := report.Prediction(); !prediction.IsZero() {
 		labcli.PrintParagraph(l.Out, "", "    ", l.Text(prediction))
 	}

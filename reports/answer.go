@@ -1,0 +1,117 @@
+package reports
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// ranking returns the rows from the best to the worst: by the targets that they miss or leave open, and then by their
+// outage, lost writes and latency. Without targets, commit protocols and designs that met no fault come last.
+func (r *Report) ranking() (rows []*RowReport) {
+	for i := range r.Rows {
+		rows = append(rows, &r.Rows[i])
+	}
+	score := func(row *RowReport) []float64 {
+		figure := func(name string) float64 {
+			return max(*cmp.Or(row.cell(name).Value, new(math.MaxFloat64)), row.cell(name).resolution)
+		}
+		isApart := 0.0
+		if row.Targets == nil && (row.IsCommitProtocol || row.mainPhase().RunsWithFault == 0) {
+			isApart = 1
+		}
+		return []float64{
+			isApart, float64(row.countCells(verdict.Violated)), float64(row.countCells(verdict.Unknown)),
+			figure(measureOutage), figure(measureLost), figure(measureWrite),
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b *RowReport) int { return slices.Compare(score(a), score(b)) })
+	return rows
+}
+
+// countCells returns the number of the row's targets that have the given status.
+func (r *RowReport) countCells(status verdict.Status) int {
+	return sumOf(r.Cells, func(c Cell) int {
+		if c.Status == status {
+			return 1
+		}
+		return 0
+	})
+}
+
+// bestOther returns the design beside which a row is replayed, or nil. It is the best of those that do the same job and
+// differ in CAP, since two of the same class would show the same. If there is none, it is the best other one.
+func (r *Report) bestOther(row *RowReport) *RowReport {
+	others := slices.DeleteFunc(r.ranking(), func(other *RowReport) bool { return other == row })
+	isSameJob := func(other **RowReport) bool { return (*other).IsCommitProtocol == row.IsCommitProtocol }
+	differs := func(other **RowReport) bool { return isSameJob(other) && (*other).CAP != row.CAP }
+	isBetter := func(other **RowReport) bool {
+		return (*other).Targets != nil && (*other).countCells(verdict.Violated) < row.countCells(verdict.Violated)
+	}
+	return *cmp.Or(find(others, isBetter), find(others, differs), find(others, isSameJob), find(others, func(**RowReport) bool { return true }), new(*RowReport))
+}
+
+// namedDesignsMax is the number of designs that the answer names.
+const namedDesignsMax = 3
+
+// answer returns the values of Report.Answer and Report.Price.
+func (r *Report) answer() (answer, price i18n.Message) {
+	ranking := r.ranking()
+	best := ranking[0]
+	switch {
+	case !slices.ContainsFunc(r.Rows, func(row RowReport) bool { return row.HasEvidence() }):
+		return i18n.New("report.answer.no-requests"), price
+	case r.Recorded:
+		isViolated := func(row RowReport) bool { return *cmp.Or(row.cell(measureConsistency).Value, new(0.0)) > 0 }
+		return i18n.New("report.answer.recorded", "Count", len(r.Rows)-len(slices.DeleteFunc(slices.Clone(r.Rows), isViolated)), "Total", len(r.Rows)), price
+	case best.Targets == nil:
+		return r.answerWithoutTargets(ranking)
+	case best.Targets.Status == verdict.Unknown:
+		return i18n.New("report.answer.undecided", "Design", best.Title), find(best.Cells, func(c *Cell) bool { return c.Status == verdict.Unknown }).DescribeFinding()
+	case best.Targets.Status == verdict.Violated:
+		var closest i18n.Message
+		if len(r.Rows) > 1 {
+			closest = best.Title
+		}
+		return i18n.New("report.answer.missed", "Closest", closest), price
+	}
+	var names []i18n.Message
+	isSameClass := true
+	for _, row := range r.Rows {
+		if row.Targets != nil && row.Targets.Status == verdict.Holds {
+			names, isSameClass = append(names, row.Title), isSameClass && row.CAP == best.CAP
+		}
+	}
+	designs := i18n.And(names...)
+	if len(names) > namedDesignsMax {
+		designs = i18n.New("report.designs", "Design", best.Title, "Count", len(names)-1)
+	}
+	if answer = i18n.New("report.answer.met", "Count", len(names), "Designs", designs); best.CAP == "" {
+		return answer, price
+	}
+	var design i18n.Message
+	if !isSameClass {
+		design = best.Title
+	}
+	return answer, i18n.New("report.price", "Design", design, "Price", i18n.New("report.price."+best.CAP))
+}
+
+// answerWithoutTargets says which classes of CAP the designs have, and names the best of each.
+func (r *Report) answerWithoutTargets(ranking []*RowReport) (answer, price i18n.Message) {
+	bestOf := func(class string) *RowReport {
+		return *cmp.Or(find(ranking, func(row **RowReport) bool { return (*row).CAP == class }), new(*RowReport))
+	}
+	cp, ap := bestOf(capCP), bestOf(capAP)
+	if cp != nil && ap != nil {
+		return i18n.New("report.answer.both"), i18n.New("report.price.choice", "CP", cp.Title, "AP", ap.Title)
+	}
+	best := cmp.Or(cp, ap, bestOf(capNeither))
+	if best == nil {
+		return i18n.New("report.answer.unclassified"), price
+	}
+	answer = i18n.New("report.answer.class", "Design", best.Title, "Class", i18n.New("report.class."+best.CAP))
+	return answer, i18n.New("report.price", "Design", "", "Price", i18n.New("report.price."+best.CAP))
+}

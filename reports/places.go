@@ -1,0 +1,251 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/checker"
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// A place is a set of clients that reach the same nodes throughout a run, and belong to the same region. It holds what
+// their requests have met with. Times are in nanoseconds.
+type place struct {
+	name string
+	// client is the first of its clients, and home names that one's node, or is "".
+	client spec.Client
+	home   string
+	// kinds lists the kinds of request that it has sent.
+	kinds []history.Kind
+	// givenUp lists the periods in which no design is expected to serve it, and faultsToSurvive the faults outside them.
+	givenUp         []measure.Window
+	faultsToSurvive []checker.FaultSpan
+
+	// shares holds the availability of each kind of request during the faults.
+	shares []measure.SideShare
+	// waits holds how long each request has taken, which is history.Never if it was not served.
+	waits map[waitKey][]int64
+	// staleReads counts the reads that were answered during the faults, and as Answered those that were stale.
+	staleReads measure.Share
+	lostWrites int
+	// strip holds the outages.
+	strip        Strip
+	isOutageOver bool
+	// resolution is the length below which its requests are too far apart to notice an outage.
+	resolution int64
+}
+
+// waitKey selects requests by their kind, and by when they were due.
+type waitKey struct {
+	period period
+	kind   history.Kind
+}
+
+// period says whether a request was due before a run's first fault or during its faults.
+type period int
+
+const (
+	beforeFault period = iota // In a run without faults, this is the whole run.
+	duringFault
+)
+
+// isGivenUp reports whether no design is expected to serve the place during any of the faults.
+func (p *place) isGivenUp() bool { return p.givenUp != nil && len(p.faultsToSurvive) == 0 }
+
+// findPlaces returns the places of a run, and the index of each client's, by its index. A final reader's is -1.
+func findPlaces(result *runner.Result) (places []place, indexes []int) {
+	run := &result.Run
+	isNamed := hasNamedClients(run)
+	var reaches []string
+	var homes [][]string
+	for _, c := range run.Clients {
+		if c.IsFinalReader {
+			indexes = append(indexes, -1)
+			continue
+		}
+		name := c.Side
+		if !isNamed {
+			name = clientSide(result, &c, mainFaultStart(result.Faults))
+		}
+		reach := name + " " + describeReach(result, &c)
+		i := slices.Index(reaches, reach)
+		if i < 0 {
+			i = len(places)
+			p := place{name: name, client: c}
+			if !c.Outside {
+				p.home = run.Cluster.Nodes[c.Nodes[0]-1].Name
+			}
+			p.givenUp, p.faultsToSurvive = givenUpPeriods(result, &c)
+			places, reaches, homes = append(places, p), append(reaches, reach), append(homes, nil)
+		}
+		if home := run.Cluster.Nodes[c.Nodes[0]-1].Name; !slices.Contains(homes[i], home) {
+			homes[i] = append(homes[i], home)
+		}
+		indexes = append(indexes, i)
+	}
+	namesakes := map[string]int{}
+	for _, p := range places {
+		namesakes[p.name]++
+	}
+	for i := range places {
+		if namesakes[places[i].name] > 1 {
+			places[i].name = strings.Join(homes[i], " ")
+		}
+	}
+	return places, indexes
+}
+
+// describeReach returns a text that is the same for two clients if the faults affect them alike. In a partial partition,
+// each node may reach different ones.
+func describeReach(result *runner.Result, c *spec.Client) string {
+	if c.Outside {
+		return ""
+	}
+	home := result.Run.Cluster.Nodes[c.Nodes[0]-1].Name
+	var effects []string
+	for _, f := range result.Faults {
+		switch {
+		case splitsCluster(f):
+			effects = append(effects, fmt.Sprint(sideOf(f, home)))
+		case f.Kind == sim.FaultPartition:
+			effects = append(effects, home)
+		case f.Node == home:
+			effects = append(effects, fmt.Sprint(f.Kind, f.From, f.To))
+		}
+	}
+	return strings.Join(effects, " ")
+}
+
+// sideOf returns the index of the group in which a partition leaves a node.
+func sideOf(partition checker.FaultSpan, node string) int {
+	return slices.IndexFunc(partition.Groups, func(group []string) bool { return slices.Contains(group, node) })
+}
+
+// isDown reports whether one of the faults stops the place's own node during a partition. CAP asks nothing of such a node.
+func (p *place) isDown(faults []checker.FaultSpan, partition checker.FaultSpan) bool {
+	return slices.ContainsFunc(faults, func(f checker.FaultSpan) bool {
+		return f.Node != "" && f.Node == p.home && separatesReplicas(f) && f.From < partition.To && f.To > partition.From
+	})
+}
+
+// isUnservedDuring reports whether a place has lacked service for most of a fault. If its requests are too
+// few to say for how long, it is enough that none of one kind was answered.
+func (s *sample) isUnservedDuring(p *place, fault checker.FaultSpan) bool {
+	isUnserved := func(share measure.SideShare) bool { return share.Answered == 0 }
+	return s.outlastsFault(p, []checker.FaultSpan{fault}) || slices.ContainsFunc(p.shares, isUnserved) && p.resolution > int64(fault.To-fault.From)/3
+}
+
+// mainFaultStart returns when the first partition began that has split the nodes, or else the first fault.
+func mainFaultStart(faults []checker.FaultSpan) time.Duration {
+	if len(faults) == 0 {
+		return 0
+	}
+	return faults[max(0, slices.IndexFunc(faults, splitsCluster))].From
+}
+
+// measurePlace fills in what the given requests of a place have met with in the run of s.
+func (s *sample) measurePlace(p *place, requests []measure.Operation) {
+	for i := range requests {
+		if requests[i].Side = p.name; !slices.Contains(p.kinds, requests[i].Kind) {
+			p.kinds = append(p.kinds, requests[i].Kind)
+		}
+	}
+	p.shares = measure.Availability(slices.Values(requests), s.faultWindows, s.deadline, s.end)
+	p.waits = map[waitKey][]int64{}
+	for i := range requests {
+		op := &requests[i]
+		if _, isLost := slices.BinarySearch(s.lostIDs, op.ID); isLost {
+			p.lostWrites++
+		}
+		if op.IsCutOff(s.deadline, s.end) {
+			continue
+		}
+		isInFault := contains(s.faultWindows, op.Intended)
+		if isInFault && op.Kind == history.Read && op.Wait() != history.Never {
+			if p.staleReads.Total++; s.isAnomaly(op) {
+				p.staleReads.Answered++
+			}
+		}
+		if s.before.Contains(op.Intended) && s.before.Contains(op.Intended+min(op.Wait(), s.deadline)) {
+			p.waits[waitKey{beforeFault, op.Kind}] = append(p.waits[waitKey{beforeFault, op.Kind}], op.Wait())
+		}
+		if isInFault && (p.isGivenUp() || !contains(p.givenUp, op.Intended)) {
+			p.waits[waitKey{duringFault, op.Kind}] = append(p.waits[waitKey{duringFault, op.Kind}], op.Wait())
+		}
+	}
+	requests = slices.DeleteFunc(requests, func(op measure.Operation) bool {
+		return op.Intended < s.before.From || op.IsCutOff(s.deadline, s.end)
+	})
+	p.strip, p.isOutageOver = s.newStrip(p.name, requests)
+	p.resolution = max(s.deadline, s.longestPause(requests))
+}
+
+func contains(windows []measure.Window, at int64) bool {
+	return slices.ContainsFunc(windows, func(w measure.Window) bool { return w.Contains(at) })
+}
+
+// longestPause returns the longest time within the faults for which no request was due, or the mean time between those
+// of the rarest kind if that is longer.
+func (s *sample) longestPause(requests []measure.Operation) (longest int64) {
+	counts := map[history.Kind]int64{}
+	previous := s.during.From
+	for i := range requests {
+		counts[requests[i].Kind]++
+		if at := requests[i].Intended; s.during.Contains(at) {
+			longest, previous = max(longest, at-previous), at
+		}
+	}
+	for _, count := range counts {
+		longest = max(longest, (requests[len(requests)-1].Intended-requests[0].Intended)/count)
+	}
+	return max(longest, s.during.To-previous)
+}
+
+// outage returns for how long the place has lacked service since the faults began, except while it was given up.
+func (s *sample) outage(p *place) int64 {
+	total := measure.Overlap(p.strip.Outages, measure.Window{From: s.during.From, To: s.end})
+	if p.isGivenUp() {
+		return total
+	}
+	return total - measure.Overlap(p.strip.Outages, p.givenUp...)
+}
+
+// outlastsFault reports whether the outages of a place take up over two thirds of one of the given faults. The service
+// has then hardly come back by itself. Beside a longer fault, one that is shorter than the deadline does not count.
+func (s *sample) outlastsFault(p *place, faults []checker.FaultSpan) bool {
+	var windows []measure.Window
+	var longest int64
+	for _, f := range faults {
+		w := measure.Window{From: int64(f.From), To: min(int64(f.To), s.workloadEnd)}
+		windows = append(windows, w)
+		longest = max(longest, w.To-w.From)
+	}
+	return slices.ContainsFunc(windows, func(w measure.Window) bool {
+		return w.To-w.From >= min(longest, s.deadline) && 3*measure.Overlap(p.strip.Outages, w) > 2*(w.To-w.From)
+	})
+}
+
+// hasOnlyBriefFaults reports whether the faults have lasted so briefly that requests may just have waited for their end.
+func (s *sample) hasOnlyBriefFaults() bool {
+	longest := slices.MaxFunc(s.faults, func(a, b checker.FaultSpan) int { return cmp.Compare(a.To-a.From, b.To-b.From) })
+	return longest.To > longest.From && int64(longest.To-longest.From) < 2*s.deadline
+}
+
+// failsLate reports whether an outage of a place has begun while nodes were away, but over the given time after the last
+// fault had. A few keys may then have lacked service all along, and have rarely been requested.
+func (s *sample) failsLate(p *place, after int64) bool {
+	return slices.ContainsFunc(p.strip.Outages, func(outage measure.Window) bool {
+		at := time.Duration(outage.From)
+		isRecent := func(change time.Duration) bool { return change <= at && at-change <= time.Duration(after) }
+		return slices.ContainsFunc(p.faultsToSurvive, func(f checker.FaultSpan) bool {
+			return separatesReplicas(f) && f.From <= at && outage.From+s.deadline < int64(f.To)
+		}) && !slices.ContainsFunc(s.faults, func(f checker.FaultSpan) bool { return isRecent(f.From) || isRecent(f.To) })
+	})
+}

@@ -1,0 +1,135 @@
+package reports
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"path"
+	"slices"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/property"
+	"quorumlab/protocols"
+	"quorumlab/reports/site"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
+)
+
+// A stream has too many requests to follow. So a row's replay puts the same design, failure and leader to a few: each
+// place writes one key during the failure, and then reads it. A script is replayed as it stands.
+
+// replayedPlacesMax limits the places that send requests in a replay.
+const replayedPlacesMax = 3
+
+// writeReplay writes the experiment that shows the row with the given index beside the best other one, as a scenario
+// and as a page, and records the path of that.
+func (m *Measurements) writeReplay(ctx context.Context, w *rowWriter, r *Report, index int) error {
+	shown, report := r.shownPhase(), &r.Rows[index]
+	if miss := find(report.Cells, func(c *Cell) bool { return c.isMissed() && c.Phase != "" }); miss != nil {
+		if i := slices.IndexFunc(w.row.Phases, func(p Phase) bool { return p.Name == miss.Phase }); i >= 0 && w.row.Phases[i].hasFaults() {
+			shown = i
+		}
+	}
+	rows := []*Row{w.row}
+	if other := r.bestOther(report); other != nil {
+		rows = append(rows, find(m.rows, func(row *Row) bool { return row.ID == other.ID }))
+	}
+	worst := worstSample(w.row.Phases[shown].samples)
+	var runs []spec.Run
+	for _, row := range rows {
+		run := row.withNamedLeader(w.lab, *row.Phases[shown].Run, worst.leader)
+		run.Name, run.Title, run.Level, run.Beside = row.ID, render.In(r.Lang, row.Title), spec.Values, ""
+		runs = append(runs, run)
+	}
+	if runs[0].Beside = runs[len(runs)-1].Name; len(runs) == 1 {
+		runs[0].Beside = ""
+	}
+	if len(runs[0].Random) > 0 && !slices.ContainsFunc(runs, func(run spec.Run) bool { return !isKeyValue(&run) }) {
+		if err := replaceStreams(ctx, w.lab, runs, worst.seed); err != nil {
+			return err
+		}
+	}
+	scenario := scenarioOf(spec.Heading{Name: w.row.Scenario.Name, Title: render.In(r.Lang, r.Inputs.Title)}, runs...)
+	scenario.Seed = &worst.seed
+	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: scenario, Seed: worst.seed}, 0)
+	if err != nil {
+		return err
+	}
+	if err := w.create(path.Join(w.row.ID, "replay.yaml"), textWriter(scenario.YAML())); err != nil {
+		return err
+	}
+	report.ReplayPage = path.Join(w.row.ID, "replay.html")
+	return w.create(report.ReplayPage, func(out io.Writer) error { return site.WriteReplay(tree, r.Lang, out) })
+}
+
+// withNamedLeader returns a copy of one of the row's runs in which the named node leads, if the report may choose that.
+// In the built-in comparison it is the first node, so that the faults hit the same nodes of every design.
+func (r *Row) withNamedLeader(lab *scenarios.Lab, run spec.Run, name string) spec.Run {
+	protocol, _ := lab.ProtocolOf(&run)
+	leader := protocols.NodeID(slices.Index(run.Cluster.Names(), name) + 1)
+	if r.isInComparison() {
+		leader = 1
+	}
+	if !slices.Contains(leadersToTry(&run, protocol), leader) {
+		return run
+	}
+	return withLeader(run, leader)
+}
+
+// replaceStreams gives the runs a few requests in place of their workloads, from the places of the first.
+func replaceStreams(ctx context.Context, lab *scenarios.Lab, runs []spec.Run, seed uint64) error {
+	for i := range runs {
+		run := &runs[i]
+		run.Workload, run.Expect, run.Sometimes, run.Targets = spec.Workload{}, spec.Expectation{}, nil, spec.ServiceTargets{}
+		run.Expect.Properties = map[string]string{property.Linearizable: expect.Any}
+		run.Initial, run.Liveness = map[string]string{"x": "old"}, 0
+		run.Timeline = slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool { return e.IsNarration() && !run.IsAnchored() })
+	}
+	idle, err := lab.Execute(ctx, scenarioOf(spec.Heading{}), keepingNotes(runs[0]), runner.Options{Seed: seed, SkipHash: true, SkipEvents: true})
+	if err != nil {
+		return err
+	}
+	failed, ready := withoutSetUp(idle)
+	places, _ := findPlaces(failed)
+	slices.SortStableFunc(places, func(a, b place) int { return cmp.Compare(len(b.givenUp), len(a.givenUp)) })
+	places = places[:min(len(places), replayedPlacesMax)]
+	from, to := ready, idle.Duration
+	if len(failed.Faults) > 0 {
+		from, to = failed.Faults[0].From, time.Duration(failed.FaultsEnd())
+	}
+	if to == from { // The faults were instantaneous.
+		to = idle.Duration
+	}
+	for i := range runs {
+		addFewRequests(&runs[i], places, from, to)
+	}
+	return nil
+}
+
+// addFewRequests lets each place write in the middle of a failure, read towards its end, and read again at the end of the run.
+func addFewRequests(run *spec.Run, places []place, from, to time.Duration) {
+	var clients []spec.Client
+	step := roundTime((to - from) / time.Duration(4*len(places)+2))
+	for i, p := range places {
+		own := find(run.Clients, func(c *spec.Client) bool { return c.Name == p.client.Name })
+		if own == nil {
+			continue
+		}
+		client := *own
+		client.ID, client.SameAs, client.Timeout = protocols.ClientID(len(clients)+1), "", min(client.Timeout, max(step, run.Deadline))
+		clients = append(clients, client)
+		write := from + step*time.Duration(2*len(places)+i)
+		run.Script = append(run.Script,
+			spec.Operation{At: write, Client: client.ID, Kind: spec.Write, Key: "x", Value: string(rune('A' + i))},
+			spec.Operation{At: write + step*time.Duration(len(places)), Client: client.ID, Kind: spec.Read, Key: "x"})
+		if after := run.Until - time.Duration(len(places)-i+1)*run.Deadline; after > to {
+			run.Script = append(run.Script, spec.Operation{At: after, Client: client.ID, Kind: spec.Read, Key: "x"})
+		}
+	}
+	run.Clients = clients
+	slices.SortStableFunc(run.Script, func(a, b spec.Operation) int { return cmp.Compare(a.At, b.At) })
+}

@@ -1,0 +1,158 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/measure"
+)
+
+// Timeline shows who was served over the time of one run. Times are nanoseconds since its start.
+type Timeline struct {
+	// Shown is the period that a picture covers: the failure, and some time on either side.
+	Shown measure.Window `json:"shown"`
+	// Measured is the period from the end of the set-up to the last request.
+	Measured measure.Window `json:"measured"`
+	// Failure is the period of the faults. It is empty if there were none.
+	Failure measure.Window `json:"failure"`
+	// Strips holds a strip for each place.
+	Strips []Strip `json:"strips"`
+
+	longestOutage int64
+}
+
+// Strip shows how one place was served. At any time outside its periods, requests were answered correctly.
+type Strip struct {
+	// Place is the name of the place.
+	Place string `json:"place"`
+	// Outages lists the periods without service; see measure.Outages.
+	Outages []measure.Window `json:"outages"`
+	// Anomalies lists the periods with stale reads, or with writes that were lost later.
+	Anomalies []measure.Window `json:"anomalies"`
+	// Answers lists when those requests were due that were answered in spite of an outage.
+	Answers []int64 `json:"answers_in_outages"`
+}
+
+// newStrip returns the strip for the requests of a place, and whether its last outage has ended.
+func (s *sample) newStrip(name string, requests []measure.Operation) (strip Strip, isOver bool) {
+	var faults []measure.Window
+	for _, f := range s.faults {
+		faults = append(faults, measure.Window{From: int64(f.From), To: int64(f.To)})
+	}
+	strip.Place = name
+	strip.Outages, isOver = measure.Outages(requests, faults, s.deadline)
+	answered := slices.DeleteFunc(slices.Clone(requests), func(op measure.Operation) bool { return op.Wait() > s.deadline })
+	strip.Anomalies, _ = measure.Episodes(answered, faults, s.deadline, s.isAnomaly)
+	for _, op := range answered {
+		if slices.ContainsFunc(strip.Outages, func(w measure.Window) bool { return w.Contains(op.Intended) && op.Return+s.deadline < w.To }) {
+			strip.Answers = append(strip.Answers, op.Intended)
+		}
+	}
+	return strip, isOver
+}
+
+// longestOutage returns that of the places that are not given up.
+func (s *sample) longestOutage() (longest int64) {
+	for k := range s.places {
+		if p := &s.places[k]; !p.isGivenUp() {
+			longest = max(longest, s.outage(p))
+		}
+	}
+	return longest
+}
+
+// worstSample returns the run with the longest outage. Among equals it is the one with the most lost writes.
+func worstSample(samples []sample) *sample {
+	worst := &samples[0]
+	for i := range samples {
+		if s := &samples[i]; cmp.Or(cmp.Compare(s.longestOutage(), worst.longestOutage()), cmp.Compare(len(s.lostIDs), len(worst.lostIDs))) > 0 {
+			worst = s
+		}
+	}
+	return worst
+}
+
+func (s *sample) timeline() Timeline {
+	t := Timeline{Measured: measure.Window{From: s.before.From, To: s.workloadEnd}, Strips: []Strip{}, longestOutage: s.longestOutage()}
+	if t.Shown = t.Measured; len(s.faults) > 0 {
+		length := max(s.during.To-s.during.From, 4*s.deadline)
+		t.Failure = s.during
+		t.Shown = measure.Window{From: max(0, s.during.From-length/4), To: min(s.end, s.during.From+length*7/4)}
+	}
+	for _, p := range s.places {
+		if p.strip.Place != "" && t.Shown.To > t.Shown.From {
+			t.Strips = append(t.Strips, p.strip)
+		}
+	}
+	return t
+}
+
+// These characters stand for the three states of a strip in a text.
+const (
+	glyphAnswered   = '█'
+	glyphAnomaly    = '▒'
+	glyphUnanswered = '·'
+)
+
+// stripColumns is the width of a strip in a text.
+const stripColumns = 20
+
+// text returns a strip as a line of characters. Each shows the state that fills most of its time, but no outage is left out.
+func (t *Timeline) text(strip *Strip) string {
+	var line strings.Builder
+	length := t.Shown.To - t.Shown.From
+	for i := range int64(stripColumns) {
+		column := measure.Window{From: t.Shown.From + length/stripColumns*i, To: t.Shown.From + length/stripColumns*(i+1)}
+		fills := func(periods []measure.Window) bool {
+			return 2*measure.Overlap(periods, column) > column.To-column.From ||
+				slices.ContainsFunc(periods, func(w measure.Window) bool { return column.Contains((w.From + w.To) / 2) })
+		}
+		switch {
+		case fills(strip.Anomalies) && (!fills(strip.Outages) || slices.ContainsFunc(strip.Answers, column.Contains)):
+			line.WriteRune(glyphAnomaly)
+		case fills(strip.Outages):
+			line.WriteRune(glyphUnanswered)
+		case fills([]measure.Window{t.Measured}):
+			line.WriteRune(glyphAnswered)
+		default:
+			line.WriteByte(' ')
+		}
+	}
+	return line.String()
+}
+
+// svg returns a strip as a picture that stretches to any size. The style sheet gives the colors.
+func (t *Timeline) svg(strip *Strip) template.HTML {
+	const width, answerWidth = 1000, 7
+	position := func(at int64) int {
+		return int(width * float64(min(max(at, t.Shown.From), t.Shown.To)-t.Shown.From) / float64(t.Shown.To-t.Shown.From))
+	}
+	var b strings.Builder
+	draw := func(class string, top int, periods ...measure.Window) {
+		for _, w := range periods {
+			if from, to := position(w.From), position(w.To); to > from {
+				fmt.Fprintf(&b, `<rect class="%s" x="%d" y="%d" width="%d" height="%d"/>`, class, from, top, to-from, 12-2*top)
+			}
+		}
+	}
+	fmt.Fprintf(&b, `<svg viewBox="0 0 %d 12" preserveAspectRatio="none" aria-hidden="true">`, width)
+	draw("failure", 0, t.Failure)
+	draw("answered", 2, t.Measured)
+	draw("anomaly", 2, strip.Anomalies...)
+	draw("unanswered", 2, strip.Outages...)
+	drawn := -answerWidth
+	for _, at := range strip.Answers {
+		if x := position(at); t.Shown.Contains(at) && x >= drawn+2*answerWidth {
+			class := "answered"
+			if contains(strip.Anomalies, at) {
+				class = "anomaly"
+			}
+			fmt.Fprintf(&b, `<rect class="%s" x="%d" y="2" width="%d" height="8"/>`, class, x, answerWidth)
+			drawn = x
+		}
+	}
+	return template.HTML(b.String() + "</svg>")
+}
