@@ -37,7 +37,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g.LengthsMax = map[string]int{"History.Entries": retained, "Disk.Log": retained + between}
 	g.ToleratesOverload = true
 	g.ToleratesPartialPartitions = true
-	g.ElectsWithoutFault = r.Number("counterMax", 1) < math.MaxUint32 // An epoch ends when its zxids are used up.
+	g.ElectsWithoutFault = r.Between("counterMax", 1, math.MaxUint32) < math.MaxUint32 // An epoch ends when its zxids are used up.
 	if config.Parameters["reads"] == "local" {
 		g.Waived = []string{"linearizable"}
 	}
