@@ -70,6 +70,16 @@ func (n *Node) recordArrival(now time.Duration, from int, slot uint64, out *prot
 	n.sendBacklog(now, from, out)
 }
 
+// skipLearnedSlots moves on if n.Nodes[from] has more chosen slots than it has been sent, as after a snapshot. It would
+// seem to acknowledge those at once, while they still wait in the link, and its window would grow far beyond the link.
+func (n *Node) skipLearnedSlots(from int, received uint64) {
+	p := &n.Proposer.Peers[from]
+	if learned := min(received, n.Chosen); learned >= p.Next {
+		p.Next = learned + 1
+		p.Window.Clear()
+	}
+}
+
 // recordAccepted is recordArrival for the values that m acknowledges. Earlier ones may be missing.
 func (n *Node) recordAccepted(now time.Duration, from int, m Accepted, out *protocols.Effects) {
 	if p := &n.Proposer.Peers[from]; m.First <= p.Received+1 {

@@ -58,6 +58,7 @@ func (m HeartbeatReply) handle(n *Node, now time.Duration, from int, out *protoc
 	proposer.Silence[from] = 0
 	proposer.Disconnected &^= bit(from)
 	n.probeLargeMessages(from, &m)
+	n.skipLearnedSlots(from, m.Received)
 	n.recordArrival(now, from, m.Received, out)
 	proposer.FillUpTo = max(proposer.FillUpTo, m.LastLostSlot)
 	if proposer.Disks[from] != m.Disk && n.configurationAt(n.Chosen+1).hasAcceptor(n.Nodes[from], m.Disk) {

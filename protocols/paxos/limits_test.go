@@ -112,3 +112,28 @@ func TestLargeReplyIsRepeatedOnlyAfterItHasLeftTheLink(t *testing.T) {
 		askAndExpect(2)
 	}
 }
+
+// A node that has installed a snapshot reports slots whose proposals are still in its link, or have not been sent. That
+// once made the window of a thin link so large that the heartbeats waited for several timeouts.
+func TestSnapshotDoesNotWidenTheWindow(t *testing.T) {
+	c := newCluster(t, nil)
+	c.unreachable = 3
+	c.write(200)
+	leader := c.nodes[1]
+	peer := &leader.Proposer.Peers[2]
+	snapshot, capacity := leader.Chosen-1, peer.Window.Capacity()
+	if peer.Next >= snapshot {
+		t.Fatalf("the window has not held back any slot: %d of %d are sent", peer.Next-1, leader.Chosen)
+	}
+	c.unreachable = 0
+	c.receive(1, 3, HeartbeatReply{Ballot: leader.Proposer.Ballot, Round: leader.Proposer.Round, Received: snapshot})
+	if got := peer.Window.Capacity(); got != capacity {
+		t.Errorf("the window has grown from %d to %d bytes", capacity, got)
+	}
+	if len(c.queue) != 1 {
+		t.Fatalf("the leader has sent %d messages, want one", len(c.queue))
+	}
+	if first := c.queue[0].event.(protocols.Received).Message.(Accept).First; first != snapshot+1 {
+		t.Errorf("the leader goes on with slot %d, but the node has all up to %d", first, snapshot)
+	}
+}
