@@ -19,6 +19,9 @@ type Membership struct {
 	configurations []configuration
 	// delivered[i] is the last log slot that node i+1 has delivered.
 	delivered []uint64
+	// committed is the newest configuration whose slot a node has delivered. After a power failure, all nodes may
+	// report an older one, although their logs bind them to this one.
+	committed configuration
 	// confirmed holds the members of the last request that succeeded, or else the initial ones.
 	confirmed []protocols.NodeID
 	// unconfirmed holds the memberships that have been requested since the last request that
@@ -68,6 +71,9 @@ func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	case protocols.Delivered, protocols.Restored:
 		m.delivered[step.Node-1] = note.Slot
 		m.proposed = slices.DeleteFunc(m.proposed, func(c configuration) bool { return c.slot <= note.Slot })
+		if note.Kind == protocols.Delivered { // A snapshot may replace a configuration that was never committed.
+			m.recordCommitted(step.Node)
+		}
 	case protocols.Broadcast:
 		if carrier, ok := note.Value.(protocols.CommandCarrier); ok {
 			m.recordProposal(note.Slot, carrier.ClientCommand())
@@ -78,7 +84,15 @@ func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 			earlier := append(m.stillVoting(step.Node), earlierVoters{c.members, note.Slot})
 			*c = configurationOf(change, note.Slot)
 			c.earlier = earlier
+			m.recordCommitted(step.Node)
 		}
+	}
+}
+
+// recordCommitted remembers the configuration of the given node, if it is the newest that has been delivered.
+func (m *Membership) recordCommitted(id protocols.NodeID) {
+	if c := m.configurations[id-1]; m.committed.slot < c.slot && c.slot <= m.delivered[id-1] {
+		m.committed = c
 	}
 }
 
@@ -169,6 +183,9 @@ func (m *Membership) Possible() [][]protocols.NodeID {
 		for _, earlier := range m.stillVoting(id) {
 			all = appendIfNew(all, earlier.members)
 		}
+	}
+	if m.committed.slot > m.newest().slot {
+		all = appendIfNew(all, m.committed.members)
 	}
 	return append(all, m.Unconfirmed()...)
 }

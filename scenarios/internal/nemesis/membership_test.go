@@ -58,6 +58,24 @@ func TestPossibleMemberships(t *testing.T) {
 	}
 }
 
+// After a power failure, all nodes may have forgotten that a change was committed. They still need its quorum.
+func TestCommittedMembershipOutlastsRestarts(t *testing.T) {
+	before, after := []protocols.NodeID{1, 2, 3}, []protocols.NodeID{1, 2, 3, 4}
+	for delivered, want := range map[uint64][][]protocols.NodeID{6: {before}, 7: {before, after}} {
+		m := NewMembership(&spec.Run{Cluster: spec.Cluster{Nodes: make([]spec.Node, 4), Members: before}})
+		for _, note := range []protocols.Note{
+			{Kind: protocols.Delivered, Slot: delivered},
+			{Kind: protocols.MembershipChanged, Slot: 7, Value: protocols.Reconfigure{Members: after}},
+			{Kind: protocols.MembershipChanged, Value: protocols.Reconfigure{Members: before}},
+		} {
+			m.Heard(nil, &sim.Step{Node: 3}, &note)
+		}
+		if got := m.Possible(); !reflect.DeepEqual(got, want) {
+			t.Errorf("with slot %d delivered: %v, want %v", delivered, got, want)
+		}
+	}
+}
+
 // A change that a leader proposes for an application may take effect until its slot is decided. The
 // nemesis must not destroy a disk that the new members would need.
 func TestProposedMembershipIsPossible(t *testing.T) {
