@@ -321,13 +321,13 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		return
 	}
 	state := m.state()
-	canCompactLog := m.canCompactLog(state, id, step.Time)
-	isNeeded := step.Time-n.appliedAt >= samplesPerPeriod*m.timeout || m.mayAnyNeedLog(state, id) // Without a quorum, it applies nothing.
+	canCompactLog, awaitsJoiner := m.canCompactLog(state, id, step.Time), m.isAnyJoinerAwaited(state)
+	isNeeded := step.Time-n.appliedAt >= samplesPerPeriod*m.timeout || m.mayAnyNeedLog(state, id) || awaitsJoiner // Without a quorum, it applies nothing.
 	// Faults that come and go may have kept the node from learning what was committed, although none lasts now.
 	wasDisturbed := n.stalledSamples > samplesPerPeriod/2 && m.faults.changedAt > step.Time-samplesPerPeriod*m.timeout
 	n.stalledSamples = 0
 	// A node behind a degraded link is not healthy, but may be fetching a snapshot too.
-	if n.periodsOfGrace = max(n.periodsOfGrace-1, 0); m.isAnyCatchingUp(state, n, step.Time) || state.Health.LinksDegraded && !canCompactLog {
+	if n.periodsOfGrace = max(n.periodsOfGrace-1, 0); m.isAnyCatchingUp(state, n, step.Time) || awaitsJoiner || state.Health.LinksDegraded && !canCompactLog {
 		n.periodsOfGrace = periodsAfterTransfer + 1
 	}
 	isExcused := state.IsImpaired(id) && !m.mustHaveNoticedHungDisk(state, id) // Work may pile up at a node that is slow.
@@ -400,6 +400,25 @@ func (m *costMonitor) isAnyCatchingUp(state *Recording, n *nodeCost, now time.Du
 		other := &m.nodes[id-1]
 		return other.applied < min(periodAgo, newest) || other.applied < newest && now-other.appliedAt >= samplesPerPeriod*m.timeout
 	})
+}
+
+// isAnyJoinerAwaited reports whether a node was paused while it joined its leader, and the protocol's timeout for
+// joining has not passed since. The settings then tell the leader to keep the log that follows the node's snapshot.
+func (m *costMonitor) isAnyJoinerAwaited(state *Recording) bool {
+	timeouts := m.setup.Protocol.Timeouts
+	if timeouts.Join == "" {
+		return false
+	}
+	_, join := timeouts.Durations(m.setup.Parameters, m.setup.Tick)
+	for i := range m.nodes {
+		isRecentPause := func(f FaultSpan) bool {
+			return f.Open && f.Kind == sim.FaultPause && f.Node == m.setup.Names[i] && f.To-f.From <= join+m.timeout
+		}
+		if m.nodes[i].isJoining && slices.ContainsFunc(state.Faults, isRecentPause) {
+			return true
+		}
+	}
+	return false
 }
 
 // mustHaveNoticedHungDisk reports whether a node's disk has hung for so long that it must have stopped taking on work.
