@@ -111,6 +111,9 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	if run.Liveness > 0 && d.probesEnd < run.Until && d.runner.NeedsFinalReads(run) { // An overloaded cluster need not answer.
 		d.runner.AddFinalReads(run, d.probesEnd)
 	}
+	if d.interruptsEveryTransfer() && !d.isFixed("liveness") {
+		run.Liveness = 0
+	}
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(sortKey(a), sortKey(b)) })
 	return false
 }
@@ -178,6 +181,13 @@ func (d *draft) hasSmallChunks() bool {
 		value := d.parameters[p.Name]
 		return value != p.Default && slices.Contains(strings.Fields(d.protocol.Lab.SweepTransferValues[p.Name]), value)
 	})
+}
+
+// interruptsEveryTransfer reports whether the run has a large snapshot, and settings that replace the leader after a few
+// writes. Each leader begins the transfer anew, so it may never end. Such a run is a good test of safety only.
+func (d *draft) interruptsEveryTransfer() bool {
+	splitsLargeValues := d.hasGrayFailures && d.hasSmallChunks()
+	return d.guarantees.ElectsWithoutFault && (d.hasManyKeys() || d.hasAddedLoad || splitsLargeValues)
 }
 
 // addedLoadChunks is the number of chunks in a snapshot with the values of added clients, if chunks are as small as

@@ -290,6 +290,17 @@ func TestGeneratedRunsLeaveTimeToCatchUp(t *testing.T) {
 	}
 }
 
+// If an epoch ends after a few writes, no transfer of a large snapshot does.
+func TestShortEpochsWaiveLivenessWithManyKeys(t *testing.T) {
+	for counterMax, want := range map[string]bool{"8": false, "4294967295": true} {
+		runs := drawRuns(t, catalogRunner(t), "zab", 200, "parameters.counterMax="+counterMax)
+		isRequired := slices.ContainsFunc(runs, func(s *spec.Scenario) bool { return len(s.Runs[0].Initial) > 50 && s.Runs[0].Liveness > 0 })
+		if isRequired != want {
+			t.Errorf("counterMax=%s: a run with many keys requires liveness: %t", counterMax, isRequired)
+		}
+	}
+}
+
 // An expectation from the command line is enforced even if a drawn loss of data may violate it.
 func TestDataLossWaivesNoOverride(t *testing.T) {
 	overrides := []string{"cluster.nodes=3", "parameters.w=1", "swarm.faults=[disk]", "expect.all.linearizable=holds"}
