@@ -73,6 +73,12 @@ const ProceduresParameter = "procedures"
 // pipelinedRequestsMax is about the most requests that the applications of a generated run leave unanswered.
 const pipelinedRequestsMax = 128
 
+// outlastsShortEpochs reports whether a snapshot may take longer than an epoch with a small counterMax, and so never
+// arrive. At their highest rate, the fuzzers both grow the tree and use up the zxids fastest.
+func outlastsShortEpochs(parameters map[string]string) bool {
+	return parameters["fuzzRate"] == "8" && slices.Contains([]string{"128", "300"}, parameters["snapChunk"])
+}
+
 // guarantees returns a function that says what the service promises with a given configuration, if
 // it runs on the given consensus protocol (replicator).
 func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.Guarantees {
@@ -87,6 +93,9 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 				g.Waived = append(g.Waived, "procedure-ends")
 			}
 			g.Waived = append(g.Waived, "liveness", "convergence")
+		}
+		if g.ElectsWithoutFault && outlastsShortEpochs(config.Parameters) {
+			g.Waived = append(g.Waived, "liveness")
 		}
 		// A server sends a probe in each tick.
 		put(&g.Capacities, "Server.Probes", int(config.ReadParameters(nil).Number("maxSessionTimeout", 1))/3+1)
