@@ -209,6 +209,10 @@ func TestUnmeasuredTargetsAreNotMet(t *testing.T) {
 		one-skipped: {targets: {lost-writes: 9}, timeline: [{at: 1s, on: {note: delivered}, within: 1ms, crash: n1}, {at: 3s, crash: n3, for: 1s}]},
 		too-sparse: {targets: {outage: 2s}, workload: {random: {rate: 20/m}}, timeline: [{at: 3s, crash: n3, for: 4s}]},
 		rare-tail: {targets: {write-latency: {limit: 1s, percentile: 99%}}},
+		unseen-failure: {targets: {write-latency: {limit: 1s, during-failure: true}}, workload: {random: {until: 4s, rate: 9/s}},
+			timeline: [{at: 2s, pause: n3, for: 2s}, {at: 5s, crash: n3, for: 2s}]},
+		no-writes-then: {targets: {outage: 3s}, timeline: [{at: 3s, crash: n3, for: 4s}],
+			workload: {random: [{rate: 5/s, mix: {read: 1}}, {rate: 5/s, until: 3s, mix: {write: 1}}]}},
 		too-fine: {targets: {outage: 10ms}, timeline: [{at: 3s, crash: n3, for: 1s}]},
 		no-writes: {targets: {write-latency: 1s}, workload: {random: {rate: 2/s, mix: {read: 1}}}}}}`, 1)
 	for _, row := range r.Rows {

@@ -10,7 +10,7 @@ import (
 )
 
 // ranking returns the rows from the best to the worst: by the targets that they miss or leave open, and then by their
-// outage, lost writes and latency. Without targets, commit protocols and designs that met no fault come last.
+// outage, lost writes and latency. Rows without targets follow, and last of them commit protocols and designs that met no fault.
 func (r *Report) ranking() (rows []*RowReport) {
 	for i := range r.Rows {
 		rows = append(rows, &r.Rows[i])
@@ -19,12 +19,15 @@ func (r *Report) ranking() (rows []*RowReport) {
 		figure := func(name string) float64 {
 			return max(*cmp.Or(row.cell(name).Value, new(math.MaxFloat64)), row.cell(name).resolution)
 		}
-		isApart := 0.0
+		group := 0.0
+		if row.Targets == nil {
+			group = 1
+		}
 		if row.Targets == nil && (row.IsCommitProtocol || row.mainPhase().RunsWithFault == 0) {
-			isApart = 1
+			group = 2
 		}
 		return []float64{
-			isApart, float64(row.countCells(verdict.Violated)), float64(row.countCells(verdict.Unknown)),
+			group, float64(row.countCells(verdict.Violated)), float64(row.countCells(verdict.Unknown)),
 			figure(measureOutage), figure(measureLost), figure(measureWrite),
 		}
 	}
@@ -72,31 +75,39 @@ func (r *Report) answer() (answer, price i18n.Message) {
 	case best.Targets.Status == verdict.Unknown:
 		return i18n.New("report.answer.undecided", "Design", best.Title), find(best.Cells, func(c *Cell) bool { return c.Status == verdict.Unknown }).DescribeFinding()
 	case best.Targets.Status == verdict.Violated:
-		var closest i18n.Message
-		if len(r.Rows) > 1 {
-			closest = best.Title
-		}
-		return i18n.New("report.answer.missed", "Closest", closest), price
+		return i18n.New("report.answer.missed"), price
 	}
+	winners := slices.DeleteFunc(ranking, func(row *RowReport) bool { return row.Targets == nil || row.Targets.Status != verdict.Holds })
 	var names []i18n.Message
-	isSameClass := true
-	for _, row := range r.Rows {
-		if row.Targets != nil && row.Targets.Status == verdict.Holds {
-			names, isSameClass = append(names, row.Title), isSameClass && row.CAP == best.CAP
+	for i := range r.Rows {
+		if slices.Contains(winners, &r.Rows[i]) {
+			names = append(names, r.Rows[i].Title)
 		}
 	}
 	designs := i18n.And(names...)
 	if len(names) > namedDesignsMax {
 		designs = i18n.New("report.designs", "Design", best.Title, "Count", len(names)-1)
 	}
-	if answer = i18n.New("report.answer.met", "Count", len(names), "Designs", designs); best.CAP == "" {
-		return answer, price
+	return i18n.New("report.answer.met", "Count", len(names), "Designs", designs), describePrices(winners)
+}
+
+// describePrices says what the given designs give up, once for each class of CAP among them.
+func describePrices(rows []*RowReport) i18n.Message {
+	var distinct []*RowReport
+	for _, row := range rows {
+		if row.CAP != "" {
+			findOrAppend(&distinct, func(other **RowReport) bool { return (*other).CAP == row.CAP }, row)
+		}
 	}
-	var design i18n.Message
-	if !isSameClass {
-		design = best.Title
+	var prices []i18n.Message
+	for _, row := range distinct {
+		var design i18n.Message
+		if len(distinct) > 1 {
+			design = row.Title
+		}
+		prices = append(prices, i18n.New("report.price", "Design", design, "Price", i18n.New("report.price."+row.CAP)))
 	}
-	return answer, i18n.New("report.price", "Design", design, "Price", i18n.New("report.price."+best.CAP))
+	return i18n.Sentences(prices...)
 }
 
 // answerWithoutTargets says which classes of CAP the designs have, and names the best of each.
@@ -112,6 +123,5 @@ func (r *Report) answerWithoutTargets(ranking []*RowReport) (answer, price i18n.
 	if best == nil {
 		return i18n.New("report.answer.unclassified"), price
 	}
-	answer = i18n.New("report.answer.class", "Design", best.Title, "Class", i18n.New("report.class."+best.CAP))
-	return answer, i18n.New("report.price", "Design", "", "Price", i18n.New("report.price."+best.CAP))
+	return i18n.New("report.answer.class", "Design", best.Title, "Class", i18n.New("report.class."+best.CAP)), describePrices([]*RowReport{best})
 }

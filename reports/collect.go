@@ -96,14 +96,9 @@ func (r *Row) plan(lab *scenarios.Lab) (jobs []job) {
 	first := r.Phases[0].Run
 	protocol, _ := lab.ProtocolOf(first)
 	r.IsCommitProtocol = protocol.Sharded
-	for p := range r.Phases {
-		leaders := leadersToTry(r.Phases[p].Run, protocol)
-		if r.isInComparison() { // Its nodes are all alike, and its faults aim at the leader.
-			leaders = []protocols.NodeID{0}
-		}
-		for _, leader := range leaders {
-			jobs = append(jobs, job{r, &r.Phases[p], leader})
-		}
+	last := slices.MaxFunc(r.Phases, func(a, b Phase) int { return cmp.Compare(a.Run.FailureAt, b.Run.FailureAt) }) // It has all the set-up.
+	if first.Targets != (spec.ServiceTargets{}) && !slices.ContainsFunc(r.Phases, func(p Phase) bool { return !p.hasFaults() }) {
+		r.experiments = append(r.experiments, Phase{Name: phaseHealthy, Run: withoutFailure(*last.Run)})
 	}
 	if !protocol.Sharded && len(registerClients(first)) > 0 {
 		r.experiments = append(r.experiments, Phase{Name: phaseVisibility, Run: first})
@@ -111,14 +106,23 @@ func (r *Row) plan(lab *scenarios.Lab) (jobs []job) {
 	if !r.isInComparison() && isKeyValue(first) && len(first.Servers()) > 1 {
 		r.experiments = append(r.experiments, Phase{Name: phaseAddedPartition, Run: newPartitionRun(*first)})
 	}
-	for p := range r.experiments {
-		jobs = append(jobs, job{r, &r.experiments[p], 0})
+	for _, phases := range [][]Phase{r.Phases, r.experiments} {
+		for p := range phases {
+			leaders := leadersToTry(phases[p].Run, protocol)
+			// The nodes of the built-in comparison are all alike, and its faults aim at the leader.
+			if r.isInComparison() || phases[p].Name == phaseVisibility || phases[p].Name == phaseAddedPartition {
+				leaders = []protocols.NodeID{0}
+			}
+			for _, leader := range leaders {
+				jobs = append(jobs, job{r, &phases[p], leader})
+			}
+		}
 	}
 	return jobs
 }
 
 // newRun returns the job's run with one seed.
-func (j job) newRun(ctx context.Context, lab *scenarios.Lab, seed uint64) (*spec.Run, error) {
+func (j job) newRun(ctx context.Context, lab *scenarios.Lab, seed uint64) (*streamedRun, error) {
 	if j.phase.Name == phaseVisibility {
 		return j.row.newVisibilityRun(ctx, lab, seed)
 	}
@@ -131,20 +135,22 @@ func (j job) measure(ctx context.Context, lab *scenarios.Lab, seed uint64, model
 	if err != nil {
 		return nil, err
 	}
-	isOwn := j.phase.Name != phaseVisibility && j.phase.Name != phaseAddedPartition
+	isOwn := !slices.Contains([]string{phaseHealthy, phaseVisibility, phaseAddedPartition}, j.phase.Name)
 	options := runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: isOwn, Cost: isOwn && !j.phase.hasFaults()}
-	result, err := lab.Execute(ctx, j.row.Scenario, keepingNotes(*run), options)
+	result, err := lab.Execute(ctx, j.row.Scenario, keepingNotes(run.Run), options)
 	if err != nil {
 		return nil, err
 	}
 	if !isOwn {
 		models = models[:1]
 	}
-	s := measureRun(ctx, result, seed, models)
+	s := measureRun(result, seed)
+	s.check(ctx, result, run.joinSessions(result.History), models)
 	s.placedLeader = j.leader
-	s.isLeaderMisplaced = j.leader != 0 && s.leader != "" && s.leader != run.Cluster.Nodes[j.leader-1].Name
+	s.isLeaderMisplaced = isLeaderMisplaced(result, j.leader, time.Duration(s.before.To)) &&
+		!slices.ContainsFunc(fixedLeaders(j.phase.Run), func(id protocols.NodeID) bool { return run.Cluster.Nodes[id-1].Name == s.leader })
 	if j.phase.Name == phaseVisibility {
-		s.visibility = measure.Visibility(result.History, int64(visibilityInterval(run)), visibilityPoints)
+		s.visibility = measure.Visibility(result.History, int64(visibilityInterval(&run.Run)), visibilityPoints)
 	}
 	if result.Failure != nil || len(j.phase.Run.Random) == 0 {
 		return s, nil

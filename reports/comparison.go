@@ -203,7 +203,8 @@ const (
 	phaseMain = spec.MainRun
 	// phasePartition is the failure in comparison.yaml.tmpl that real servers play too.
 	phasePartition = "partition"
-	// phaseVisibility and phaseAddedPartition are the report's own experiments. No failure can have such a name.
+	// These are the report's own experiments. No failure can have such a name.
+	phaseHealthy        = "no failure"
 	phaseVisibility     = "fresh reads"
 	phaseAddedPartition = "added partition"
 )

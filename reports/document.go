@@ -17,7 +17,9 @@ type section struct {
 	// Columns and Rows are the header and the cells of a table.
 	Columns []i18n.Message
 	Rows    [][]i18n.Message
-	Plot    *plot
+	// RowLinks holds, in Markdown, the path to which a further first cell of each row leads. It may be nil.
+	RowLinks []string
+	Plot     *plot
 	// Note is a caption in small print below the table or plot.
 	Note i18n.Message
 	// Items is a bulleted list.
@@ -103,9 +105,13 @@ func (r *Report) methodSections() []section {
 			row.Title, i18n.Plain(row.Protocol), i18n.Plain(row.Parameters), i18n.Plain(row.PACELC.Label), i18n.List(unsupported...), i18n.Sentences(row.Explanations...),
 		})
 	}
-	inputs := section{Level: 3, Title: i18n.New("report.heading.inputs"), Text: r.Inputs.RoundTrips, Code: strings.TrimSpace(r.Inputs.text), ID: inputsID}
+	scenario := r.Inputs.scenario
+	inputs := section{
+		Level: 3, Title: i18n.New("report.heading.inputs"), ID: inputsID,
+		Text: i18n.Plain(strings.TrimSpace(scenario.About)), Note: i18n.Plain(scenario.Source), Code: strings.TrimSpace(scenario.Text),
+	}
 	if r.Rows[0].isInComparison() { // Each design has its own file, with a long script.
-		inputs.Code = ""
+		inputs.Text, inputs.Code = r.Inputs.RoundTrips, ""
 		for _, row := range r.Rows {
 			inputs.Links = append(inputs.Links, link{row.Title, row.ScenarioFile})
 		}

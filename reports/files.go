@@ -194,7 +194,7 @@ func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.
 	if err != nil {
 		return nil, err
 	}
-	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: scenarioOf(w.row.Scenario.Heading, *run), Seed: c.Seed}, 0)
+	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: scenarioOf(w.row.Scenario.Heading, run.Run), Seed: c.Seed}, 0)
 	w.runs[w.pathPrefix(c)] = tree
 	return tree, err
 }

@@ -24,9 +24,8 @@ type Inputs struct {
 	// RoundTrips gives the round-trip times.
 	RoundTrips i18n.Message `json:"round_trips"`
 
-	run *spec.Run
-	// text is the scenario's file.
-	text string
+	run      *spec.Run
+	scenario *spec.Scenario
 }
 
 func describeDuration(d time.Duration) i18n.Message { return describeMillis(toMillis(int64(d))) }
@@ -43,11 +42,12 @@ func roundTime(d time.Duration) time.Duration {
 // describeInputs returns the inputs of simulated rows.
 func describeInputs(rows []Row) *Inputs {
 	scenario, run := rows[0].Scenario, rows[0].Phases[0].Run
-	in := &Inputs{Title: i18n.First(i18n.Plain(scenario.Title), i18n.Plain(scenario.Name)), run: run, text: scenario.Text}
+	in := &Inputs{Title: i18n.First(i18n.Plain(scenario.Title), i18n.Plain(scenario.Name)), run: run, scenario: scenario}
 	if rows[0].isInComparison() {
 		in.Title = i18n.New("report.heading.comparison")
 	}
 	var ticks, timeouts, lengths []time.Duration
+	isAnyLasting := false
 	for _, row := range rows {
 		for _, p := range row.Phases {
 			ticks = append(ticks, p.Run.Cluster.Tick)
@@ -56,6 +56,8 @@ func describeInputs(rows []Row) *Inputs {
 			}
 			if s := &p.samples[0]; s.hasHealed() {
 				lengths = append(lengths, roundTime(time.Duration(s.during.To-s.during.From)))
+			} else if len(s.faults) > 0 {
+				isAnyLasting = true
 			}
 		}
 	}
@@ -64,6 +66,9 @@ func describeInputs(rows []Row) *Inputs {
 	}
 	if lengths != nil {
 		in.Assumptions = append(in.Assumptions, i18n.New("report.input.failures", "Time", describeSpan(lengths)))
+	}
+	if isAnyLasting {
+		in.Assumptions = append(in.Assumptions, i18n.New("report.input.lasting"))
 	}
 	trips := []i18n.Message{describeDuration(2 * run.Links.Default.Delay.Typical())}
 	if len(run.RoundTrips) > 0 {

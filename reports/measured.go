@@ -37,7 +37,7 @@ func (m *Measurements) RealScenario(lab *scenarios.Lab, seed uint64) (*spec.Scen
 		return nil, "", err
 	}
 	phase := find(row.Phases, func(p *Phase) bool { return p.Name == phasePartition })
-	return scenarioOf(row.Scenario.Heading, *withStream(lab, *phase.Run, seed)), phasePartition, nil
+	return scenarioOf(row.Scenario.Heading, withStream(lab, *phase.Run, seed).Run), phasePartition, nil
 }
 
 // realRow holds the runs of one real server.
@@ -54,7 +54,9 @@ type realRow struct {
 func (m *Measurements) AddRealRuns(ctx context.Context, name string, results []*runner.Result, problem error) {
 	row := realRow{name: name, problem: problem}
 	for _, result := range results {
-		row.samples = append(row.samples, *measureRun(ctx, result, 0, m.models))
+		s := measureRun(result, 0)
+		s.check(ctx, result, result.History, m.models[:1])
+		row.samples = append(row.samples, *s)
 	}
 	m.realRows = append(m.realRows, row)
 }

@@ -36,6 +36,8 @@ type Column struct {
 type TableCell struct {
 	// Text is the content, except in the column of the strips.
 	Text i18n.Message
+	// Note follows it in small print. It may be empty.
+	Note i18n.Message
 	// Status is "" unless the cell has a target.
 	Status verdict.Status
 	// Strips holds a line for each place, under the failure that the column's note names.
@@ -55,7 +57,7 @@ type StripLine struct {
 
 // Table returns the table of the first screen.
 func (r *Report) Table() *Table {
-	glyphs := []any{"Answered", string(glyphAnswered), "Anomaly", string(glyphAnomaly), "Unanswered", string(glyphUnanswered)}
+	glyphs := []any{"Answered", string(glyphAnswered), "Anomaly", string(glyphAnomaly), "Partly", string(glyphPartly), "Unanswered", string(glyphUnanswered)}
 	t := &Table{Note: i18n.New("report.note.worst"), Legend: i18n.New("report.note.glyphs", glyphs...)}
 	rows := slices.Concat(r.groups())
 	t.Rows = make([][]TableCell, len(rows))
@@ -73,7 +75,7 @@ func (r *Report) Table() *Table {
 			add(Column{Title: first.heading, Note: first.describeTarget()}, func(row *RowReport) TableCell { return row.cell(name).tableCell(first) })
 		}
 	}
-	add(Column{Title: i18n.New("report.column.design")}, func(row *RowReport) TableCell { return TableCell{Text: row.Title} })
+	add(Column{Title: i18n.New("report.column.design")}, func(row *RowReport) TableCell { return TableCell{Text: row.Title, Note: r.describeCluster(row)} })
 	if !r.Recorded {
 		add(Column{Title: i18n.Plain("CAP")}, func(row *RowReport) TableCell {
 			return TableCell{Text: i18n.New("report.cap." + cmp.Or(row.CAP, "unknown")), class: "cap " + row.CAP}
@@ -93,13 +95,25 @@ func (r *Report) Table() *Table {
 	return t
 }
 
+// describeCluster gives a design's number of nodes if the designs differ in it, and its leader if only one was tried.
+func (r *Report) describeCluster(row *RowReport) i18n.Message {
+	var facts []i18n.Message
+	if slices.ContainsFunc(r.Rows, func(other RowReport) bool { return other.Nodes != row.Nodes }) {
+		facts = append(facts, i18n.New("report.nodes", "Count", row.Nodes))
+	}
+	if len(row.Leaders) == 1 && row.Nodes > 1 && !row.isInComparison() {
+		facts = append(facts, i18n.New("report.led-by", "Node", row.Leaders[0]))
+	}
+	return i18n.List(facts...)
+}
+
 // showsMeasure reports whether the table has a column for a measure. With targets it has theirs, those of BASE, and
 // any that shows a harm. Without, it has what was measured.
 func (r *Report) showsMeasure(name string) bool {
 	return slices.ContainsFunc(r.Rows, func(row RowReport) bool {
 		switch c := row.cell(name); {
 		case name == measureLoad:
-			return c.Status == verdict.Violated
+			return c.Status == verdict.Violated || c.Limit != nil && c.Value == nil
 		case c.Limit != nil:
 			return true
 		case c.Value == nil:
@@ -113,23 +127,26 @@ func (r *Report) showsMeasure(name string) bool {
 	})
 }
 
-// shownPhase returns the index of the phase whose strips are shown first: the main one, unless only another shows an
-// outage that misses a target.
+// shownPhase returns the index of the phase whose strips are shown first: that in which the most targets are missed, or
+// else the main one.
 func (r *Report) shownPhase() int {
 	first := &r.Rows[0]
-	main := slices.IndexFunc(first.Phases, func(p PhaseReport) bool { return p.Name == first.mainPhase().Name })
-	showsMiss := func(phase int) bool {
-		return slices.ContainsFunc(r.Rows, func(row RowReport) bool {
-			limit := row.cell(measureOutage).Limit
-			return limit != nil && toMillis(row.Phases[phase].Timeline.longestOutage) > *limit
-		})
-	}
-	for phase := range first.Phases {
-		if !showsMiss(main) && showsMiss(phase) {
-			return phase
+	misses := make([]int, len(first.Phases))
+	for _, row := range r.Rows {
+		for i, p := range row.Phases {
+			if limit := row.cell(measureOutage).Limit; limit != nil && toMillis(p.Timeline.longestOutage) > *limit {
+				misses[i]++
+			}
+			if lost := row.cell(measureLost); lost.isMissed() && p.LostWrites.PerRun != nil && p.LostWrites.PerRun.Max > *lost.Limit {
+				misses[i]++
+			}
 		}
 	}
-	return main
+	shown := slices.IndexFunc(first.Phases, func(p PhaseReport) bool { return p.Name == first.mainPhase().Name })
+	if most := slices.Max(misses); misses[shown] < most {
+		return slices.Index(misses, most)
+	}
+	return shown
 }
 
 // describeTime says what a phase's strips cover.
@@ -209,11 +226,11 @@ func (c *Cell) describeTarget() i18n.Message {
 	switch {
 	case !c.target.IsZero():
 		return c.target
-	case c.Measure == measureLoad || c.Measure == measureSoftState || c.Limit == nil && (c.Measure == measureConvergence || c.Measure == measureOutage):
+	case c.Measure == measureLoad || c.Measure == measureSoftState || c.Measure == measureStale || c.Limit == nil && c.Measure == measureConvergence:
 		return i18n.New("report.measure." + c.Measure + ".note")
 	case c.Limit == nil:
 		return i18n.Message{}
-	case *c.Limit == 0:
+	case c.Measure == measureConsistency:
 		return c.format(0)
 	}
 	return i18n.New("report.bound", "Sign", "≤", "Value", c.format(*c.Limit))

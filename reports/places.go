@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -22,8 +23,8 @@ type place struct {
 	// client is the first of its clients, and home names that one's node, or is "".
 	client spec.Client
 	home   string
-	// kinds lists the kinds of request that it has sent.
-	kinds []history.Kind
+	// kinds lists the kinds of request that it has sent, and lateKinds those in the second half of the faults.
+	kinds, lateKinds []history.Kind
 	// givenUp lists the periods in which no design is expected to serve it, and faultsToSurvive the faults outside them.
 	givenUp         []measure.Window
 	faultsToSurvive []checker.FaultSpan
@@ -32,9 +33,14 @@ type place struct {
 	shares []measure.SideShare
 	// waits holds how long each request has taken, which is history.Never if it was not served.
 	waits map[waitKey][]int64
-	// staleReads counts the reads that were answered during the faults, and as Answered those that were stale.
-	staleReads measure.Share
-	lostWrites int
+	// load counts the requests before the faults, and those that were processed at all. To be refused for a conflict is
+	// not a matter of load.
+	load map[history.Kind]measure.Share
+	// answeredReads and staleReads count reads that were due during the faults.
+	answeredReads, staleReads int
+	// missesFault is true if none of its requests was due during some lasting fault that it is to survive.
+	missesFault bool
+	lostWrites  int
 	// strip holds the outages.
 	strip        Strip
 	isOutageOver bool
@@ -74,15 +80,15 @@ func findPlaces(result *runner.Result) (places []place, indexes []int) {
 		if !isNamed {
 			name = clientSide(result, &c, mainFaultStart(result.Faults))
 		}
-		reach := name + " " + describeReach(result, &c)
+		givenUp, faultsToSurvive := givenUpPeriods(result, &c)
+		reach := fmt.Sprint(name, " ", describeReach(result, &c), givenUp)
 		i := slices.Index(reaches, reach)
 		if i < 0 {
 			i = len(places)
-			p := place{name: name, client: c}
+			p := place{name: name, client: c, givenUp: givenUp, faultsToSurvive: faultsToSurvive}
 			if !c.Outside {
 				p.home = run.Cluster.Nodes[c.Nodes[0]-1].Name
 			}
-			p.givenUp, p.faultsToSurvive = givenUpPeriods(result, &c)
 			places, reaches, homes = append(places, p), append(reaches, reach), append(homes, nil)
 		}
 		if home := run.Cluster.Nodes[c.Nodes[0]-1].Name; !slices.Contains(homes[i], home) {
@@ -109,6 +115,9 @@ func describeReach(result *runner.Result, c *spec.Client) string {
 		return ""
 	}
 	home := result.Run.Cluster.Nodes[c.Nodes[0]-1].Name
+	if run := &result.Run; run.Regions == nil && run.Targets != (spec.ServiceTargets{}) && (len(result.Faults) == 0 || len(run.Links.Between) > 0) {
+		return home // A target holds at each node, and no region says which are near each other.
+	}
 	var effects []string
 	for _, f := range result.Faults {
 		switch {
@@ -158,7 +167,8 @@ func (s *sample) measurePlace(p *place, requests []measure.Operation) {
 		}
 	}
 	p.shares = measure.Availability(slices.Values(requests), s.faultWindows, s.deadline, s.end)
-	p.waits = map[waitKey][]int64{}
+	p.waits, p.load = map[waitKey][]int64{}, map[history.Kind]measure.Share{}
+	healthy := s.healthyPeriod(requests)
 	for i := range requests {
 		op := &requests[i]
 		if _, isLost := slices.BinarySearch(s.lostIDs, op.ID); isLost {
@@ -168,12 +178,20 @@ func (s *sample) measurePlace(p *place, requests []measure.Operation) {
 			continue
 		}
 		isInFault := contains(s.faultWindows, op.Intended)
+		if isInFault && 2*op.Intended >= s.during.From+s.during.To && !slices.Contains(p.lateKinds, op.Kind) {
+			p.lateKinds = append(p.lateKinds, op.Kind)
+		}
 		if isInFault && op.Kind == history.Read && op.Wait() != history.Never {
-			if p.staleReads.Total++; s.isAnomaly(op) {
-				p.staleReads.Answered++
+			if p.answeredReads++; s.isAnomaly(op) {
+				p.staleReads++
 			}
 		}
-		if s.before.Contains(op.Intended) && s.before.Contains(op.Intended+min(op.Wait(), s.deadline)) {
+		if healthy.Contains(op.Intended) {
+			load := p.load[op.Kind]
+			if load.Total++; op.Wait() != history.Never || op.Error == protocols.Conflict {
+				load.Answered++
+			}
+			p.load[op.Kind] = load
 			p.waits[waitKey{beforeFault, op.Kind}] = append(p.waits[waitKey{beforeFault, op.Kind}], op.Wait())
 		}
 		if isInFault && (p.isGivenUp() || !contains(p.givenUp, op.Intended)) {
@@ -185,6 +203,23 @@ func (s *sample) measurePlace(p *place, requests []measure.Operation) {
 	})
 	p.strip, p.isOutageOver = s.newStrip(p.name, requests)
 	p.resolution = max(s.deadline, s.longestPause(requests))
+	p.missesFault = slices.ContainsFunc(p.faultsToSurvive, func(f checker.FaultSpan) bool {
+		isDue := func(op measure.Operation) bool { return int64(f.From) <= op.Intended && op.Intended <= int64(f.To) }
+		return int64(f.To-f.From) > s.deadline && !slices.ContainsFunc(requests, isDue)
+	})
+}
+
+// healthyPeriod returns the time in which the requests of a place were due that no fault can have affected. It ends with
+// the first one that the faults found waiting and not yet late. To leave out only such ones would favour the quick.
+func (s *sample) healthyPeriod(requests []measure.Operation) measure.Window {
+	isInterrupted := func(op *measure.Operation) bool {
+		return op.Intended+s.deadline > s.before.To && (!op.Started || op.Return > s.before.To)
+	}
+	period := s.before
+	if first := find(requests, isInterrupted); first != nil {
+		period.To = min(period.To, first.Intended-1)
+	}
+	return period
 }
 
 func contains(windows []measure.Window, at int64) bool {

@@ -87,6 +87,14 @@ func inlineSVG(p *plot) template.HTML {
 	return template.HTML(strings.NewReplacer(":#000000", ":currentColor", "fill:#FFFFFF", "fill:none").Replace(svg))
 }
 
+// markup matches the start of an HTML tag and the middle of a link, either of which a scenario's texts might contain.
+var markup = regexp.MustCompile(`<[A-Za-z/!?]|\][(\[:]`)
+
+// markdown returns the text of a message such that it cannot add tags or links to a Markdown page.
+func (r *Report) markdown(m i18n.Message) string {
+	return markup.ReplaceAllString(r.translate(m), `\$0`)
+}
+
 // markdownCellEscaper escapes the characters that would end a cell or a row of a Markdown table.
 var markdownCellEscaper = strings.NewReplacer("|", `\|`, "\n", "<br>")
 
@@ -121,12 +129,16 @@ func (r *Report) markdownTable() section {
 			for _, strip := range cell.Strips {
 				lines = append(lines, "`"+strings.ReplaceAll(strip.Glyphs, " ", "\u00a0")+"`\u00a0"+r.translate(strip.Place))
 			}
-			texts = append(texts, i18n.First(cell.Text, i18n.Plain(strings.Join(lines, "\n"))))
+			lines = slices.DeleteFunc(append(lines, r.translate(cell.Text), r.translate(cell.Note)), func(line string) bool { return line == "" })
+			texts = append(texts, i18n.Plain(strings.Join(lines, "\n")))
 		}
 		if page := cells[0].row.ReplayPage; page != "" {
-			texts[0] = i18n.Plain(fmt.Sprintf("%s [▶](%s)", r.translate(texts[0]), page))
+			s.RowLinks = append(s.RowLinks, page)
 		}
 		s.Rows = append(s.Rows, texts)
+	}
+	if s.RowLinks != nil {
+		s.Columns = slices.Insert(s.Columns, 0, i18n.New("report.replay"))
 	}
 	return s
 }
@@ -141,7 +153,7 @@ func (r *Report) appendMarkdown(b *strings.Builder, s section) {
 	}
 	writeRow := func(cells []i18n.Message) {
 		for _, cell := range cells {
-			b.WriteString("| " + markdownCellEscaper.Replace(r.translate(cell)) + " ")
+			b.WriteString("| " + markdownCellEscaper.Replace(r.markdown(cell)) + " ")
 		}
 		b.WriteString("|\n")
 	}
@@ -149,33 +161,40 @@ func (r *Report) appendMarkdown(b *strings.Builder, s section) {
 		writeParagraph("<details><summary>%s</summary>", template.HTMLEscapeString(r.translate(s.Title)))
 		defer b.WriteString("</details>\n\n")
 	} else {
-		writeParagraph(strings.Repeat("#", s.Level)+" %s", r.translate(s.Title))
+		writeParagraph(strings.Repeat("#", s.Level)+" %s", r.markdown(s.Title))
 	}
-	writeParagraph("%s", r.translate(s.Text))
+	writeParagraph("%s", r.markdown(s.Text))
 	if s.Columns != nil {
 		writeRow(s.Columns)
 		b.WriteString(strings.Repeat("|---", len(s.Columns)) + "|\n")
-		for _, cells := range s.Rows {
+		for i, cells := range s.Rows {
+			if i < len(s.RowLinks) {
+				fmt.Fprintf(b, "| [▶](%s) ", s.RowLinks[i])
+			}
 			writeRow(cells)
 		}
 		b.WriteString("\n")
 	}
 	if s.Plot != nil {
-		fmt.Fprintf(b, "![%s](%s)\n\n", r.translate(s.Plot.Title), s.Plot.File)
+		fmt.Fprintf(b, "![%s](%s)\n\n", r.markdown(s.Plot.Title), s.Plot.File)
 	}
-	writeParagraph("%s", r.translate(s.Note))
+	writeParagraph("%s", r.markdown(s.Note))
 	var items []string
 	for _, entry := range s.Items {
-		text := r.translate(entry.Text)
+		text := r.markdown(entry.Text)
 		if !entry.Term.IsZero() {
-			text = "**" + r.label(entry.Term) + "** " + text
+			text = "**" + r.markdown(i18n.New("report.term", "Term", entry.Term)) + "** " + text
 		}
 		items = append(items, text)
 	}
 	writeParagraph("- %s", strings.Join(items, "\n- "))
-	writeParagraph("```\n%s\n```", s.Code)
+	fence := "```"
+	for strings.Contains(s.Code, fence) {
+		fence += "`"
+	}
+	writeParagraph(fence+"\n%s\n"+fence, s.Code)
 	for _, l := range s.Links {
-		fmt.Fprintf(b, "[%s](%s)\n\n", r.translate(l.Text), l.Path)
+		fmt.Fprintf(b, "[%s](%s)\n\n", r.markdown(l.Text), l.Path)
 	}
 	for _, part := range s.Parts {
 		r.appendMarkdown(b, part)

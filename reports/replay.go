@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/reports/site"
@@ -49,7 +50,7 @@ func (m *Measurements) writeReplay(ctx context.Context, w *rowWriter, r *Report,
 		runs[0].Beside = ""
 	}
 	if len(runs[0].Random) > 0 && !slices.ContainsFunc(runs, func(run spec.Run) bool { return !isKeyValue(&run) }) {
-		if err := replaceStreams(ctx, w.lab, runs, worst.seed); err != nil {
+		if err := replaceStreams(ctx, w.lab, runs, worst); err != nil {
 			return err
 		}
 	}
@@ -80,8 +81,9 @@ func (r *Row) withNamedLeader(lab *scenarios.Lab, run spec.Run, name string) spe
 	return withLeader(run, leader)
 }
 
-// replaceStreams gives the runs a few requests in place of their workloads, from the places of the first.
-func replaceStreams(ctx context.Context, lab *scenarios.Lab, runs []spec.Run, seed uint64) error {
+// replaceStreams gives the runs a few requests in place of their workloads, from the places of the first. worst is
+// the run of its stream that they are to show.
+func replaceStreams(ctx context.Context, lab *scenarios.Lab, runs []spec.Run, worst *sample) error {
 	for i := range runs {
 		run := &runs[i]
 		run.Workload, run.Expect, run.Sometimes, run.Targets = spec.Workload{}, spec.Expectation{}, nil, spec.ServiceTargets{}
@@ -89,13 +91,17 @@ func replaceStreams(ctx context.Context, lab *scenarios.Lab, runs []spec.Run, se
 		run.Initial, run.Liveness = map[string]string{"x": "old"}, 0
 		run.Timeline = slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool { return e.IsNarration() && !run.IsAnchored() })
 	}
-	idle, err := lab.Execute(ctx, scenarioOf(spec.Heading{}), keepingNotes(runs[0]), runner.Options{Seed: seed, SkipHash: true, SkipEvents: true})
+	idle, err := lab.Execute(ctx, scenarioOf(spec.Heading{}), keepingNotes(runs[0]), runner.Options{Seed: worst.seed, SkipHash: true, SkipEvents: true})
 	if err != nil {
 		return err
 	}
 	failed, ready := withoutSetUp(idle)
 	places, _ := findPlaces(failed)
 	slices.SortStableFunc(places, func(a, b place) int { return cmp.Compare(len(b.givenUp), len(a.givenUp)) })
+	isDown := func(p place) bool { return p.isGivenUp() && !slices.ContainsFunc(failed.Faults, splitsCluster) }
+	if slices.ContainsFunc(places, func(p place) bool { return !isDown(p) }) { // No design can answer these.
+		places = slices.DeleteFunc(places, isDown)
+	}
 	places = places[:min(len(places), replayedPlacesMax)]
 	from, to := ready, idle.Duration
 	if len(failed.Faults) > 0 {
@@ -104,14 +110,20 @@ func replaceStreams(ctx context.Context, lab *scenarios.Lab, runs []spec.Run, se
 	if to == from { // The faults were instantaneous.
 		to = idle.Duration
 	}
+	first := from + runs[0].Cluster.Tick
+	if p := find(worst.places, func(p *place) bool { return !p.isGivenUp() && worst.outage(p) > 0 }); p != nil {
+		outage := find(p.strip.Outages, func(w *measure.Window) bool { return w.To > worst.during.From })
+		first = max(first, time.Duration(outage.From).Truncate(runs[0].Cluster.Tick)+runs[0].Cluster.Tick)
+	}
 	for i := range runs {
-		addFewRequests(&runs[i], places, from, to)
+		addFewRequests(&runs[i], places, first, from, to)
 	}
 	return nil
 }
 
-// addFewRequests lets each place write in the middle of a failure, read towards its end, and read again at the end of the run.
-func addFewRequests(run *spec.Run, places []place, from, to time.Duration) {
+// addFewRequests lets the last place write at the time first, when an outage begins. Then each place writes in the middle of the failure,
+// reads towards its end, and reads again at the end of the run.
+func addFewRequests(run *spec.Run, places []place, first, from, to time.Duration) {
 	var clients []spec.Client
 	step := roundTime((to - from) / time.Duration(4*len(places)+2))
 	for i, p := range places {
@@ -122,9 +134,12 @@ func addFewRequests(run *spec.Run, places []place, from, to time.Duration) {
 		client := *own
 		client.ID, client.SameAs, client.Timeout = protocols.ClientID(len(clients)+1), "", min(client.Timeout, max(step, run.Deadline))
 		clients = append(clients, client)
+		if i == len(places)-1 {
+			run.Script = append(run.Script, spec.Operation{At: min(first, from+step*time.Duration(len(places))), Client: client.ID, Kind: spec.Write, Key: "x", Value: "A"})
+		}
 		write := from + step*time.Duration(2*len(places)+i)
 		run.Script = append(run.Script,
-			spec.Operation{At: write, Client: client.ID, Kind: spec.Write, Key: "x", Value: string(rune('A' + i))},
+			spec.Operation{At: write, Client: client.ID, Kind: spec.Write, Key: "x", Value: string(rune('B' + i))},
 			spec.Operation{At: write + step*time.Duration(len(places)), Client: client.ID, Kind: spec.Read, Key: "x"})
 		if after := run.Until - time.Duration(len(places)-i+1)*run.Deadline; after > to {
 			run.Script = append(run.Script, spec.Operation{At: after, Client: client.ID, Kind: spec.Read, Key: "x"})

@@ -78,6 +78,10 @@ type RowReport struct {
 	ScenarioFile string `json:"scenario_file,omitempty"`
 	// Scenario is the name of the scenario, or "" for a recorded history.
 	Scenario string `json:"scenario,omitempty"`
+	// Nodes is the number of servers, or 0 for a recorded history.
+	Nodes int `json:"nodes"`
+	// Leaders names the nodes that led when a failure began.
+	Leaders []string `json:"leaders,omitempty"`
 	// CAP is "CP", "AP" or "neither", or "" if the runs do not show it.
 	CAP string `json:"cap"`
 	// PACELC is the classification that follows from the measurements.
@@ -373,15 +377,6 @@ func (r *RowReport) HasEvidence() bool {
 // linearizability returns this protocol configuration's verdict on linearizability, over all its
 // runs.
 func (r *RowReport) linearizability() *VerdictReport { return &r.Verdicts[0] }
-
-// strongestModel returns the name of the strongest consistency model that this protocol
-// configuration satisfied, or the phrase "none".
-func (r *RowReport) strongestModel() i18n.Message {
-	if v := find(r.Verdicts, func(v *VerdictReport) bool { return v.Status == verdict.Holds }); v != nil {
-		return modelName(v.Model)
-	}
-	return i18n.New("report.none")
-}
 
 // partitionPhase returns the first phase with a partition, or nil.
 func (r *RowReport) partitionPhase() *PhaseReport {

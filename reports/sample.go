@@ -45,8 +45,6 @@ type sample struct {
 	deadline int64
 
 	places []place
-	// load counts, for each kind, the requests before the faults, and as Answered those that were processed at all.
-	load map[history.Kind]measure.Share
 	// hasWritesInFault is true if the workload has tried to change something during the faults.
 	hasWritesInFault bool
 	// unsupportedKinds lists the kinds of operation that the protocol rejected as unsupported.
@@ -134,16 +132,14 @@ func (s *sample) markUnsupported() {
 	}
 }
 
-// measureRun returns the measurements of a run, such as availability and latency, and the results of checking its history
-// against the given consistency models.
-func measureRun(ctx context.Context, result *runner.Result, seed uint64, models []Model) *sample {
+// measureRun returns the measurements of a run, such as availability and latency.
+func measureRun(result *runner.Result, seed uint64) *sample {
 	s := newSample(result, seed)
 	s.measureHistory()
 	s.measureNodes(result)
 	failed, _ := withoutSetUp(result)
 	places, indexes := findPlaces(failed)
 	s.measurePlaces(places, func(op *measure.Operation) int { return indexes[clientOf(&result.Run, &op.Operation).ID-1] })
-	s.check(ctx, result, models)
 	return s
 }
 
@@ -175,9 +171,9 @@ func (s *sample) isAnomaly(op *measure.Operation) bool {
 // replicas are seen to converge later.
 const settleTime = 3 * time.Second
 
-// check records the verdicts on a run.
-func (s *sample) check(ctx context.Context, result *runner.Result, models []Model) {
-	single, transactions := result.History.SplitTransactions()
+// check records the verdicts on a run, whose history is ops.
+func (s *sample) check(ctx context.Context, result *runner.Result, ops history.History, models []Model) {
+	single, transactions := ops.SplitTransactions()
 	h := checker.MixedHistory{
 		KVHistory: checker.KVHistory{
 			History: single, Initial: checker.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
@@ -271,13 +267,11 @@ func (s *sample) setWindows(ready int64) {
 
 // measureHistory takes the measurements that need only the operations of all clients together.
 func (s *sample) measureHistory() {
-	s.load = map[history.Kind]measure.Share{}
 	started := make(history.History, 0, len(s.ops))
 	for _, op := range s.ops {
 		if op.Error == measure.Unsupported && !slices.Contains(s.unsupportedKinds, op.Kind) {
 			s.unsupportedKinds = append(s.unsupportedKinds, op.Kind)
 		}
-		s.countLoad(&op)
 		if op.Kind != history.Read && contains(s.faultWindows, op.Intended) {
 			s.hasWritesInFault = true
 		}
@@ -294,18 +288,6 @@ func (s *sample) measureHistory() {
 	s.failoverMillis = optionalMillis(measure.FailoverTime(s.ops, s.during, func(op *measure.Operation) bool {
 		return op.Kind != history.Read && op.Kind != history.Txn && op.Side == sideMajority
 	}))
-}
-
-// countLoad adds a request to s.load, unless the faults or the end of the run may have kept it from being served. To
-// be refused for a conflict is not a matter of load.
-func (s *sample) countLoad(op *measure.Operation) {
-	if s.before.Contains(op.Intended) && s.before.Contains(op.Intended+min(op.Wait(), s.deadline)) {
-		share := s.load[op.Kind]
-		if share.Total++; op.Wait() != history.Never || op.Error == protocols.Conflict {
-			share.Answered++
-		}
-		s.load[op.Kind] = share
-	}
 }
 
 // measureNodes takes the measurements of a run that need the nodes' internal state: the costs in

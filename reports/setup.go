@@ -15,52 +15,91 @@ import (
 // This file places the leader before a failure, and tells such set-up from the failure.
 
 // leadersToTry returns the nodes at which a report places the leader of a run, one after another. It returns only 0,
-// which places none, if the scenario or the protocol decides who leads, or if the run is a story that is told as it stands.
+// which places none, if the protocol decides who leads, or if the run is a story that is told as it stands.
 func leadersToTry(run *spec.Run, protocol protocols.Protocol) []protocols.NodeID {
-	failure := failureStart(run)
-	isFixed := slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultHandover && e.At < failure })
 	isStory := len(run.Random) == 0 && run.Targets == spec.ServiceTargets{}
-	if isFixed || isStory || !protocol.HasLeader() || !protocol.SupportsReconfigure || run.Program != nil {
+	switch fixed := fixedLeaders(run); {
+	case isStory || !protocol.HasLeader() || !protocol.SupportsReconfigure || run.Program != nil:
 		return []protocols.NodeID{0}
+	case fixed != nil:
+		return fixed[:1]
+	case slices.ContainsFunc(setUpOf(run), func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultMembership }):
+		return run.Cluster.IDs()[:len(run.Servers())] // Any of them may have become a voter.
 	}
 	return run.Cluster.Voters()
 }
 
+// fixedLeaders returns the nodes that the last handover of a run's set-up names. There are several if it names a region.
+func fixedLeaders(run *spec.Run) (nodes []protocols.NodeID) {
+	var last time.Duration
+	for _, e := range setUpOf(run) {
+		if handover, ok := e.Action.(spec.Handover); ok && handover.To.Node != 0 {
+			if e.At > last {
+				nodes, last = nil, e.At
+			}
+			nodes = append(nodes, handover.To.Node)
+		}
+	}
+	return nodes
+}
+
+// isLeaderMisplaced reports whether a run has met its failure with another leader than the one that was asked for,
+// although that one could have led.
+func isLeaderMisplaced(result *runner.Result, wanted protocols.NodeID, at time.Duration) bool {
+	leader := protocols.NodeID(slices.Index(result.Run.Cluster.Names(), leaderAt(result, at).Node) + 1)
+	return leader != 0 && leader != wanted && slices.Contains(votersAt(result, at), wanted)
+}
+
 // handoverTicks lists when a handover is requested, because a new leader may refuse the first request. The later ones do
 // nothing if it has succeeded.
-var handoverTicks = []time.Duration{1, 10, 15, 20, 25, 30, 40}
+var handoverTicks = []time.Duration{2, 10, 15, 20, 25, 30, 40}
 
-// withLeader returns a copy of a run in which the given node becomes the leader before the failure, unless it is 0.
+// withLeader returns a copy of a run in which the given node becomes the leader after the scenario's own changes of leaders
+// and members, and before the failure. It changes nothing if the node is 0.
 func withLeader(run spec.Run, leader protocols.NodeID) spec.Run {
 	if leader == 0 {
 		return run
 	}
+	var from time.Duration
+	for _, e := range setUpOf(&run) {
+		if e.Action.Kind() == sim.FaultHandover || e.Action.Kind() == sim.FaultMembership {
+			from = max(from, e.At)
+		}
+	}
 	failure := failureStart(&run)
 	var handovers []spec.Entry
 	for _, ticks := range handoverTicks {
-		if at := ticks * run.Cluster.Tick; at < failure {
+		if at := from + ticks*run.Cluster.Tick; at < failure {
 			handovers = append(handovers, spec.Entry{At: at, Within: failure - at, Action: spec.Handover{To: spec.Target{Node: leader}}})
 		}
 	}
-	atStart := 0
-	for atStart < len(run.Timeline) && run.Timeline[atStart].At == 0 && !run.Timeline[atStart].FollowsPrevious {
-		atStart++
+	earlier := 0
+	for earlier < len(run.Timeline) && run.Timeline[earlier].At <= from && !run.Timeline[earlier].FollowsPrevious {
+		earlier++
 	}
-	run.Timeline = slices.Concat(run.Timeline[:atStart], handovers, run.Timeline[atStart:])
+	run.Timeline = slices.Concat(run.Timeline[:earlier], handovers, run.Timeline[earlier:])
 	return run
 }
 
-// failureStart returns the earliest time of an entry of the timeline that is not set-up, or the end of the run. Set-up
-// comes before the scenario's failure. It changes the leader or the members, or makes links, disks or clocks differ for good.
+// failureStart returns the earliest time of a fault that is not set-up, or the end of the run.
 func failureStart(run *spec.Run) time.Duration {
+	start := run.Until
 	for _, e := range run.Timeline {
 		if e.Action.Kind() != "" && !isSetUp(run, &e) {
-			return e.At
+			start = min(start, e.At)
 		}
 	}
-	return run.Until
+	return start
 }
 
+// setUpOf returns the entries of a run's timeline that make its set-up.
+func setUpOf(run *spec.Run) []spec.Entry {
+	failure := failureStart(run)
+	return slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool { return e.Action.Kind() == "" || e.At >= failure })
+}
+
+// isSetUp reports whether an entry may belong to a design, and not to what it is to survive. It must precede the
+// scenario's failure. It changes the leader or the members, or it makes links, disks or clocks differ for good.
 func isSetUp(run *spec.Run, e *spec.Entry) bool {
 	if run.Failure != "" && e.At >= run.FailureAt {
 		return false
@@ -72,9 +111,23 @@ func isSetUp(run *spec.Run, e *spec.Entry) bool {
 	case sim.FaultHandover, sim.FaultMembership:
 		return true
 	case sim.FaultLinks, sim.FaultSlow, sim.FaultDisk, sim.FaultClock:
-		return run.Failure != "" && runner.LengthOf(e.Action) == 0
+		isHealed := slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool {
+			_, isHeal := e.Action.(spec.Heal)
+			return isHeal && (run.Failure == "" || e.At < run.FailureAt)
+		})
+		return runner.LengthOf(e.Action) == 0 && !isHealed && e.On == nil && (run.Failure != "" || e.At == 0)
 	}
 	return false
+}
+
+// withoutFailure returns a copy of a run that has its workload and its set-up, and no other fault.
+func withoutFailure(run spec.Run) *spec.Run {
+	design, failure := run, failureStart(&run)
+	run.Timeline = slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool {
+		return !isSetUp(&design, &e) || run.Failure == "" && e.At >= failure || e.FollowsPrevious || e.On != nil
+	})
+	run.Expect, run.Sometimes, run.Beside = spec.Expectation{}, nil, ""
+	return &run
 }
 
 // splitFaults divides the faults that have taken effect in a run into its set-up and its failure.

@@ -146,15 +146,20 @@ func isolatesNode(run *spec.Run, fault checker.FaultSpan, node protocols.NodeID)
 		return false
 	}
 	var latest time.Duration
-	var p spec.Partition
 	for _, e := range run.Timeline {
-		if partition, ok := e.Action.(spec.Partition); ok && latest <= e.At && e.At <= fault.From {
-			latest, p = e.At, partition
+		if _, ok := e.Action.(spec.Partition); ok && e.At <= fault.From {
+			latest = max(latest, e.At)
 		}
 	}
 	isInSmallerGroup := !slices.Contains(fault.Groups[0], run.Cluster.Nodes[node-1].Name)
-	if len(p.Groups) != 2 || !slices.Equal(p.Groups[1], []spec.Target{{Role: spec.Rest}}) {
-		return isInSmallerGroup && (p.Shape == spec.ShapeMinority || p.Shape == spec.ShapeMajority)
-	}
-	return slices.ContainsFunc(p.Groups[0], func(t spec.Target) bool { return t.Node == node || t.Role != "" && isInSmallerGroup })
+	return slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool {
+		p, ok := e.Action.(spec.Partition)
+		switch {
+		case !ok || e.At != latest:
+			return false
+		case len(p.Groups) != 2 || !slices.Equal(p.Groups[1], []spec.Target{{Role: spec.Rest}}):
+			return isInSmallerGroup && (p.Shape == spec.ShapeMinority || p.Shape == spec.ShapeMajority)
+		}
+		return slices.ContainsFunc(p.Groups[0], func(t spec.Target) bool { return t.Node == node || t.Role != "" && isInSmallerGroup })
+	})
 }

@@ -44,6 +44,9 @@ func (s *sample) newStrip(name string, requests []measure.Operation) (strip Stri
 	}
 	strip.Place = name
 	strip.Outages, isOver = measure.Outages(requests, faults, s.deadline)
+	if last := len(strip.Outages) - 1; last >= 0 && !s.hasHealed() && s.workloadEnd-strip.Outages[last].To < s.longestPause(requests) {
+		isOver = false // Requests of the kind that fails may just have ceased.
+	}
 	answered := slices.DeleteFunc(slices.Clone(requests), func(op measure.Operation) bool { return op.Wait() > s.deadline })
 	strip.Anomalies, _ = measure.Episodes(answered, faults, s.deadline, s.isAnomaly)
 	for _, op := range answered {
@@ -90,10 +93,11 @@ func (s *sample) timeline() Timeline {
 	return t
 }
 
-// These characters stand for the three states of a strip in a text.
+// These characters stand for the states of a strip in a text.
 const (
 	glyphAnswered   = '█'
 	glyphAnomaly    = '▒'
+	glyphPartly     = '░'
 	glyphUnanswered = '·'
 )
 
@@ -113,6 +117,8 @@ func (t *Timeline) text(strip *Strip) string {
 		switch {
 		case fills(strip.Anomalies) && (!fills(strip.Outages) || slices.ContainsFunc(strip.Answers, column.Contains)):
 			line.WriteRune(glyphAnomaly)
+		case fills(strip.Outages) && slices.ContainsFunc(strip.Answers, column.Contains):
+			line.WriteRune(glyphPartly)
 		case fills(strip.Outages):
 			line.WriteRune(glyphUnanswered)
 		case fills([]measure.Window{t.Measured}):

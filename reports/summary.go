@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
 	"quorumlab/network/version"
@@ -52,8 +51,13 @@ func (r *Row) summarize(models []Model) RowReport {
 		Visibility: r.summarizeVisibility(), Unsupported: r.unsupportedKinds(),
 	}
 	if r.Scenario != nil {
-		row.Scenario = r.Scenario.Name
+		row.Scenario, row.Nodes = r.Scenario.Name, len(r.Phases[0].Run.Servers())
 	}
+	r.eachSample(func(_ *Phase, s *sample) {
+		if s.leader != "" && !slices.Contains(row.Leaders, s.leader) {
+			row.Leaders = append(row.Leaders, s.leader)
+		}
+	})
 	for p := range r.Phases {
 		row.Phases = append(row.Phases, r.summarizePhase(&r.Phases[p], models))
 	}
@@ -196,7 +200,9 @@ func (r *Row) unsupportedKinds() (kinds []history.Kind) {
 		kinds = append(kinds, s.unsupportedKinds...)
 	}
 	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(kinds))), func(kind history.Kind) bool {
-		return slices.ContainsFunc(samples, func(s sample) bool { return s.load[kind].Answered > 0 })
+		return slices.ContainsFunc(samples, func(s sample) bool {
+			return slices.ContainsFunc(s.places, func(p place) bool { return p.load[kind].Answered > 0 })
+		})
 	})
 }
 
@@ -246,11 +252,8 @@ func summarizeStaleness(samples []sample) (r StalenessReport) {
 
 // stalePercent returns the percentage of stale reads among those that were due during the faults and answered, or nil.
 func (s *sample) stalePercent() *float64 {
-	var reads measure.Share
-	for _, p := range s.places {
-		reads.Add(p.staleReads)
-	}
-	return mean(100*reads.Answered, reads.Total)
+	stale, answered := sumOf(s.places, func(p place) int { return p.staleReads }), sumOf(s.places, func(p place) int { return p.answeredReads })
+	return mean(100*stale, answered)
 }
 
 // summarizeInDoubt aggregates, over several runs, how long prepared participants were blocked

@@ -54,7 +54,10 @@ func (r *Report) findingTable() section {
 			}
 			cells := []i18n.Message{row.Title, verdictCell(c.Status, c.DescribeFinding()), {}, {}, {}, {}}
 			if c.Status == verdict.Violated && c.Phase != "" {
-				copy(cells[2:], []i18n.Message{phaseName(c.Phase), sideName(c.Place), i18n.Plain(c.Leader), i18n.Plain(fmt.Sprint(c.Seed))})
+				copy(cells[2:], []i18n.Message{phaseName(c.Phase), {}, i18n.Plain(c.Leader), i18n.Plain(fmt.Sprint(c.Seed))})
+			}
+			if c.Status == verdict.Violated && c.Place != "" {
+				cells[3] = sideName(c.Place)
 			}
 			t.Rows = append(t.Rows, cells)
 		}

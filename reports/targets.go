@@ -133,7 +133,7 @@ func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
 	t := &TargetReport{Status: verdict.Holds, Findings: []i18n.Message{}}
 	for i := range cells {
 		c := &cells[i]
-		for _, phase := range r.Phases {
+		for _, phase := range append(slices.Clip(r.Phases), *r.healthyPhase()) {
 			for _, s := range phase.samples {
 				c.doubt(phase.hasFaults() && (!s.hasPlayedAllFaults || len(s.faults) == 0), "unplayed")
 				c.doubt(s.isLeaderMisplaced, "leader")
@@ -188,37 +188,50 @@ func (r *Row) inDoubtCell(report *RowReport) Cell {
 	return c
 }
 
-// failingPercentMax is the percentage of the requests that may fail before any failure, as on links that lose some.
+// failingPercentMax is the percentage of the requests that may fail without any failure, as on links that lose some.
 // A design that fails more does not carry the load, whatever its targets are.
 const failingPercentMax = 10.0
 
-// loadCell returns the highest percentage of requests of one kind that were not served before the failure.
+// loadCell returns the highest percentage of one place's requests of one kind that were not served without a failure.
+// A single one among others may be chance.
 func (r *Row) loadCell(report *RowReport, hasTargets bool) Cell {
-	c := newCell(measureLoad, optional(failingPercentMax, hasTargets))
-	phase := r.latestPhase()
-	type leaderAndKind struct {
-		leader string
-		kind   history.Kind
+	c, phase := newCell(measureLoad, optional(failingPercentMax, hasTargets)), r.healthyPhase()
+	type pool struct {
+		first *sample
+		place string
+		kind  history.Kind
+		measure.Share
 	}
-	sums := map[leaderAndKind]measure.Share{}
-	for _, s := range phase.samples {
-		for kind, share := range s.load {
-			share.Add(sums[leaderAndKind{s.leader, kind}])
-			sums[leaderAndKind{s.leader, kind}] = share
+	var pools []pool
+	for i := range phase.samples {
+		s := &phase.samples[i]
+		for _, p := range s.places {
+			for _, kind := range p.kinds {
+				isSame := func(other *pool) bool {
+					return other.first.leader == s.leader && other.place == p.name && other.kind == kind
+				}
+				findOrAppend(&pools, isSame, pool{first: s, place: p.name, kind: kind}).Add(p.load[kind])
+			}
 		}
 	}
-	c.Value = new(0.0)
-	for _, share := range sums {
-		c.Value = new(max(*c.Value, *mean(100*(share.Total-share.Answered), share.Total)))
+	for _, p := range pools {
+		if failed := p.Total - p.Answered; failed == 1 && p.Answered > 0 {
+			c.offer(0, false, phase, p.first, p.place)
+		} else if p.Total > 0 {
+			c.offer(*mean(100*failed, p.Total), false, phase, p.first, p.place)
+		}
 	}
 	if report.Unsupported != nil {
-		c.Value = new(100.0)
+		c.Value, c.Phase = new(100.0), ""
 	}
 	return c
 }
 
-// latestPhase returns the phase whose failure begins last, and which therefore has the most requests without one.
-func (r *Row) latestPhase() *Phase {
+// healthyPhase returns the phase with the most requests before any fault. A row with targets has one without faults.
+func (r *Row) healthyPhase() *Phase {
+	if healthy := find(r.experiments, func(p *Phase) bool { return p.Name == phaseHealthy }); healthy != nil {
+		return healthy
+	}
 	latest := &r.Phases[0]
 	for p := range r.Phases {
 		if r.Phases[p].samples[0].before.To > latest.samples[0].before.To {
@@ -245,13 +258,16 @@ func (r *Row) latencyCell(name string, kinds []history.Kind, target *spec.Latenc
 	}
 	c.target = describeLatencyTarget(goal, c.Limit)
 	for _, kind := range kinds {
-		c.offerLatency(r.latestPhase(), waitKey{beforeFault, kind}, goal.Percentile)
+		c.offerLatency(r.healthyPhase(), waitKey{beforeFault, kind}, goal.Percentile)
 		for p := range r.Phases {
 			if goal.DuringFailure && r.Phases[p].hasFaults() {
 				c.offerLatency(&r.Phases[p], waitKey{duringFault, kind}, goal.Percentile)
 			}
 		}
 	}
+	r.eachSample(func(_ *Phase, s *sample) {
+		c.doubt(goal.DuringFailure && !slices.ContainsFunc(s.places, func(p place) bool { return !p.isGivenUp() }), "requests")
+	})
 	c.doubt(goal.DuringFailure && !slices.ContainsFunc(r.Phases, Phase.hasFaults), "no-failure")
 	return c
 }
@@ -280,6 +296,7 @@ func (c *Cell) offerLatency(phase *Phase, key waitKey, percentile network.Probab
 			if key.period == duringFault && p.isGivenUp() || !slices.Contains(p.kinds, key.kind) {
 				continue
 			}
+			c.doubt(key.period == duringFault && p.missesFault, "requests")
 			all := findOrAppend(&pools, func(other *pool) bool { return other.place == p.name && other.first.leader == s.leader }, pool{first: s, place: p.name})
 			if all.waits = append(all.waits, p.waits[key]...); len(p.waits[key]) >= ownPercentileFactor*needed {
 				offer(pool{s, p.name, p.waits[key]})
@@ -309,12 +326,22 @@ func (r *Row) outageCell(limit *float64) Cell {
 			if len(s.faults) > 0 && limit != nil {
 				c.doubt(toMillis(p.resolution) > *limit, "resolution")
 				c.doubt(!p.isOutageOver || s.outlastsFault(p, p.faultsToSurvive) || s.hasOnlyBriefFaults(), "short-failure")
+				c.doubt(hasUntestedKind(phase.samples, p), "requests")
 				c.doubt(s.failsLate(p, int64(*limit*1e6)), "late")
 			}
 		}
 		c.doubt(!isMeasured, "requests")
 	})
 	return c
+}
+
+// hasUntestedKind reports whether a place has sent some kind of request in the second half of the faults of no run.
+func hasUntestedKind(samples []sample, p *place) bool {
+	return slices.ContainsFunc(p.kinds, func(kind history.Kind) bool {
+		return !slices.ContainsFunc(samples, func(s sample) bool {
+			return slices.ContainsFunc(s.places, func(other place) bool { return other.name == p.name && slices.Contains(other.lateKinds, kind) })
+		})
+	})
 }
 
 // lostCell returns the most writes that one run has lost.
@@ -329,8 +356,8 @@ func (r *Row) lostCell(limit *int) Cell {
 			c.offer(*count, isOpen, phase, s, "")
 		}
 		c.doubt(isIdle(phase.samples), "requests")
-		c.doubt(isOpen, "unsettled")
 		c.doubt(limit != nil && *limit == 0 && !s.promises.durability, "unpromised")
+		c.doubt(isOpen, "unsettled")
 	})
 	return c
 }
@@ -401,3 +428,8 @@ func (r *RowReport) findVerdict(model string) *VerdictReport {
 }
 
 func (c *Cell) isMissed() bool { return c.Status == verdict.Violated }
+
+// OpenTargets returns the cells that keep it from being known whether the design meets its targets. There are none if it misses one.
+func (r *RowReport) OpenTargets() []Cell {
+	return slices.DeleteFunc(slices.Clone(r.Cells), func(c Cell) bool { return c.Status != verdict.Unknown || r.Targets.Status != verdict.Unknown })
+}

@@ -2,14 +2,15 @@ package reports
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -17,71 +18,94 @@ import (
 
 // question is a drawn scenario with targets. Its clients are in the regions a and b, and its failures begin at 8 s.
 type question struct {
-	design, failures string
-	rate             int
-	latency, outage  time.Duration
-	percentile       int
-	lostWrites       int
-	consistency      string
+	design, clients, failures string
+	rate                      int
+	latency, outage           time.Duration
+	percentile                int
+	duringFailure             bool
+	lostWrites                int
+	// more holds further targets.
+	more string
 }
 
-const questionFailureAt = 8 * time.Second
+const (
+	questionFailureAt = 8 * time.Second
+	questionHealsAt   = 15 * time.Second
+	questionConverges = 5 * time.Second
+)
 
 var (
 	drawnDesigns = []string{
-		"protocol: raft", "protocol: zab, parameters: {reads: local}", "protocol: paxos", "protocol: primarybackup, parameters: {wait: 1, takeover: timeout}",
-		"protocol: primarybackup, parameters: {replication: async, reads: local, takeover: timeout}", "protocol: quorumstore",
+		"protocol: raft", "protocol: raft, timeline: [{at: 100ms, lead: c}]", "protocol: zab, parameters: {reads: local}", "protocol: paxos",
+		"protocol: primarybackup, parameters: {wait: 1, takeover: timeout}", "protocol: quorumstore",
+		"protocol: primarybackup, parameters: {replication: async, reads: local, takeover: timeout}",
 		"protocol: quorumstore, parameters: {r: 1, w: 1, conflicts: lww, writeback: off}",
 	}
-	drawnFaults = []string{
-		"crash: c, for: 7s", "crash: c, power: true", "partition: {isolate: c}, for: 7s", "partition: [[a], [b, c]], for: 7s",
-		"partition: {cut: [a1 <-> c1]}, for: 7s", "pause: c, for: 7s", "links: {delay: 90ms}, for: 7s",
+	// Only clients that can turn to another node may lose their own, or the outage would not count.
+	drawnClients = []string{"{at: a}, {at: b}", "{at: a, retry: all, timeout: 400ms}, {at: b, retry: all}"}
+	drawnFaults  = []string{
+		"crash: c", "crash: c, power: true", "partition: {isolate: c}", "partition: [[a], [b, c]]",
+		"partition: {cut: [a1 <-> c1]}", "pause: c", "links: {delay: 90ms}", "crash: a, power: true",
 	}
 )
 
-func drawFailure(t *rapid.T, name string) string {
-	return fmt.Sprintf("%s: {at: %s, %s}", name, questionFailureAt, rapid.SampledFrom(drawnFaults).Draw(t, name))
+func (q *question) drawFailure(t *rapid.T, name string) string {
+	faults := drawnFaults
+	if q.clients == drawnClients[0] {
+		faults = faults[:len(faults)-1]
+	}
+	return fmt.Sprintf("%s: {at: %s, %s, for: %s}", name, questionFailureAt, rapid.SampledFrom(faults).Draw(t, name), questionHealsAt-questionFailureAt)
 }
 
 func drawQuestion(t *rapid.T) question {
-	return question{
-		design: rapid.SampledFrom(drawnDesigns).Draw(t, "design"), failures: drawFailure(t, "first"), rate: rapid.IntRange(5, 10).Draw(t, "rate"),
-		latency:    rapid.SampledFrom([]time.Duration{300, 300, 30}).Draw(t, "latency") * time.Millisecond,
-		outage:     rapid.SampledFrom([]time.Duration{4, 5, 20}).Draw(t, "outage") * time.Second,
-		percentile: rapid.SampledFrom([]int{50, 80}).Draw(t, "percentile"), lostWrites: rapid.SampledFrom([]int{500, 0}).Draw(t, "lost"),
-		consistency: rapid.SampledFrom([]string{"", ", consistency: linearizable"}).Draw(t, "consistency"),
+	q := question{
+		design: rapid.SampledFrom(drawnDesigns).Draw(t, "design"), clients: rapid.SampledFrom(drawnClients).Draw(t, "clients"),
+		rate:       rapid.IntRange(5, 10).Draw(t, "rate"),
+		latency:    rapid.SampledFrom([]time.Duration{600, 300, 30}).Draw(t, "latency") * time.Millisecond,
+		outage:     rapid.SampledFrom([]time.Duration{4, 5, 3}).Draw(t, "outage") * time.Second,
+		percentile: rapid.SampledFrom([]int{50, 70}).Draw(t, "percentile"), duringFailure: rapid.Bool().Draw(t, "during"),
+		lostWrites: rapid.SampledFrom([]int{0, 2}).Draw(t, "lost"),
+		more:       rapid.SampledFrom([]string{"", ", consistency: linearizable", ", convergence: " + questionConverges.String()}).Draw(t, "more"),
 	}
+	q.failures = q.drawFailure(t, "first")
+	return q
 }
 
+// scenario returns the file. Each region reads every key after the time for convergence. The links carry 50 writes a second.
 func (q question) scenario() string {
+	var reads []string
+	for i := range 20 {
+		reads = append(reads, fmt.Sprintf("{at: %s, client: c%d, read: k%d}", questionHealsAt+questionConverges+time.Duration(i)*200*time.Millisecond, 1+i%2, 1+i/2))
+	}
+	latency := fmt.Sprintf("{limit: %s, percentile: %d%%, during-failure: %t}", q.latency, q.percentile, q.duringFailure)
 	return fmt.Sprintf(`{name: drawn, %s, regions: {a: 1, b: 1, c: 1}, round-trips: {a <-> b: 40ms, a <-> c: 50ms, b <-> c: 60ms},
-		cluster: {tick: 100ms}, clients: [{at: a}, {at: b}], workload: {random: {from: 3s, until: 17s, rate: %d/s, keys: 10}}, until: 24s, failures: {%s},
-		targets: {write-latency: {limit: %s, percentile: %d%%}, outage: %s, lost-writes: %d%s}}`,
-		q.design, q.rate, q.failures, q.latency, q.percentile, q.outage, q.lostWrites, q.consistency)
+		cluster: {tick: 100ms}, links: {bandwidth: 50kB/s}, clients: [%s], until: 25s, failures: {%s},
+		workload: {random: {from: 3s, until: 15s, rate: %d/s, keys: 10, size: 900}, script: [%s]},
+		targets: {read-latency: %s, write-latency: %[6]s, outage: %s, lost-writes: %d%s}}`,
+		q.design, q.clients, q.failures, q.rate, strings.Join(reads, ", "), latency, q.outage, q.lostWrites, q.more)
 }
 
 // confirm checks the targets against the history of one run, without the report's code.
 func (q question) confirm(t *rapid.T, ops history.History) {
-	if q.consistency != "" {
-		if result, err := history.Check(t.Context(), ops, history.KV(), history.Options{}); err != nil || result.Status != verdict.Holds {
-			t.Fatalf("the history is not linearizable: %v", err)
-		}
+	if result, _ := history.Check(t.Context(), ops, history.KV(), history.Options{}); strings.Contains(q.more, "linear") && result.Status != verdict.Holds {
+		t.Fatal("the history is not linearizable")
 	}
-	if lost, _ := measure.LostWrites(ops); len(lost) > q.lostWrites && q.consistency != "" { // Otherwise the last read may be stale.
-		t.Fatalf("the last reads miss %d writes", len(lost))
-	}
+	q.confirmLastReads(t, ops)
 	for _, region := range []string{"a", "b"} {
-		own := slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return op.Side != region })
-		if want := q.rate * 14; len(own) < want*4/5 {
+		own := slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return op.Side != region || op.Invoke > int64(questionHealsAt) })
+		if want := q.rate * 12; len(own) < want*4/5 {
 			t.Fatalf("%s has sent %d of %d requests", region, len(own), want)
 		}
-		var writes, quick int
-		failingSince := map[history.Kind]int64{}
+		type group struct {
+			kind      history.Kind
+			isInFault bool
+		}
+		all, quick, failingSince := map[group]int{}, map[group]int{}, map[history.Kind]int64{}
 		for _, op := range own {
 			took, at := time.Duration(op.Return-op.Invoke), time.Duration(op.Invoke)
-			if op.Kind == history.Write && at > 5*time.Second && at < questionFailureAt-time.Second {
-				if writes++; op.Outcome == history.OK && took <= q.latency {
-					quick++
+			if g := (group{op.Kind, at >= questionFailureAt}); g.isInFault && q.duringFailure || at > 4*time.Second && at < questionFailureAt-time.Second {
+				if all[g]++; op.Outcome == history.OK && took <= q.latency {
+					quick[g]++
 				}
 			}
 			if op.Outcome == history.OK && took <= time.Second {
@@ -92,9 +116,34 @@ func (q question) confirm(t *rapid.T, ops history.History) {
 				t.Fatalf("no %s from %s was answered from %d to %d", op.Kind, region, since, op.Invoke)
 			}
 		}
-		if 100*quick < q.percentile*writes {
-			t.Fatalf("%d of %d writes from %s were quick", quick, writes, region)
+		for g, count := range all {
+			if 100*quick[g] < q.percentile*count {
+				t.Fatalf("%d of %d requests %v from %s were quick", quick[g], count, g, region)
+			}
 		}
+	}
+}
+
+// confirmLastReads checks that the last reads of a key agree, and counts the writes that began after their value was written.
+func (q question) confirmLastReads(t *rapid.T, ops history.History) {
+	lost, last := 0, map[string]history.Value{}
+	for _, read := range ops {
+		if read.Invoke < int64(questionHealsAt+questionConverges) || read.Outcome != history.OK {
+			continue
+		}
+		if other, isRead := last[read.Key]; isRead && other != read.Out && strings.Contains(q.more, "convergence") {
+			t.Fatalf("the regions disagree on %s", read.Key)
+		}
+		last[read.Key] = read.Out
+	}
+	for _, write := range ops {
+		kept := slices.IndexFunc(ops, func(op history.Operation) bool { return op.Kind == history.Write && op.In == last[write.Key] })
+		if write.Kind == history.Write && write.Outcome == history.OK && kept >= 0 && ops[kept].Outcome == history.OK && ops[kept].Return < write.Invoke {
+			lost++
+		}
+	}
+	if lost > q.lostWrites {
+		t.Fatalf("the last reads miss %d writes", lost)
 	}
 }
 
@@ -110,7 +159,7 @@ func TestMeetsIsTrueOfTheHistories(t *testing.T) {
 		met++
 		for _, s := range row.Phases[0].samples {
 			run, _ := job{row, &row.Phases[0], s.placedLeader}.newRun(t.Context(), lab, s.seed) // Only the experiment on visibility can fail.
-			result, err := lab.Execute(t.Context(), row.Scenario, run, runner.Options{Seed: s.seed, SkipHash: true, SkipEvents: true})
+			result, err := lab.Execute(t.Context(), row.Scenario, &run.Run, runner.Options{Seed: s.seed, SkipHash: true, SkipEvents: true})
 			if err != nil {
 				rt.Fatal(err)
 			}
@@ -123,30 +172,35 @@ func TestMeetsIsTrueOfTheHistories(t *testing.T) {
 }
 
 func TestMoreDemandsNeverTurnAMissIntoAMeet(t *testing.T) {
+	missed := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		q := drawQuestion(rt)
 		if summarizeScenario(t, q.scenario(), 1).Rows[0].Targets.Status != verdict.Violated {
 			return
 		}
-		switch rapid.SampledFrom([]string{"targets", "load", "failure"}).Draw(rt, "more") {
+		missed++
+		switch rapid.SampledFrom([]string{"targets", "load", "failure"}).Draw(rt, "demand") {
 		case "targets":
 			q.latency, q.outage, q.percentile, q.lostWrites = q.latency*9/10, q.outage*9/10, q.percentile+5, q.lostWrites/2
 		case "load":
-			q.rate *= 3
+			q.rate *= rapid.IntRange(2, 6).Draw(rt, "factor")
 		case "failure":
-			q.failures += ", " + drawFailure(rt, "second")
+			q.failures += ", " + q.drawFailure(rt, "second")
 		}
 		if summarizeScenario(t, q.scenario(), 1).Rows[0].Targets.Status == verdict.Holds {
 			rt.Fatalf("it meets the targets of %s", q.scenario())
 		}
 	})
+	if missed == 0 {
+		t.Error("no design has missed its targets")
+	}
 }
 
 func TestStreamSendsEveryRequestWhenItIsDue(t *testing.T) {
 	lab, m := collectScenario(t, `{name: stuck, protocol: raft, clients: [{at: n1, retry: all}], workload: {random: {from: 3s, rate: 20/s}},
 		timeline: [{at: 2s, lead: n1}, {at: 4s, pause: all}], until: 12s}`, 1)
 	run := withStream(lab, *m.rows[0].Phases[0].Run, 1)
-	result, err := lab.Execute(t.Context(), scenarioOf(spec.Heading{}), run, runner.Options{Seed: 1, SkipHash: true})
+	result, err := lab.Execute(t.Context(), scenarioOf(spec.Heading{}), &run.Run, runner.Options{Seed: 1, SkipHash: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,5 +208,47 @@ func TestStreamSendsEveryRequestWhenItIsDue(t *testing.T) {
 		if !op.Started || op.Invoke != op.Intended {
 			t.Fatalf("%+v was not sent when it was due", op)
 		}
+	}
+}
+
+// Each of these once met its targets.
+func TestNothingHidesAMiss(t *testing.T) {
+	r := summarizeScenario(t, `{name: hidden, protocol: raft, regions: {a: 1, b: 1, c: 1}, round-trips: {a <-> b: 20ms, a <-> c: 400ms, b <-> c: 400ms},
+		clients: [{at: a}], workload: {random: {from: 4s, rate: 4/s}}, until: 22s, targets: {lost-writes: 0}, runs: {
+		client-that-retries: {clients: [{at: a}, {at: a, retry: all}], targets: {outage: 5s}, timeline: [{at: 3s, lead: b}, {at: 8s, crash: a, power: true, for: 9s}]},
+		early-handover: {targets: {write-latency: 100ms}, timeline: [{at: 100ms, lead: c}]},
+		added-voter: {targets: {write-latency: 100ms}, cluster: {members: [a, b]}, timeline: [{at: 3s, reconfigure: {add: c1}}]},
+		early-failure: {targets: {write-latency: 1s}, links: {bandwidth: 50kB/s}, workload: {random: {rate: 40/s, size: 2000, mix: {write: 1}}},
+			timeline: [{at: 3s, lead: a}, {at: 5s, pause: c, for: 2s}]},
+		two-partitions: {targets: {outage: 5s}, timeline: [{at: 3s, lead: b}, {at: 8s, partition: [[a], [b, c]], for: 9s}, {at: 8s, partition: {isolate: c}, for: 9s}]},
+		small-place: {clients: [{at: a, count: 12}, {at: c, timeout: 100ms}], deadline: 6s, timeline: [{at: 3s, lead: a}, {at: 9s, pause: b, for: 3s}]}}}`, 1)
+	for _, row := range r.Rows {
+		if row.Targets.Status != verdict.Violated {
+			t.Errorf("%s: %s", row.ID, row.Targets.Describe())
+		}
+	}
+}
+
+// A backup applies a write after the primary has answered. A client that moves between the two can miss its own write,
+// although each of its requests has a session of its own.
+func TestSessionGuaranteesAreThoseOfTheClient(t *testing.T) {
+	row := summarizeScenario(t, `{name: moves, protocol: primarybackup, parameters: {replication: async, reads: local}, links: {delay: 300ms}, until: 10s,
+		clients: [{name: a, at: n1}, {name: moved, at: n2, same-as: a}], workload: {random: [
+		{clients: a, from: 2s, rate: 2/s, keys: 1, mix: {write: 1}}, {clients: moved, from: 2s, rate: 2/s, keys: 1, mix: {read: 1}}]}}`, 1).Rows[0]
+	if v := row.findVerdict("read-your-writes"); v.Status != verdict.Violated {
+		t.Errorf("%+v", v)
+	}
+}
+
+func TestScenarioCannotAddMarkup(t *testing.T) {
+	lab, m := collectScenario(t, `{name: markup, title: "<img src=x> [a](javascript:b)", protocol: raft, clients: [{at: n1, side: "<img src=y>"}],
+		workload: {random: {from: 3s, rate: 2/s}}, until: 5s}`, 1)
+	files := memoryFiles{}
+	if err := m.Write(t.Context(), lab, m.Summarize("", ""), files.create); err != nil {
+		t.Fatal(err)
+	}
+	markdown, _, _ := strings.Cut(string(files["report.md"]), "```")
+	if regexp.MustCompile(`(^|[^\\])(<img|\]\(javascript)`).MatchString(markdown) || strings.Contains(string(files["report.html"]), "<img") {
+		t.Error(markdown)
 	}
 }

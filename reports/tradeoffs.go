@@ -53,9 +53,9 @@ func newPartitionRun(design spec.Run) *spec.Run {
 
 // classify returns what the runs of a row say about it in the terms of CAP and PACELC. report must have its verdicts.
 func (r *Row) classify(report *RowReport) (class string, pacelc PACELC) {
-	isAvailable, isKnown := isAvailableInPartition(samplesOf(r.Phases))
+	isAvailable, isKnown := isAvailableInPartition(samplesOf(r.Phases), r.Scenario == nil || len(r.Phases[0].Run.Random) == 0)
 	if !isKnown || isAvailable && r.Phases[0].samples[0].promises.linearizability { // Then no request has needed the other side.
-		isAvailable, isKnown = isAvailableInPartition(samplesOf(r.experiments))
+		isAvailable, isKnown = isAvailableInPartition(samplesOf(r.experiments), false)
 	}
 	pacelc = PACELC{Partition: "?", Else: "?"}
 	switch status := report.linearizability().Status; {
@@ -83,8 +83,9 @@ func (r *Row) waivesLinearizability() bool {
 }
 
 // isAvailableInPartition reports whether the service went on or came back at every place, in every partition that split the
-// nodes. isKnown is false if no place lacked it, and no partition had requests on two sides, and a write.
-func isAvailableInPartition(samples []sample) (isAvailable, isKnown bool) {
+// nodes. isKnown is false if no place lacked it, and no partition had writes on two sides. In a script, such as the
+// proof of the theorem, it is enough that one side writes and another reads.
+func isAvailableInPartition(samples []sample, isScript bool) (isAvailable, isKnown bool) {
 	for i := range samples {
 		s := &samples[i]
 		for _, fault := range s.faults {
@@ -100,7 +101,7 @@ func isAvailableInPartition(samples []sample) (isAvailable, isKnown bool) {
 				if s.isUnservedDuring(p, fault) {
 					return false, true
 				}
-				if p.shares != nil && p.home != "" {
+				if p.home != "" && (isScript && p.shares != nil || p.waits[waitKey{duringFault, history.Write}] != nil) {
 					sides[sideOf(fault, p.home)] = true
 				}
 			}

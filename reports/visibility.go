@@ -71,15 +71,12 @@ func registerClients(run *spec.Run) (clients []spec.Client) {
 // newExperiment returns a copy of a run with only its set-up, the given clients and no requests, and the time at which
 // its cluster is ready.
 func newExperiment(run spec.Run, name string, clients []spec.Client) (experiment spec.Run, ready time.Duration) {
-	failure := failureStart(&run)
-	run.Timeline = slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool {
-		return e.Action.Kind() == "" || e.At >= failure || e.FollowsPrevious || e.On != nil
-	})
-	run.Name, run.Beside, run.Clients = name, "", slices.Clone(clients)
+	run = *withoutFailure(run)
+	run.Name, run.Clients = name, slices.Clone(clients)
 	for i := range run.Clients {
 		run.Clients[i].ID, run.Clients[i].SameAs = protocols.ClientID(i+1), ""
 	}
-	run.Workload, run.Expect, run.Sometimes = spec.Workload{}, spec.Expectation{}, nil
+	run.Workload, run.Targets = spec.Workload{}, spec.ServiceTargets{}
 	run.Liveness, run.MaxSteps = 0, 0
 	for _, e := range run.Timeline {
 		ready = max(ready, e.At)
@@ -88,7 +85,7 @@ func newExperiment(run spec.Run, name string, clients []spec.Client) (experiment
 }
 
 // newVisibilityRun returns the experiment for one seed.
-func (r *Row) newVisibilityRun(ctx context.Context, lab *scenarios.Lab, seed uint64) (*spec.Run, error) {
+func (r *Row) newVisibilityRun(ctx context.Context, lab *scenarios.Lab, seed uint64) (*streamedRun, error) {
 	design := r.Phases[0].Run
 	clients := registerClients(design)
 	run, ready := newExperiment(*design, "fresh-reads", clients)
@@ -101,7 +98,7 @@ func (r *Row) newVisibilityRun(ctx context.Context, lab *scenarios.Lab, seed uin
 		})
 	}
 	trialWrites := writes[:min(len(writes), trialWritesPerPlace*len(clients))]
-	trial, err := lab.Execute(ctx, r.Scenario, withRequests(run, trialWrites), runner.Options{Seed: seed, SkipHash: true, SkipEvents: true})
+	trial, err := lab.Execute(ctx, r.Scenario, &withRequests(run, trialWrites).Run, runner.Options{Seed: seed, SkipHash: true, SkipEvents: true})
 	if err != nil {
 		return nil, err
 	}
@@ -123,13 +120,13 @@ func (r *Row) newVisibilityRun(ctx context.Context, lab *scenarios.Lab, seed uin
 }
 
 // withRequests returns a copy of a run with the given stream, which lasts until all of its requests have ended.
-func withRequests(run spec.Run, stream []spec.Operation) *spec.Run {
-	addStream(&run, stream)
+func withRequests(base spec.Run, stream []spec.Operation) *streamedRun {
+	run := addStream(base, stream)
 	run.Until = 0
 	for _, op := range stream {
 		run.Until = max(run.Until, op.At+longestWait(&run.Clients[op.Client-1]))
 	}
-	return &run
+	return run
 }
 
 // summarizeVisibility adds up, over all seeds, how many reads saw a write at each delay after its acknowledgement.

@@ -377,6 +377,9 @@ func (s *sessionChecker) findCycle() []*constraint {
 	newer := make([][]*constraint, len(s.values)) // The lists are reused for all sessions.
 	best := findCycleIn(listByOlder(newer, shared, nil))
 	for _, session := range slices.Sorted(maps.Keys(s.states)) {
+		if len(s.states[session].readConstraints) == 0 { // It would repeat the search above, and there may be thousands.
+			continue
+		}
 		found := findCycleIn(listByOlder(newer, shared, s.states[session].readConstraints))
 		if found != nil && (best == nil || evidenceCount(found) < evidenceCount(best)) {
 			best = found

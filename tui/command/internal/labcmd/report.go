@@ -16,7 +16,6 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
-	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/reports"
@@ -308,10 +307,8 @@ func (l *lab) printAnswer(report *reports.Report) {
 	paragraph(table.Note)
 	paragraph(table.Legend)
 	for _, row := range report.Rows {
-		for _, cell := range row.Cells {
-			if cell.Status == verdict.Unknown {
-				labcli.PrintParagraph(l.Out, cell.Status.Symbol()+" "+l.Text(row.Title)+": ", "    ", l.Text(cell.DescribeFinding()))
-			}
+		for _, cell := range row.OpenTargets() {
+			labcli.PrintParagraph(l.Out, cell.Status.Symbol()+" "+l.Text(row.Title)+": ", "    ", l.Text(cell.DescribeFinding()))
 		}
 	}
 	if prediction := report.Prediction(); !prediction.IsZero() {

@@ -78,6 +78,9 @@ func (l *lab) cellLines(cell *reports.TableCell) (lines []string) {
 	if cell.Status != "" {
 		return []string{l.Paint.ForSymbol(cell.Status.Symbol(), l.Text(cell.Text))}
 	}
+	if !cell.Note.IsZero() {
+		return []string{l.Text(cell.Text), l.Paint.Faint(l.Text(cell.Note))}
+	}
 	return []string{l.Text(cell.Text)}
 }
 
