@@ -147,8 +147,7 @@ func (j job) measure(ctx context.Context, lab *scenarios.Lab, seed uint64, model
 	s := measureRun(result, seed)
 	s.check(ctx, result, run.joinSessions(result.History), models)
 	s.placedLeader = j.leader
-	s.isLeaderMisplaced = isLeaderMisplaced(result, j.leader, time.Duration(s.before.To)) &&
-		!slices.ContainsFunc(fixedLeaders(j.phase.Run), func(id protocols.NodeID) bool { return run.Cluster.Nodes[id-1].Name == s.leader })
+	s.isLeaderMisplaced = isLeaderMisplaced(result, j.phase.Run, j.leader, time.Duration(s.before.To))
 	if j.phase.Name == phaseVisibility {
 		s.visibility = measure.Visibility(result.History, int64(visibilityInterval(&run.Run)), visibilityPoints)
 	}

@@ -45,7 +45,7 @@ func (m *Measurements) write(ctx context.Context, lab *scenarios.Lab, r *Report,
 		}
 		w := rowWriter{
 			lab: lab, row: &m.rows[i], lang: r.Lang, create: create, withEvidence: withEvidence,
-			runs: map[string]*stepper.Tree{}, replayPages: map[string]string{},
+			runs: map[string]*repeatedRun{}, replayPages: map[string]string{},
 		}
 		err := w.writeFolder(ctx, &r.Rows[i], m.seeds[0])
 		if err == nil {
@@ -93,11 +93,17 @@ type rowWriter struct {
 	withEvidence bool
 	// runs caches the runs that were simulated again, by the result of pathPrefix.
 	// One run may violate several consistency models.
-	runs map[string]*stepper.Tree
+	runs map[string]*repeatedRun
 	// replayPages holds the paths of the HTML pages written so far that replay a counterexample. It
 	// is keyed by the run's trace and the explanation of the violation, so that consistency models
 	// with the same counterexample share one page.
 	replayPages map[string]string
+}
+
+// repeatedRun is a run in the form that the stepper needs, and its definition.
+type repeatedRun struct {
+	*stepper.Tree
+	stream *streamedRun
 }
 
 // writeFolder writes the scenario of one design, its counterexamples, and the history of one run. That is the run with the
@@ -126,7 +132,9 @@ func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSee
 	if err != nil {
 		return err
 	}
-	return tree.Branch().Result().WriteHistory(w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
+	result := *tree.Branch().Result()
+	result.History = tree.stream.joinSessions(result.History) // The file must give the same verdicts as the report.
+	return result.WriteHistory(w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
 }
 
 // These are the numbers of simulator steps that a replay shows before and after the step at which it opens.
@@ -178,7 +186,7 @@ func (w *rowWriter) writeCounterexample(ctx context.Context, model string, c *Co
 	}
 	c.ReplayPage = path.Join(w.row.ID, "not-"+strings.ReplaceAll(model, " ", "-")+".html")
 	w.replayPages[key] = c.ReplayPage
-	err = w.writeViolation(c.ReplayPage, tree, int(c.Step), verdictCell(verdict.Violated, c.Explanation))
+	err = w.writeViolation(c.ReplayPage, tree.Tree, int(c.Step), verdictCell(verdict.Violated, c.Explanation))
 	if err == nil && w.withEvidence && model == property.Linearizable {
 		return w.writeHistoryPage(ctx, c, result)
 	}
@@ -186,7 +194,7 @@ func (w *rowWriter) writeCounterexample(ctx context.Context, model string, c *Co
 }
 
 // repeatRun returns the run in which a counterexample occurred, in the form that the interactive debugger needs.
-func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.Tree, error) {
+func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*repeatedRun, error) {
 	if tree := w.runs[w.pathPrefix(c)]; tree != nil {
 		return tree, nil
 	}
@@ -195,8 +203,8 @@ func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.
 		return nil, err
 	}
 	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: scenarioOf(w.row.Scenario.Heading, run.Run), Seed: c.Seed}, 0)
-	w.runs[w.pathPrefix(c)] = tree
-	return tree, err
+	w.runs[w.pathPrefix(c)] = &repeatedRun{tree, run}
+	return w.runs[w.pathPrefix(c)], err
 }
 
 // writeHistoryPage writes the page on which the checker Porcupine draws a violation of linearizability.

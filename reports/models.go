@@ -8,6 +8,8 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // Model is a consistency model or an isolation level against which a report checks each run.
@@ -28,6 +30,10 @@ const (
 	maxLinearizableSteps = 2_000_000
 	maxSequentialSteps   = 30_000
 )
+
+// maxCausalOperations is the length of the longest history that is checked for causal consistency, which takes minutes
+// for one four times as long. Beyond it, that model holds if the history is linearizable, and is otherwise unknown.
+const maxCausalOperations = 5000
 
 // shownLevels names the isolation levels for which a table has room: Adya's PL-1, PL-2, PL-2+, PL-3 and PL-SS.
 var shownLevels = []string{"read-uncommitted", "read-committed", "consistent-view", "serializable", history.StrictSerializable}
@@ -63,5 +69,14 @@ func checkModels(ctx context.Context, h checker.MixedHistory, models []Model) []
 	for _, m := range models {
 		names = append(names, m.Name)
 	}
-	return h.CheckModels(ctx, names...)
+	causal := slices.Index(names, property.Causal)
+	if causal < 0 || len(h.History) <= maxCausalOperations {
+		return h.CheckModels(ctx, names...)
+	}
+	results := h.CheckModels(ctx, slices.Delete(names, causal, causal+1)...)
+	implied := results[0]
+	if implied.Status != verdict.Holds {
+		implied = checker.ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: i18n.New("report.doubt.undecided")}}
+	}
+	return slices.Insert(results, causal, implied)
 }

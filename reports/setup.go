@@ -43,11 +43,17 @@ func fixedLeaders(run *spec.Run) (nodes []protocols.NodeID) {
 	return nodes
 }
 
-// isLeaderMisplaced reports whether a run has met its failure with another leader than the one that was asked for,
-// although that one could have led.
-func isLeaderMisplaced(result *runner.Result, wanted protocols.NodeID, at time.Duration) bool {
+// isLeaderMisplaced reports whether a run has met its failure with another leader than its design fixes, or than the
+// voter that the report has asked for.
+func isLeaderMisplaced(result *runner.Result, design *spec.Run, wanted protocols.NodeID, at time.Duration) bool {
 	leader := protocols.NodeID(slices.Index(result.Run.Cluster.Names(), leaderAt(result, at).Node) + 1)
-	return leader != 0 && leader != wanted && slices.Contains(votersAt(result, at), wanted)
+	if leader == 0 || wanted == 0 {
+		return false
+	}
+	if fixed := fixedLeaders(design); fixed != nil {
+		return !slices.Contains(fixed, leader)
+	}
+	return leader != wanted && slices.Contains(votersAt(result, at), wanted)
 }
 
 // handoverTicks lists when a handover is requested, because a new leader may refuse the first request. The later ones do
@@ -115,17 +121,26 @@ func isSetUp(run *spec.Run, e *spec.Entry) bool {
 			_, isHeal := e.Action.(spec.Heal)
 			return isHeal && (run.Failure == "" || e.At < run.FailureAt)
 		})
-		return runner.LengthOf(e.Action) == 0 && !isHealed && e.On == nil && (run.Failure != "" || e.At == 0)
+		length := runner.LengthOf(e.Action)
+		return (length == 0 || e.At+length >= run.Until) && !isHealed && e.On == nil && (run.Failure != "" || e.At == 0)
 	}
 	return false
 }
 
 // withoutFailure returns a copy of a run that has its workload and its set-up, and no other fault.
 func withoutFailure(run spec.Run) *spec.Run {
-	design, failure := run, failureStart(&run)
-	run.Timeline = slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool {
-		return !isSetUp(&design, &e) || run.Failure == "" && e.At >= failure || e.FollowsPrevious || e.On != nil
-	})
+	failure, isPreviousKept := failureStart(&run), true
+	var timeline []spec.Entry
+	for _, e := range run.Timeline {
+		if e.Action.Kind() == "" {
+			continue
+		}
+		isPreviousKept = isSetUp(&run, &e) && (run.Failure != "" || e.At < failure) && (isPreviousKept || !e.FollowsPrevious)
+		if isPreviousKept {
+			timeline = append(timeline, e)
+		}
+	}
+	run.Timeline = timeline
 	run.Expect, run.Sometimes, run.Beside = spec.Expectation{}, nil, ""
 	return &run
 }

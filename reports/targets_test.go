@@ -221,6 +221,7 @@ func TestNothingHidesAMiss(t *testing.T) {
 		early-failure: {targets: {write-latency: 1s}, links: {bandwidth: 50kB/s}, workload: {random: {rate: 40/s, size: 2000, mix: {write: 1}}},
 			timeline: [{at: 3s, lead: a}, {at: 5s, pause: c, for: 2s}]},
 		two-partitions: {targets: {outage: 5s}, timeline: [{at: 3s, lead: b}, {at: 8s, partition: [[a], [b, c]], for: 9s}, {at: 8s, partition: {isolate: c}, for: 9s}]},
+		slow-for-the-run: {targets: {write-latency: 100ms}, timeline: [{at: 0s, links: {delay: 150ms}, for: 22s}, {at: 3s, lead: a}, {at: 9s, pause: c, for: 3s}]},
 		small-place: {clients: [{at: a, count: 12}, {at: c, timeout: 100ms}], deadline: 6s, timeline: [{at: 3s, lead: a}, {at: 9s, pause: b, for: 3s}]}}}`, 1)
 	for _, row := range r.Rows {
 		if row.Targets.Status != verdict.Violated {
@@ -250,5 +251,13 @@ func TestScenarioCannotAddMarkup(t *testing.T) {
 	markdown, _, _ := strings.Cut(string(files["report.md"]), "```")
 	if regexp.MustCompile(`(^|[^\\])(<img|\]\(javascript)`).MatchString(markdown) || strings.Contains(string(files["report.html"]), "<img") {
 		t.Error(markdown)
+	}
+}
+
+func TestLeaderThatCannotLeadIsNotIgnored(t *testing.T) {
+	row := summarizeScenario(t, `{name: learner, protocol: raft, cluster: {members: 2}, workload: {random: {from: 4s, rate: 2/s}}, until: 12s,
+		timeline: [{at: 3s, lead: n3}], targets: {write-latency: 1s}}`, 1).Rows[0]
+	if !row.Targets.Describe().Has("report.doubt.leader") {
+		t.Errorf("%s: %s", row.Targets.Status, row.Targets.Describe())
 	}
 }
