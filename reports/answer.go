@@ -45,12 +45,12 @@ func (r *RowReport) countCells(status verdict.Status) int {
 	})
 }
 
-// bestOther returns the design beside which a row is replayed, or nil. It is the best of those that do the same job and
-// differ in CAP, since two of the same class would show the same. If there is none, it is the best other one.
+// bestOther returns the design beside which a row is replayed, or nil. It is the best one that misses fewer targets. Otherwise
+// an AP design stands beside one that is not, if there is such a pair, since two of the same class would show the same.
 func (r *Report) bestOther(row *RowReport) *RowReport {
 	others := slices.DeleteFunc(r.ranking(), func(other *RowReport) bool { return other == row })
 	isSameJob := func(other **RowReport) bool { return (*other).IsCommitProtocol == row.IsCommitProtocol }
-	differs := func(other **RowReport) bool { return isSameJob(other) && (*other).CAP != row.CAP }
+	differs := func(other **RowReport) bool { return isSameJob(other) && ((*other).CAP == capAP) != (row.CAP == capAP) }
 	isBetter := func(other **RowReport) bool {
 		return (*other).Targets != nil && (*other).countCells(verdict.Violated) < row.countCells(verdict.Violated)
 	}
