@@ -367,11 +367,10 @@ type CostReport struct {
 	MessageDelays *Figure `json:"message_delays"`
 }
 
-// HasEvidence reports whether clients made any request that says something about the consistency or
+// HasEvidence reports whether the scenario's own clients made any request that says something about the consistency or
 // availability of this protocol configuration.
 func (r *RowReport) HasEvidence() bool {
-	return slices.ContainsFunc(r.Verdicts, func(v VerdictReport) bool { return v.Runs > 0 }) ||
-		slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
+	return slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
 }
 
 // linearizability returns this protocol configuration's verdict on linearizability, over all its

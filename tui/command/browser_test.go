@@ -174,7 +174,7 @@ func TestReportPageInABrowser(t *testing.T) {
 	}
 	suitsAllMedia(t, b, "report")
 	b.click(".replay a")
-	for range 5 {
+	for range 6 { // The start, the partition, three writes, and the read.
 		b.clickAndWait("#next")
 	}
 	b.shows("#values", `<playground.verdict.stale>`)
