@@ -89,8 +89,8 @@ func (c *Cell) doubt(isDoubtful bool, reason string) {
 	}
 }
 
-// judge sets the cell's status.
-func (c *Cell) judge() {
+// setStatus compares the cell with its limit.
+func (c *Cell) setStatus() {
 	c.doubt(c.Value == nil, "requests")
 	switch {
 	case c.Limit == nil:
@@ -139,7 +139,7 @@ func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
 				c.doubt(s.isLeaderMisplaced, "leader")
 			}
 		}
-		if c.judge(); c.Status == "" || c.Status == verdict.Holds {
+		if c.setStatus(); c.Status == "" || c.Status == verdict.Holds {
 			continue
 		}
 		if t.Findings = append(t.Findings, c.DescribeFinding()); t.Status != verdict.Violated {
@@ -272,7 +272,7 @@ func (r *Row) latencyCell(name string, kinds []history.Kind, target *spec.Latenc
 	return c
 }
 
-// ownPercentileFactor says how many times the requests that a percentile needs a single run must have to be judged alone.
+// ownPercentileFactor says how many times the requests that a percentile needs a single run must have to count alone.
 const ownPercentileFactor = 5
 
 // offerLatency offers a percentile of the selected requests at each place: of all runs with the same leader together,
@@ -362,7 +362,7 @@ func (r *Row) lostCell(limit *int) Cell {
 	return c
 }
 
-// isIdle reports whether no run has put its faults to the test of a write, or has had one acknowledged.
+// isIdle reports whether no run has sent a write during its faults, or has had one acknowledged.
 func isIdle(samples []sample) bool {
 	return !slices.ContainsFunc(samples, func(s sample) bool { return s.hasWritesInFault }) ||
 		!slices.ContainsFunc(samples, func(s sample) bool { return s.lostWrites.Acknowledged > 0 })
