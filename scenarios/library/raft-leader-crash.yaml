@@ -37,6 +37,11 @@ runs:
     parameters: {electionTimeout: 3, prevote: off, snapshot: 10, retain: 2, chunk: 100}
     cluster: {nodes: 3}
     links: {delay: {uniform: [1ms, 20ms]}, loss: 8%, duplicate: 3%, reorder: 10%}
+    # Failed elections double the timeout, up to 4.8 s here, and lost votes can cost three attempts.
+    liveness: {within: 15s}
+    workload:
+      random: {from: 2s, until: 32s, rate: 3/s, keys: 2, mix: {read: 40, write: 40, cas: 20}}
+    until: 34s
 
 expect:
   all:
