@@ -176,7 +176,7 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 		}
 		if row.ID == "paxos" || row.ID == "zab" {
 			outage := findGroup(partition.Sides, sideMajority).Outage
-			if majority[history.Write] < 0.8 || outage.Min < 100 || outage.Max > 2000 {
+			if majority[history.Write] < 0.8 || outage.Max > 2000 { // An election within the deadline is no outage.
 				t.Errorf("%s: majority %v, outage %v", row.ID, majority, outage)
 			}
 		}

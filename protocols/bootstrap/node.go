@@ -182,7 +182,7 @@ func (n *Node) Unwrap() protocols.Node {
 func (n *Node) Withholds(event protocols.Event) bool {
 	e, isMessage := event.(protocols.Received)
 	_, isHello := e.Message.(Hello)
-	isOpen := slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.ID == e.From && p.IsOpen })
+	isOpen := slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.ID == e.From && (p.IsOpen || n.mayOpen(&p)) })
 	return n.Phase != Running || isHello || isMessage && !n.isClient(e.From) && !isOpen
 }
 

@@ -90,11 +90,13 @@ func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protoco
 	case Call:
 		n.onCall(p.ID, out)
 	case Progress:
-		if p.IsOpen {
+		if n.openLink(p, out); p.IsOpen {
 			n.observeWrites(p.ID, m.Writes, out)
 		}
 	default:
-		if !p.IsOpen {
+		// The peer may have opened the link while this node waits for its label. Dropping the
+		// message would leave a gap in the stream.
+		if n.openLink(p, out); !p.IsOpen {
 			return
 		}
 		// A Hello supersedes nothing: a node that halts on a new disk needs its old one back.
@@ -266,7 +268,18 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 		}
 		out.Send(p.ID, hello)
 	}
-	if p.IsOpen || !running || !p.Hello.Running || p.Hello.Echo == 0 || n.isOtherCluster(p.Hello) {
+	n.openLink(p, out)
+}
+
+// mayOpen reports whether both nodes have told each other that they are running and have checked their disks.
+func (n *Node) mayOpen(p *Peer) bool {
+	isAnnounced := n.Phase == Running && p.SentRunning && p.SentEcho != 0
+	return isAnnounced && p.Hello.Running && p.Hello.Echo != 0 && !n.isOtherCluster(p.Hello)
+}
+
+// openLink lets consensus messages through, if the handshake allows it.
+func (n *Node) openLink(p *Peer, out *protocols.Effects) {
+	if p.IsOpen || !n.mayOpen(p) {
 		return
 	}
 	p.IsOpen = true

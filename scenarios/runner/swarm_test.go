@@ -86,6 +86,7 @@ func TestSwarmsRender(t *testing.T) {
 // be compared.
 func normalizeRun(run spec.Run) spec.Run {
 	run.Scenario, run.Sometimes, run.Unchecked, run.IsTimelineWaived = "", nil, nil, false // These fields are not written to YAML.
+	run.Beside = ""                                                                        // A single run has no other run to stand beside.
 	if len(run.Script) == 0 {
 		run.Script = nil
 	}
