@@ -41,10 +41,10 @@ func TestLessons(t *testing.T) {
 				}
 				for range s.tree().Runs() { // and back to the first
 					s.checkQuestionsComeFirst()
-					s.press("R")
+					s.nextRun()
 				}
 				for run := 0; len(s.tree().Violations()) == 0 && run < len(s.tree().Runs()); run++ {
-					s.press("R")
+					s.nextRun()
 				}
 				s.to(s.tree().Branch().DecisiveStep())
 				for _, v := range s.tree().Violations()[:min(1, len(s.tree().Violations()))] {

@@ -69,13 +69,12 @@ func movementKeys() []binding {
 		{"k up", "up", runCmd(func(m *Model) tea.Cmd { return m.moveInPanel(-1) })},
 		{"g home", "start", goTo(0)},
 		{"G end", "end", goTo(math.MaxInt)},
-		{"ctrl+d pgdown", "page-forward", runCmd(func(m *Model) tea.Cmd { return m.move(m.height / 3) })},
-		{"ctrl+u pgup", "page-back", runCmd(func(m *Model) tea.Cmd { return m.move(-m.height / 3) })},
+		{"pgdown", "page-forward", runCmd(func(m *Model) tea.Cmd { return m.move(m.height / 3) })},
+		{"pgup", "page-back", runCmd(func(m *Model) tea.Cmd { return m.move(-m.height / 3) })},
 		{"space", "play", runCmd((*Model).togglePlayback)},
 		{"[", "slower", changeScreen(func(m *Model) { m.speedIndex = max(m.speedIndex-1, 0) })},
 		{"]", "faster", changeScreen(func(m *Model) { m.speedIndex = min(m.speedIndex+1, len(playbackSpeeds)-1) })},
 		{"v", "next-violation", sendCommand(stepper.NextViolation)},
-		{"V", "previous-violation", sendCommand(stepper.PreviousViolation)},
 	}
 }
 
@@ -119,7 +118,6 @@ func viewKeys() []binding {
 		{"o", "inbox-node", changeScreen((*Model).showNextInbox)},
 		{"B", "baseline", runCmd((*Model).nextBaseline)},
 		{"b", "branches", openOverlay(newBranchMenu)},
-		{"R", "next-run", sendCommand(stepper.NextRun)},
 		{"t", "narration", openOverlay(newNarrationViewer)},
 		{"s", "state", openOverlay(newStateViewer)},
 		{"i", "terms", openOverlay(newTermsMenu)},
@@ -155,8 +153,8 @@ func (b *binding) help() i18n.Message { return i18n.New("keys.help." + b.name) }
 func (b *binding) formatKeys() string { return keyAbbreviations.Replace(b.keys) }
 
 // keyAbbreviations shortens a list of key names for the help screen. It uses arrows, and omits
-// alternative keys such as "pgdown".
-var keyAbbreviations = strings.NewReplacer(" pgdown", "", " pgup", "", " home", "", " end", "", "right", "→", "left", "←", "down", "↓", "up", "↑", " 2 3 4 5 6 ", "–")
+// alternative keys such as "home".
+var keyAbbreviations = strings.NewReplacer("pgdown", "PgDn", "pgup", "PgUp", " home", "", " end", "", "right", "→", "left", "←", "down", "↓", "up", "↑", " 2 3 4 5 6 ", "–")
 
 // Keys returns Bubble Tea's names of all keyboard keys that the terminal debugger uses.
 func Keys() (keys []string) {

@@ -49,8 +49,8 @@ func TestKeysWalk(t *testing.T) {
 		{"up", 0},
 		{"G", last},
 		{"g", 0},
-		{"ctrl+d", 8},
-		{"ctrl+u", 0},
+		{"pgdown", 8},
+		{"pgup", 0},
 		{"n", first},
 		{"N", 0},
 	} {
@@ -103,7 +103,7 @@ func TestLesson(t *testing.T) {
 	}
 	s.press("z")
 	s.isOnBranch("stale-answer")
-	s.press("v", "V", "v")
+	s.press("v", "v")
 	s.press("v")
 	s.at(23) // v wraps around to the first violation.
 	s.press("ctrl+r")
@@ -122,9 +122,9 @@ func TestPlan(t *testing.T) {
 	s.showsText(s.render(i18n.New("stepper.notice.refused", "Reason", i18n.New("stepper.refusal.planned"))))
 	s.press("x")
 	s.says(`<stepper.notice.no-longer-violated>`)
-	s.press("R")
+	s.nextRun()
 	s.isOnBranch("no-answer")
-	s.press("R")
+	s.nextRun()
 	s.isOnBranch("no-fault")
 }
 

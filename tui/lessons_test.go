@@ -153,7 +153,7 @@ func capForks() []fork {
 		},
 		{
 			"mysql-ab", "weak",
-			func(s student) student { return s.press("R") }, saw("reader"), `reader: 1, 1, 2, 2; violated: linearizable`,
+			func(s student) student { return student{s.nextRun()} }, saw("reader"), `reader: 1, 1, 2, 2; violated: linearizable`,
 		},
 		{
 			"mysql-ab", "eventual",
@@ -294,7 +294,7 @@ func TestLessonForks(t *testing.T) {
 		t.Run(f.lesson+"/"+f.run, func(t *testing.T) {
 			s := student{show(t, f.lesson, 0, 80, 24)}
 			for i := 1; i < len(s.tree().Runs()) && s.tree().Branch().Name != f.run; i++ {
-				s.press("R")
+				s.nextRun()
 			}
 			if s.tree().Branch().Name != f.run {
 				t.Fatalf("this is %s: %s", s.tree().Branch().Name, s.notice())

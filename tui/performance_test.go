@@ -38,7 +38,7 @@ func showLong(t rapid.TB, width, height int) *screen {
 // BenchmarkFrames measures the time from a key press to its frame, in a run of 100,000 steps. A frame at 60 Hz has 16 ms.
 func BenchmarkFrames(b *testing.B) {
 	s := showLong(b, 120, 40)
-	keys := strings.Fields("right left j j j k 1 j 2 3 right 4 right B right 5 right 6 right + right + tab ctrl+d ctrl+u ? esc b esc p esc o o o o v V M y")
+	keys := strings.Fields("right left j j j k 1 j 2 3 right 4 right B right 5 right 6 right + right + tab pgdown pgup ? esc b esc p esc o o o o v M y")
 	for i := 0; b.Loop(); i++ {
 		if i%len(keys) == 0 {
 			s.tree().GoToStep(s.tree().Branch().Len() - 50)

@@ -130,7 +130,7 @@ func (s *screen) checkStopsFit() {
 			s.press("m").showsAll(stop.Text)
 			s.press("m")
 		}
-		s.press("R")
+		s.nextRun()
 	}
 }
 

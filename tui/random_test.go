@@ -26,7 +26,7 @@ func TestAnyKeys(t *testing.T) {
 			func() *screen { return show(t, "2pc-coordinator-crash", 0, 80, 24).press("m") },
 			func() *screen { return show(t, "paxos-reads", 0, 80, 24) },
 		}).Draw(t, "screen")()
-		s.press(rapid.SampledFrom([]string{"G", "v", "g", "ctrl+d"}).Draw(t, "from"))
+		s.press(rapid.SampledFrom([]string{"G", "v", "g", "pgdown"}).Draw(t, "from"))
 		for range 15 {
 			if rapid.IntRange(0, 9).Draw(t, "resize") == 0 {
 				s.send(tea.WindowSizeMsg{Width: rapid.IntRange(1, 150).Draw(t, "width"), Height: rapid.IntRange(1, 50).Draw(t, "height")})

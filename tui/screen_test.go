@@ -131,6 +131,15 @@ func (s *screen) showsText(want string) {
 	}
 }
 
+// nextRun goes to the start of the scenario's next run, or else of its first.
+func (s *screen) nextRun() *screen {
+	s.Helper()
+	s.send(callback(func() tea.Cmd {
+		return s.do(stepper.Command{Name: stepper.ShowRun, Number: (s.tree().RunIndex() + 1) % len(s.tree().Runs())})
+	}))
+	return s
+}
+
 // to goes to a step.
 func (s *screen) to(step int) *screen {
 	s.tree().GoToStep(step)

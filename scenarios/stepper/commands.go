@@ -31,16 +31,14 @@ const (
 	MoveShown CommandName = "move-shown"
 	// Next reveals the answer to an open question, or else moves to the next stop, key step, run or
 	// lesson.
-	Next              CommandName = "next"
-	Previous          CommandName = "previous"           // Previous moves to the previous stop or key step.
-	NextViolation     CommandName = "next-violation"     // NextViolation moves to the next violation, or else to the first.
-	PreviousViolation CommandName = "previous-violation" // PreviousViolation moves to the previous violation, or else to the first.
-	ShowRun           CommandName = "run"                // ShowRun moves to the start of the scenario's run with index Number.
-	NextRun           CommandName = "next-run"           // NextRun moves to the start of the next run, or else of the first.
-	ShowBranch        CommandName = "branch"             // ShowBranch moves to the same step of Tree.Branches()[Number].
-	JumpToMark        CommandName = "jump"               // JumpToMark moves to the bookmark named Text.
-	Undo              CommandName = "undo"               // Undo returns to the position before the last intervention.
-	Redo              CommandName = "redo"               // Redo reverses Undo.
+	Next          CommandName = "next"
+	Previous      CommandName = "previous"       // Previous moves to the previous stop or key step.
+	NextViolation CommandName = "next-violation" // NextViolation moves to the next violation, or else to the first.
+	ShowRun       CommandName = "run"            // ShowRun moves to the start of the scenario's run with index Number.
+	ShowBranch    CommandName = "branch"         // ShowBranch moves to the same step of Tree.Branches()[Number].
+	JumpToMark    CommandName = "jump"           // JumpToMark moves to the bookmark named Text.
+	Undo          CommandName = "undo"           // Undo returns to the position before the last intervention.
+	Redo          CommandName = "redo"           // Redo reverses Undo.
 )
 
 // The debugger commands that change what is shown, and not the run itself. Text refers to the field
@@ -149,12 +147,10 @@ func (c *Controller) Do(command Command) []Task {
 		c.previous()
 	case GoToStop:
 		c.goToStop(command.Number)
-	case NextViolation, PreviousViolation:
-		c.goToViolation(command.Name)
+	case NextViolation:
+		c.goToViolation()
 	case ShowRun:
 		return c.showRun(command.Number)
-	case NextRun:
-		return c.showRun((t.RunIndex() + 1) % len(t.Runs()))
 	case ShowBranch, JumpToMark, Undo, Redo:
 		c.Notice = c.switchBranch(command)
 		return c.applyFilter()
@@ -211,8 +207,8 @@ func (c *Controller) Refuse(reason i18n.Message) {
 }
 
 // Target returns the number of the step to which the given command would move the debugger, without
-// moving it. The command must be Next, Previous, NextViolation or PreviousViolation. For the last
-// two, the result is 0 if the run violates no property.
+// moving it. The command must be Next, Previous or NextViolation. For the last
+// of these, the result is 0 if the run violates no property.
 func (c *Controller) Target(command CommandName) int {
 	t := c.Tree
 	switch {
@@ -231,13 +227,10 @@ func (c *Controller) Target(command CommandName) int {
 	for _, v := range t.Violations() {
 		steps = append(steps, v.ViolatedAt)
 	}
-	switch {
-	case len(steps) == 0:
+	if len(steps) == 0 {
 		return 0
-	case command == NextViolation:
-		return firstAbove(steps, t.Step(), steps[0])
 	}
-	return lastBelow(steps, t.Step(), steps[0])
+	return firstAbove(steps, t.Step(), steps[0])
 }
 
 // firstAbove returns the smallest element of a sorted slice that is greater than n, or else fallback.
@@ -337,16 +330,15 @@ func (c *Controller) nextLesson() *course.Lesson {
 	return next
 }
 
-// goToViolation moves to the next or the previous step at which the current run violates a
-// property. The command, NextViolation or PreviousViolation, gives the direction.
-func (c *Controller) goToViolation(command CommandName) {
+// goToViolation moves to the next step at which the current run violates a property, or else to the first.
+func (c *Controller) goToViolation() {
 	switch {
 	case c.Tree.Branch().Result() == nil:
 		c.Notice = i18n.New("stepper.notice.still-checking")
 	case len(c.Tree.Violations()) == 0:
 		c.Notice = i18n.New("stepper.notice.no-violation")
 	default:
-		c.Tree.GoToStep(c.Target(command))
+		c.Tree.GoToStep(c.Target(NextViolation))
 		c.soughtViolation = c.Tree.Position()
 	}
 }

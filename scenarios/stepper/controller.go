@@ -324,7 +324,7 @@ func (c *Controller) onChecked(b *Branch) {
 	case c.openAtViolation:
 		c.openAtViolation = false
 		c.Tree.GoToStep(0)
-		c.goToViolation(NextViolation)
+		c.goToViolation()
 	case !c.Tree.IsPlayground() && (c.Level() == spec.Messages || len(b.Violations()) == 0): // The verdict names a violation.
 		c.Notice = i18n.First(b.describeConsequence(), c.Notice)
 	}

@@ -57,7 +57,7 @@ func (t *terminal) tmux(args ...string) string {
 // tmuxNames maps Bubble Tea's names of keys to those of tmux, where they differ.
 var tmuxNames = map[string]string{
 	"right": "Right", "left": "Left", "up": "Up", "down": "Down", "home": "Home", "end": "End", "pgdown": "PageDown",
-	"pgup": "PageUp", "ctrl+d": "C-d", "ctrl+u": "C-u", "ctrl+r": "C-r", "ctrl+c": "C-c", "space": "Space",
+	"pgup": "PageUp", "ctrl+r": "C-r", "ctrl+c": "C-c", "space": "Space",
 	"enter": "Enter", "tab": "Tab", "esc": "Escape",
 }
 
@@ -125,12 +125,10 @@ func TestStepOnATerminal(t *testing.T) {
 		{"g", " 0/66 "},
 		{"end", " 66/66 "},
 		{"home", " 0/66 "},
-		{"ctrl+d", " 8/66 "},
-		{"ctrl+u", " 0/66 "},
 		{"pgdown", " 8/66 "},
 		{"pgup", " 0/66 "},
 		{"v", notLinearizable},
-		{"G V", " 23/66 "},
+		{"G v", " 23/66 "},
 		{"t", `<terminal.narration>`},
 		{"esc", `═ \[2\] <terminal.panel.diagram>`},
 		{"X", `<stepper.notice.no-longer-violated>`},
@@ -167,7 +165,7 @@ func TestStepOnATerminal(t *testing.T) {
 		{"/", "\n/"},
 		{"esc :", "\n:"},
 		{"esc ]", `═ \[2\] `},
-		{"R", "N2 asks N1 first"},
+		{"b 3", "N2 asks N1 first"},
 		{"e", `<terminal.export.trace>`},
 		{"esc e 2", `<terminal.prompt.file>cap-partition-no-answer\.html`},
 		{"enter", `<terminal.export.written File=cap-partition-no-answer\.html>`},

@@ -26,7 +26,6 @@ const bindings = [
     [["X"], "X", "page.prevent-fault", () => send({ do: "prevent" })],
     [["z"], "z", "page.undo", () => send({ do: "undo" })],
     [["Z"], "Z", "page.key.redo", () => send({ do: "redo" })],
-    [["R"], "R", "page.key.next-run", () => send({ do: "next-run" })],
     [["q"], "q", "page.home", () => byId("home").click()],
   ],
 ];

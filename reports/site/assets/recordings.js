@@ -70,9 +70,9 @@ async function followRecording(command) {
     playing.choices.set(view.Narration.Text, command.number ?? 0);
     return playingView();
   }
-  if (!recording && (command.do === "run" || command.do === "next-run" || goesOn && playing.position === views.length - 1)) {
+  if (!recording && (command.do === "run" || goesOn && playing.position === views.length - 1)) {
     const runs = lessonRecordings.get(view.Link.scenario), next = command.do === "run" ? command.number ?? 0 : runs.indexOf(playing.recording) + 1;
-    if (next < runs.length || command.do === "next-run") return showRecording(runs[next % runs.length], 0);
+    if (next < runs.length) return showRecording(runs[next], 0);
     const lessons = allLessons(), lesson = lessons[lessons.findIndex((l) => l.name === view.Link.scenario) + 1];
     return lesson ? openLesson({ scenario: lesson.name, seed: view.Link.seed, lang }) : playingView();
   }

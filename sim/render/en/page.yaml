@@ -111,7 +111,6 @@ page.key.violation: "Next violation"
 page.key.details: "Show or hide the details"
 page.key.terms: "Explain the terms on this page"
 page.key.redo: "Redo"
-page.key.next-run: "Next run"
 
 page.playground.title: "Playground"
 page.playground.write: "Write"

@@ -111,7 +111,6 @@ page.key.violation: "下一处违反"
 page.key.details: "显示或隐藏详情"
 page.key.terms: "解释本页的术语"
 page.key.redo: "重做"
-page.key.next-run: "下一次运行"
 
 page.playground.title: "自由实验"
 page.playground.write: "写入"
