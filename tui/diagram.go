@@ -92,8 +92,9 @@ func (m *Model) foldedDiagram(t *stepper.Tree, width, height int) []string {
 		l.laneWidth = min(l.laneWidth, max(minLaneWidth, min(widestName(t.NodeNames())+1, lanesWidth/(l.nodeLanes+1))))
 	}
 	var inFlight []string
+	linesPerRow := 1
 	if m.showsClusters() { // Each of two diagrams has half of the width.
-		l.timeWidth, l.laneWidth = 0, min(l.laneWidth, 3+width/60)
+		l.timeWidth, l.laneWidth, linesPerRow = 0, min(l.laneWidth, 3+width/60), 3
 		l.nodeLanes = max(1, min(len(t.NodeNames()), width/2/l.laneWidth))
 	} else {
 		inFlight = m.inFlightLines(&l, width, (height-1)/2)
@@ -101,14 +102,18 @@ func (m *Model) foldedDiagram(t *stepper.Tree, width, height int) []string {
 	if t.Branch().EndTime() == 0 { // No time passes in the run of a model.
 		l.timeWidth = 0
 	}
-	lines := []string{m.diagramHeading(&l)}
-	for _, row := range t.FoldedRows(max(0, height-1-len(inFlight))) {
-		lines = append(lines, m.foldedLine(t, &l, &row, width))
+	var lines []string
+	room := max(0, height-1-len(inFlight))
+	for _, row := range slices.Backward(t.FoldedRows(room)) {
+		if len(lines) < room { // The earliest row gets the lines that are left.
+			lines = append(m.foldedLines(t, &l, &row, width, min(linesPerRow, room-len(lines))), lines...)
+		}
 	}
-	return append(lines, inFlight...)
+	return slices.Concat([]string{m.diagramHeading(&l)}, lines, inFlight)
 }
 
-func (m *Model) foldedLine(t *stepper.Tree, l *laneLayout, row *stepper.FoldedRow, width int) string {
+// foldedLines draws a row in at most height lines. A long label continues below, beside the lines of the nodes.
+func (m *Model) foldedLines(t *stepper.Tree, l *laneLayout, row *stepper.FoldedRow, width, height int) []string {
 	faults, label := t.Branch().FaultsAt(row.Step), m.render(row.Label)
 	cells := l.drawNodeLines(&faults)
 	if row.Repeaters == nil {
@@ -127,16 +132,21 @@ func (m *Model) foldedLine(t *stepper.Tree, l *laneLayout, row *stepper.FoldedRo
 	if row.Kind == stepper.StepFsync {
 		label = m.render(i18n.New("terminal.diagram.fsync"))
 	}
-	line := fit(l.prefix(t, row.Step, " ")+string(cells)+l.namesBeyondLanes(t, &row.Row)+label, width)
+	var lines []string
+	lanes := l.prefix(t, row.Step, " ") + string(cells)
+	for _, part := range wrapAtMost(l.namesBeyondLanes(t, &row.Row)+label, width-Columns(lanes), height) {
+		lines = append(lines, fit(lanes+part, width))
+		lanes = strings.Repeat(" ", l.margin()) + string(l.drawNodeLines(&faults))
+	}
 	switch {
 	case row.Repeaters != nil:
-		return m.theme.faint.Render(line)
+		return applyStyle(m.theme.faint, lines)
 	case row.Step == t.Step():
-		return m.theme.selected.Render(line)
+		return applyStyle(m.theme.selected, lines)
 	case row.Kind == stepper.StepFault || row.Kind == stepper.StepCrash:
-		return m.theme.fault.Render(line)
+		return applyStyle(m.theme.fault, lines)
 	}
-	return line
+	return lines
 }
 
 // prefix draws what precedes the lanes: a pointer at the current step or else mark, the step's number and time,

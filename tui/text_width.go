@@ -67,6 +67,15 @@ func wrapStyled(text string, width int) []string {
 	return strings.Split(lipgloss.Wrap(text, width, ""), "\n")
 }
 
+// wrapAtMost breaks a text into at least one and at most count lines. The last holds all the rest, so it may exceed the width.
+func wrapAtMost(text string, width, count int) []string {
+	lines := wrapStyled(text, width)
+	if count <= 1 || len(lines) <= 1 || !strings.HasPrefix(text, lines[0]) {
+		return []string{text}
+	}
+	return append(lines[:1], wrapAtMost(strings.TrimSpace(strings.TrimPrefix(text, lines[0])), width, count-1)...)
+}
+
 // wrapIndented breaks a text, which may contain ANSI colour codes, into lines of at most the given
 // width. It indents every line except the first.
 func wrapIndented(text string, width, indent int) []string {
