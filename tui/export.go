@@ -18,6 +18,8 @@ import (
 // LinkExtension ends the name of a file that holds a link to a playground.
 const LinkExtension = ".link.txt"
 
+const traceExtension = ".trace.jsonl"
+
 // newExportMenu returns the menu of the formats in which the run being viewed can be saved: a
 // trace, and the formats of the export command.
 func newExportMenu(m *Model) *menu {
@@ -49,7 +51,7 @@ func newExportMenu(m *Model) *menu {
 			return err
 		})
 	}
-	add(i18n.New("terminal.export.trace"), ".trace.jsonl", func(ctx context.Context, t *stepper.Tree, w io.Writer) error {
+	add(i18n.New("terminal.export.trace"), traceExtension, func(ctx context.Context, t *stepper.Tree, w io.Writer) error {
 		return t.Save(ctx, t.Branch(), w)
 	})
 	for _, format := range site.Formats() {
@@ -71,8 +73,13 @@ func unusedFileName(name, extension string) string {
 	}
 }
 
-// savedNotices says what to do with each kind of file from which a playground opens again.
-var savedNotices = map[string]string{".yaml": "terminal.export.saved", LinkExtension: "terminal.export.link-written"}
+// savedNotices returns the kinds of file from which the user's work opens again, each with the notice that it has been saved.
+func savedNotices(t *stepper.Tree) map[string]string {
+	if t.IsPlayground() { // A trace would keep only one of its designs.
+		return map[string]string{".yaml": "terminal.export.saved", LinkExtension: "terminal.export.link-written"}
+	}
+	return map[string]string{traceExtension: "terminal.export.written"}
+}
 
 // branchWriter writes the run that the user is viewing in some file format.
 type branchWriter func(context.Context, *stepper.Tree, io.Writer) error
@@ -100,7 +107,7 @@ func (m *Model) export(file string, write branchWriter, extension string) tea.Cm
 		c.Notice = i18n.New("terminal.export.written", "File", file)
 		if err != nil {
 			c.Notice = i18n.New("terminal.export.failed", "Error", err)
-		} else if notice, isExperiment := savedNotices[extension]; isExperiment && c.Tree.Branch() == branch {
+		} else if notice, keepsWork := savedNotices(c.Tree)[extension]; keepsWork && c.Tree.Branch() == branch {
 			c.MarkSaved()
 			c.Notice = i18n.New(notice, "File", file)
 		}

@@ -68,10 +68,17 @@ func (m *Model) confirmDiscard(action func() tea.Cmd) tea.Cmd {
 		return action()
 	}
 	m.overlay = &menu{title: i18n.New("page.unsaved"), items: []menuItem{
-		{text: m.render(i18n.New("page.unsaved.save")), choose: func() tea.Cmd { m.overlay = newExportMenu(m); return nil }},
+		{text: m.render(i18n.New("page.unsaved.save")), choose: m.saveWork},
 		{text: m.render(i18n.New("page.unsaved.discard")), choose: action},
 	}}
 	return nil
+}
+
+// saveWork shows the run that the user has changed, and asks in which format to save it.
+func (m *Model) saveWork() tea.Cmd {
+	cmd := m.do(stepper.Command{Name: stepper.ShowWork})
+	m.overlay = newExportMenu(m)
+	return cmd
 }
 
 func (m *Model) discard() tea.Cmd {
@@ -128,6 +135,9 @@ func (m *Model) next() tea.Cmd {
 	if summary, suggestions := m.controller.Ending(); m.waitsBeforeLastPage() && !m.controller.Narration().AwaitsPrediction && (suggestions != nil || !summary.IsZero()) {
 		m.lastPageOf = m.tree().Branch()
 		return nil
+	}
+	if m.controller.NextLeavesLesson() {
+		return m.confirmDiscard(func() tea.Cmd { return m.do(stepper.Command{Name: stepper.Next}) })
 	}
 	cmd := m.do(stepper.Command{Name: stepper.Next})
 	if wasAtEnd || m.showsLastPage() {

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -58,6 +59,38 @@ func TestLeavingAsksFirst(t *testing.T) {
 		if s.press("1", "1", "enter").press(keys...); s.overlay != nil || s.tree() != nil && len(s.tree().NodeNames()) == 5 {
 			t.Errorf("after saving, %v leads to:\n%s", keys, s.text())
 		}
+	}
+}
+
+func TestLeavingALessonAsksFirst(t *testing.T) {
+	t.Chdir(t.TempDir())
+	changed := func() *screen { return showLesson(t, "cap-partition", 80, 24).to(8).press("c", "1") }
+	changed().press("q").says("<page.unsaved>")
+	changed().nextRun().press("q").says("<page.unsaved>")
+	for name, s := range map[string]*screen{
+		"no change": showLesson(t, "cap-partition", 80, 24).to(8),
+		"undoing":   changed().press("z"),
+		"saving":    changed().nextRun().press("q", "1", "1", "enter"),
+	} {
+		if s.press("q"); s.tree() != nil {
+			t.Errorf("after %s, q leads to:\n%s", name, s.text())
+		}
+	}
+}
+
+func TestNextLessonAsksFirst(t *testing.T) {
+	s := showLesson(t, "cap-partition", 80, 24).to(8).press("c", "1")
+	chapters, err := course.Builtin().Chapters(s.tree().Lab, course.English)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.controller.Course = chapters
+	for presses := 0; s.overlay == nil && presses < 50; presses++ {
+		s.press("n")
+	}
+	s.says("<page.unsaved>")
+	if before := s.tree().Scenario.Name; before != "cap-partition" || s.press("2").tree().Scenario.Name == before {
+		t.Errorf("discarding the work in %s leads to:\n%s", before, s.text())
 	}
 }
 

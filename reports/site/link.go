@@ -318,17 +318,22 @@ func unpack(packed string) ([]byte, error) {
 	return data, err
 }
 
+// packInterventions returns Link.Branch for the run b, which may be nil.
+func packInterventions(b *stepper.Branch) string {
+	if b == nil || len(b.Interventions) == 0 {
+		return ""
+	}
+	data, _ := json.Marshal(b.Interventions) // Interventions are plain data, so this cannot fail.
+	return pack(data)
+}
+
 // nothingBeside is the value of Link.Beside for a run that is shown alone. It cannot begin the name of a run.
 const nothingBeside = "-"
 
 // linkTo returns the Link to the moment of a playground or a scenario that is being viewed.
 func linkTo(t *stepper.Tree) Link {
 	b := t.Branch()
-	link := Link{Seed: t.Seed, Step: t.Step(), Playground: t.Playground()}
-	if len(b.Interventions) > 0 {
-		data, _ := json.Marshal(b.Interventions) // Interventions are plain data, so this cannot fail.
-		link.Branch = pack(data)
-	}
+	link := Link{Seed: t.Seed, Step: t.Step(), Playground: t.Playground(), Branch: packInterventions(b)}
 	if t.Now() > b.Time(t.Step())+time.Nanosecond {
 		link.Time = t.Now().String()
 	}

@@ -63,6 +63,10 @@ type View struct {
 	Suggestions []MenuEntry
 	// IsFinished is true at the end of the scenario's last run.
 	IsFinished bool
+	// Work is Link.Branch for the run that the user has changed, or ""; see stepper.Tree.Work.
+	Work string `json:",omitempty"`
+	// NextLeavesLesson is true if the command Next opens the following lesson.
+	NextLeavesLesson bool `json:",omitempty"`
 
 	// Code lists, at the end of a lesson, the functions that it has shown.
 	Code []CodeLink
@@ -172,6 +176,7 @@ func (b *viewBuilder) view() *View {
 		Event: b.render(b.event()), LastStep: b.render(t.DescribeLastStep()),
 		Violations: b.renderAll(violations), Narration: b.narration(),
 		Summary: b.render(summary), Suggestions: b.menu(suggestions), IsFinished: t.IsFinished(),
+		Work: packInterventions(t.Work()), NextLeavesLesson: c.NextLeavesLesson(),
 	}
 	if t.IsPlayground() {
 		v.RunTitle = ""

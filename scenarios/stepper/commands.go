@@ -36,6 +36,7 @@ const (
 	NextViolation CommandName = "next-violation" // NextViolation moves to the next violation, or else to the first.
 	ShowRun       CommandName = "run"            // ShowRun moves to the start of the scenario's run with index Number.
 	ShowBranch    CommandName = "branch"         // ShowBranch moves to the same step of Tree.Branches()[Number].
+	ShowWork      CommandName = "work"           // ShowWork moves to the last intervention of Tree.Work, unless that run is being viewed.
 	JumpToMark    CommandName = "jump"           // JumpToMark moves to the bookmark named Text.
 	Undo          CommandName = "undo"           // Undo returns to the position before the last intervention.
 	Redo          CommandName = "redo"           // Redo reverses Undo.
@@ -151,7 +152,7 @@ func (c *Controller) Do(command Command) []Task {
 		c.goToViolation()
 	case ShowRun:
 		return c.showRun(command.Number)
-	case ShowBranch, JumpToMark, Undo, Redo:
+	case ShowBranch, ShowWork, JumpToMark, Undo, Redo:
 		c.Notice = c.switchBranch(command)
 		return c.applyFilter()
 	case ChangePlayground:
@@ -271,7 +272,9 @@ func (c *Controller) move(n int) {
 // the lesson's next run, or else the next lesson.
 func (c *Controller) next() []Task {
 	t := c.Tree
-	switch lesson := c.nextLesson(); {
+	switch {
+	case c.NextLeavesLesson():
+		return c.OpenScenario(c.nextLesson().Scenario)
 	case c.Narration().AwaitsPrediction:
 		c.predict(0)
 	case c.stopOnSameStep(1) > 0:
@@ -284,12 +287,17 @@ func (c *Controller) next() []Task {
 		t.GoToStep(c.Target(Next))
 	case t.RunIndex()+1 < len(t.Runs()):
 		return c.showRun(t.RunIndex() + 1)
-	case lesson != nil:
-		return c.OpenScenario(lesson.Scenario)
 	default:
 		c.Notice = i18n.New("stepper.notice.end")
 	}
 	return nil
+}
+
+// NextLeavesLesson reports whether the command Next would close this lesson and open the one that follows.
+func (c *Controller) NextLeavesLesson() bool {
+	t := c.Tree
+	isAtEnd := !t.IsPlayground() && t.Step() == t.StepCount() && t.RunIndex()+1 == len(t.Runs())
+	return isAtEnd && c.nextLesson() != nil && !c.Narration().AwaitsPrediction && c.stopOnSameStep(1) == 0 && c.nextMoment() == 0
 }
 
 // previous moves the debugger back to the previous comment or question of the scenario, or to the
@@ -371,6 +379,10 @@ func (c *Controller) switchBranch(command Command) (failure i18n.Message) {
 			return i18n.New("stepper.notice.no-such-branch")
 		}
 		t.GoTo(Position{branches[command.Number], t.Step()})
+	case ShowWork:
+		if b := t.Work(); b != nil && b != t.Branch() {
+			t.Enter(b)
+		}
 	case JumpToMark:
 		mark, ok := t.Marks[command.Text]
 		if !ok {

@@ -288,9 +288,9 @@ func (c *Controller) Level() spec.Level {
 // MarkSaved records that the user has a file or a link with the experiment as it is now.
 func (c *Controller) MarkSaved() { c.saved = c.Tree.Branch() }
 
-// HasUnsavedWork reports whether a playground has requests or faults that closing it would discard.
+// HasUnsavedWork reports whether closing the playground or the scenario would discard the user's requests or faults.
 func (c *Controller) HasUnsavedWork() bool {
-	return c.Tree != nil && c.Tree.IsPlayground() && len(c.Tree.Branch().Interventions) > 0 && c.Tree.Branch() != c.saved
+	return c.Tree != nil && c.Tree.Work() != nil && c.Tree.Work() != c.saved
 }
 
 // checkBranch returns the background task that checks properties, such as linearizability, of the

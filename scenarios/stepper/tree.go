@@ -141,6 +141,19 @@ func (t *Tree) addBranch(b *Branch) {
 // the user. An element is nil if that run has not been executed yet.
 func (t *Tree) Runs() []*Branch { return t.plannedRuns }
 
+// Work returns the run with the user's requests and faults: the current one if it has any, or else the latest that the user
+// has changed and not undone. It returns nil if there is none.
+func (t *Tree) Work() *Branch {
+	for _, b := range slices.Backward(append(slices.Clone(t.branches), t.Branch())) {
+		isChanged := len(b.Interventions) > 0 && !slices.Contains(t.plannedRuns, b) // A file may bring interventions of its own.
+		isUndone := b != t.Branch() && slices.ContainsFunc(t.redoStack, func(p place) bool { return p.Branch == b })
+		if isChanged && !isUndone {
+			return b
+		}
+	}
+	return nil
+}
+
 // Hash returns the FNV-1a hash of the canonical encoding of the cluster's state at the current
 // step.
 func (t *Tree) Hash() uint64 {

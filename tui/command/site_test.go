@@ -37,6 +37,7 @@ func TestSiteInABrowser(t *testing.T) {
 	b.part("keyboard", func() { worksByKeyboard(b) })
 	b.part("playground", func() { worksAsPlayground(b) })
 	b.part("experiment", func() { replaysPartition(b, page) })
+	b.part("leaving a lesson", func() { asksBeforeLeavingLesson(b) })
 	b.part("dragging", func() { partitionsByDragging(b) })
 	b.part("frame rate", func() { holdsFrameRate(b) })
 	b.part("sizes", func() { fitsAllScreens(b) })
@@ -71,7 +72,7 @@ func (b *browser) openSite(url string) {
 // goTo follows a link within the site, and waits until the page has opened it and stands still.
 func (b *browser) goTo(fragment string) {
 	b.t.Helper()
-	await[any](b, `savedBranch = view?.Link.branch;
+	await[any](b, `savedBranch = view?.Work;
 	await new Promise((resolve) => {
 		addEventListener("hashchange", resolve, { once: true });
 		history.replaceState(null, "", "#elsewhere");
@@ -311,6 +312,23 @@ func replaysPartition(b *browser, page string) {
 		b.openSite(page + link)
 		b.shows("#actions", lostBesideKept)
 	}
+}
+
+// asksBeforeLeavingLesson crashes a node in a lesson, and then tries to leave for the home page and for the next lesson.
+func asksBeforeLeavingLesson(b *browser) {
+	b.goTo("scenario=cap-partition&run=stale-answer&seed=1&step=8")
+	await[any](b, `await send({ do: "crash", node: 1 })`)
+	b.click("#home")
+	b.shows("#dialog", `<page.unsaved>`)
+	b.press(keyEscape)
+	for clicks := 0; !ask[bool](b, `return byId("dialog").open`); clicks++ {
+		if b.clickAndWait("#next"); clicks > 40 {
+			b.t.Fatalf("Next does not ask: %s", b.text("#caption"))
+		}
+	}
+	b.expect(`view.Link.scenario === "cap-partition" && view.IsFinished`)
+	b.click("#discard")
+	b.waitFor(`view.Link.scenario !== "cap-partition" && !hasUnsavedWork()`)
 }
 
 // partitionsByDragging cuts off one node, and then drags a second one to its side.

@@ -187,6 +187,8 @@ func TestStepOnATerminal(t *testing.T) {
 		term.shows(step.want)
 	}
 	term.keys("q")
+	term.shows(`<page.unsaved>`)
+	term.keys("2")
 	term.shows(`<terminal.contents.title>`, `▸ +<terminal.contents.minutes Minutes=4>  The CAP theorem`) // The lesson has no tick, because the end of its last run was not seen.
 	term.keys("q")
 	term.shows("ended", "quorumlab step cap-partition --seed 1 --run no-answer --branch ")
@@ -284,7 +286,8 @@ func TestFirstLesson(t *testing.T) {
 		{"", "G", `<check.final-state.quiet>`},
 		{`n  <stepper.ending.next-run>`, "n", "2/2: three servers"},
 		{"", "G", `<stepper.ending.next-lesson>`},
-		{`q <keys.footer.leave>`, "q", `<terminal.contents.next>`},
+		{`q <keys.footer.leave>`, "q", `<page.unsaved>`},
+		{`2 <page.unsaved.discard>`, "2", `<terminal.contents.next>`},
 		{`<terminal.hint.menu>`, "enter", "Weak, eventual and strong consistency"},
 	} {
 		term.shows(step.hint)
@@ -314,7 +317,7 @@ func TestStepComesBack(t *testing.T) {
 	status := regexp.MustCompile(` \d+/\d+ +[0-9.]+s  #[0-9a-f]{8}`)
 	term.until("no hash", func() bool { return status.MatchString(term.tmux("capture-pane", "-p")) })
 	before := status.FindString(term.tmux("capture-pane", "-p"))
-	term.keys("q")
+	term.keys("q", "2")
 	term.shows("ended")
 	again := regexp.MustCompile(`quorumlab step .*`).FindString(term.tmux("capture-pane", "-p", "-J"))
 	onTmux(t, 80, 24, nil, again).shows(`═ \[2\] `, regexp.QuoteMeta(before))

@@ -88,6 +88,13 @@ async function askSimulator(message) {
 // request executes a Request (session.go) and returns the response. It throws if the request fails.
 async function request(message) {
   const opens = message.do === "open" || message.do === "open-file";
+  if (["next", "advance"].includes(message.do) && view.NextLeavesLesson && hasUnsavedWork()) {
+    confirmDiscard(() => {
+      savedBranch = view.Work;
+      send(message);
+    });
+    return { ...view, IsStop: true, StopsPlayback: true };
+  }
   if (playing && !opens) {
     const next = await followRecording(message);
     if (next) return next;

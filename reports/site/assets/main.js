@@ -74,6 +74,7 @@ function showError(error) {
 async function showView(next, duration) {
   const isNewScenario = !isSameRun(next);
   if (view && view.Link.scenario !== next.Link.scenario) chosenLevel = "";
+  if (view && view.Link.scenario !== next.Link.scenario) savedBranch = next.Link.branch;
   view = next;
   if (isNewScenario) showPage("stage");
   if (isNewScenario) isIntroductionRead = false;
@@ -148,7 +149,7 @@ function openAddress() {
   if (hasUnsavedWork()) { // A link or the browser's Back button has led here.
     history.pushState(null, "", lastAddress = addressOf({ ...view.Link, level: chosenLevel }));
     return confirmDiscard(() => {
-      savedBranch = view.Link.branch;
+      savedBranch = view.Work;
       location.hash = wanted;
     });
   }

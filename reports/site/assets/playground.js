@@ -51,10 +51,10 @@ function openSettings() {
   openDialog(label("page.playground.settings"), form);
 }
 
-// savedBranch is the Link.Branch that the reader has last saved, copied or opened.
+// savedBranch is the Link.Branch that the reader has last saved, copied, opened or given up.
 let savedBranch = "";
 
-const hasUnsavedWork = () => isPlayground() && Boolean(view.Link.branch) && view.Link.branch !== savedBranch;
+const hasUnsavedWork = () => !recording && Boolean(view?.Work) && view.Work !== savedBranch;
 
 function saveExperiment() {
   return perform("busy", async () => {
@@ -64,12 +64,18 @@ function saveExperiment() {
   });
 }
 
+// saveWork shows the run that the reader has changed. It saves a playground as a file, and any other run as a link.
+async function saveWork() {
+  await send({ do: "work" });
+  await (isPlayground() ? saveExperiment() : copyLink());
+}
+
 // confirmDiscard calls leave, but asks first if that would discard the reader's requests and faults.
 function confirmDiscard(leave) {
   if (!hasUnsavedWork()) return leave();
   const choice = (id, text, action) => button(text, () => { byId("dialog").close(); action(); }, { id });
   openDialog(label("page.unsaved"), element("div", { class: "offers" },
-    choice("save-first", label("page.unsaved.save"), () => saveExperiment().then(() => hasUnsavedWork() || leave())),
+    choice("save-first", label(isPlayground() ? "page.unsaved.save" : "page.copy-link"), () => saveWork().then(() => isPlayground() && !hasUnsavedWork() && leave())),
     choice("discard", label("page.unsaved.discard"), leave)));
 }
 
