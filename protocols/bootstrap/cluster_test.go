@@ -175,13 +175,19 @@ func (c *testCluster) sync(id protocols.NodeID) bool {
 }
 
 // deliver delivers the oldest event in flight between two nodes, and reports whether there was one.
+// A promise that has left its sender must reach the wrapped node, or the stream would have a gap.
 func (c *testCluster) deliver(from, to protocols.NodeID) bool {
 	queue := c.inFlight[direction{from, to}]
 	if len(queue) == 0 {
 		return false
 	}
 	c.inFlight[direction{from, to}] = queue[1:]
+	seen := len(c.inner(to).events)
 	c.step(to, queue[0])
+	received, _ := queue[0].(protocols.Received)
+	if received.Message == "promise" && c.nodes[to].Phase == Running && len(c.inner(to).events) == seen {
+		c.t.Errorf("node %d has dropped a message of node %d", to, from)
+	}
 	return true
 }
 
