@@ -111,7 +111,7 @@ const sent = "refine.did.send(Message="
 var expectedDeviations = map[string]struct{ action, did string }{
 	"zab-ack-before-durable":       {"FollowerProcessPROPOSE", sent + "ACK("},
 	"zab-epoch-before-history":     {"FollowerProcessNEWLEADER", "refine.did.write-epochs("},
-	"zab-trunc-in-memory":          {"FollowerProcessPROPOSE", "refine.did.append("},
+	"zab-trunc-in-memory":          {"FollowerProcessNEWLEADER", "refine.did.write-epochs("},
 	"zab-old-log-writer":           {"FollowerProcessPROPOSE", "refine.did.append("},
 	"zab-snap-in-memory":           {"FollowerProcessNEWLEADER", "refine.did.truncate("},
 	"zab-fsync-error-ignored":      {"LeaderProcessRequest", "refine.did.append-invalid("},
@@ -364,7 +364,7 @@ func diskCorruptions(crash, modes string) []corruption {
 			return isDamaged
 		}))},
 		{"a transaction not on disk", crash, refine.LeaderProcessACK, true, corruptWrites(drop(appends))},
-		{"a cut not on disk", modes, refine.FollowerProcessPROPOSE, true, corruptWrites(drop(cuts))},
+		{"a cut not on disk", modes, refine.FollowerProcessNEWLEADER, true, corruptWrites(drop(cuts))},
 		{"a snapshot of uncommitted transactions", modes, refine.LeaderProcessACK, false, corruptWrites(func(w []protocols.Write) []protocols.Write {
 			for i := range w {
 				if save, ok := w[i].(protocols.SaveSnapshot); ok {

@@ -2,7 +2,6 @@ package zab
 
 import (
 	"cmp"
-	"time"
 
 	"quorumlab/protocols"
 )
@@ -149,8 +148,6 @@ type Election struct {
 	// OutOfElection holds the votes, of any round, from nodes that already follow or lead. It is
 	// indexed like Node.Nodes.
 	OutOfElection []Notification
-	// NotificationTimeout is how long the node currently waits before it resends its vote.
-	NotificationTimeout time.Duration
 	// Finalizing is true during the short wait between the moment when a quorum supports Vote and
 	// the end of the election. A better vote may still arrive in that time.
 	Finalizing bool
@@ -159,11 +156,6 @@ type Election struct {
 	// AskedForRepair lists the nodes that were sent a RepairRequest, and have neither replied nor voted since.
 	AskedForRepair []protocols.NodeID
 }
-
-// maxNotificationTicks caps the time, in ticks, that a node in leader election waits before it
-// resends its vote. The wait doubles after each attempt. ZooKeeper's cap of 60 s would leave the
-// cluster without a leader for that long after a partition heals.
-const maxNotificationTicks = 8
 
 // agreesWith reports whether m and other support the same leader. The two votes must be identical,
 // unless both senders have finished the election; then only the leader and its epoch are compared.
@@ -183,7 +175,6 @@ func (n *Node) enterElectionRound(round uint64, vote Vote, out *protocols.Effect
 	e.Round = round
 	e.Votes = make([]Notification, len(n.Nodes))
 	e.OutOfElection = make([]Notification, len(n.Nodes))
-	e.NotificationTimeout = n.Options.Tick
 	n.updateVote(vote, out)
 	n.setNotificationTimer(out)
 }
@@ -233,21 +224,17 @@ func (n *Node) sendVote(position int, out *protocols.Effects) {
 }
 
 // setNotificationTimer starts the timer that resends the vote. The timeout is randomized so that
-// nodes that started together drift apart.
+// nodes that started together drift apart. ZooKeeper doubles it, up to 60 s, so that a node may stay
+// silent for longer than the leader that it has elected waits for it.
 func (n *Node) setNotificationTimer(out *protocols.Effects) {
-	wait := n.Election.NotificationTimeout
+	wait := n.Options.Tick
 	out.SetTimer(protocols.Timer{Name: timerNotification}, wait, wait+wait/4)
 }
 
 // onNotificationTimeout runs when an election has not ended in time. It resends the node's vote,
-// and any request for copies of damaged log records. A node that is itself a candidate also doubles
-// the timeout.
+// and any request for copies of damaged log records.
 func (n *Node) onNotificationTimeout(out *protocols.Effects) {
-	e := &n.Election
-	e.TimedOut = true
-	if n.isCandidate() { // Only candidates back off; other votes disturb no election.
-		e.NotificationTimeout = min(2*e.NotificationTimeout, maxNotificationTicks*n.Options.Tick)
-	}
+	n.Election.TimedOut = true
 	// Send to all: none of the voters this node knows of may be left.
 	out.SendOthers(n.Self, n.Nodes, n.notification())
 	n.reportQuorumLoss(out)

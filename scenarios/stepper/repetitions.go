@@ -140,11 +140,13 @@ func (t *Tree) foldRepetition(rows []FoldedRow, from, step int) []FoldedRow {
 	if at < from {
 		at, rows = len(rows), append(rows, FoldedRow{Row: Row{Step: step}})
 	}
-	b, row := t.Branch(), &rows[at]
+	b := t.Branch()
 	outline := b.Outline(step)
-	if outline.Kind == StepReceive && b.Outline(row.Step).Kind != StepReceive {
-		row.Step = step
+	if moved := rows[at]; outline.Kind == StepReceive && b.Outline(moved.Step).Kind != StepReceive {
+		moved.Step = step
+		at, rows = len(rows)-1, append(slices.Delete(rows, at, at+1), moved) // The rows stay in the order of time.
 	}
+	row := &rows[at]
 	if row.count++; !slices.Contains(row.Repeaters, cmp.Or(outline.From, outline.Node)) {
 		row.Repeaters = append(row.Repeaters, cmp.Or(outline.From, outline.Node))
 	}

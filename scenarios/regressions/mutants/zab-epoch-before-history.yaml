@@ -1,7 +1,7 @@
 # failed: durability
 # mutant: zab-epoch-before-history
-# seed: 714
-# To repeat the failure, run this file with --seed 714 --mutant zab-epoch-before-history.
+# seed: 1304
+# To repeat the failure, run this file with --seed 1304 --mutant zab-epoch-before-history.
 name: zab-epoch-before-history
 about: "a follower writes the leader's epoch as its current one before the leader's history"
 source: "ZOOKEEPER-4643, ZOOKEEPER-4785"
@@ -34,19 +34,18 @@ runs:
     initial: {}
     workload:
       script:
-        - {at: 1.306208415s, client: c1, write: k1, value: 1.0.97}
-        - {at: 1.550113422s, client: c3, write: k2, value: 3.0.102}
-        - {at: 1.584648881s, client: c2, write: k1, value: 2.0.98}
+        - {at: 1.668539851s, client: c1, write: k3, value: 1.0.28}
+        - {at: 1.746356532s, client: c1, write: k3, value: 1.0.29}
+        - {at: 2.194581553s, client: c1, write: k3, value: 1.0.33}
       random: []
     timeline:
-      - {at: 1.281301s, partition: [[n3], [n2, n1]], for: 1.353438s}
-      - {at: 2.049711s, flap: [[n3], [n1, n2]], every: 664.789ms, for: 2.975557s}
-      - {at: 2.364887s, crash: n2, keep: all, torn: false, power: false, for: 1.207777s}
-      - {at: 3.392952s, slow: n3, by: 34.515ms, for: 1.421902s}
-      - {at: 3.953667s, crash: n2, keep: all, torn: false, power: true, on-fsync: 3, when: after, for: 3.921178s}
-      - {at: 4.35814s, hold: {cut: ["n1 -> n2", "n3 -> n2"]}, for: 1.857537s}
-      - {at: 5.628108s, crash: n1, keep: all, torn: false, power: false, for: 1.688739s}
-    until: 8.114s
+      - {at: 1s, partition: [[n2], [n1, n3]], for: 1.913908s}
+      - {at: 2.022831s, partition: {cut: ["leader -> n1", "leader -> n2"]}, for: 2.456098s}
+      - {at: 3.217477s, partition: [[n2, n1], [n3]], for: 2.586224s}
+      - {at: 3.406047929s, partition: [[n2], [rest]], for: 991.169ms}
+      - {at: 4.401636838s, crash: n1, keep: all, torn: false, power: true, for: 1.764755s}
+      - {at: 6.126147877s, crash: n2, keep: all, torn: false, power: false, for: 5.607ms}
+    until: 6.567s
     deadline: 1s
     check: {}
 expect: {main: {durability: holds, availability: {}, waits: [], happens: []}}
