@@ -82,8 +82,19 @@ type UncommittedLog interface {
 	ResultCache
 	// UncommittedEntries returns the unapplied log entries in order, and the epoch of the log. An
 	// entry is a client's request, an internal entry of the protocol, or nil if the node lacks it.
-	// The most complete log among several is the one with the highest epoch, and then the longest.
+	// The most complete log among several is the one with the highest epoch, and then the longest,
+	// unless it is a MergeableLog.
 	UncommittedEntries() (log []Record, epoch uint64)
+}
+
+// MergeableLog is an UncommittedLog whose entries are chosen one by one, so that each of several
+// logs may have committed entries that the others lack.
+type MergeableLog interface {
+	UncommittedLog
+	// MergeLog adopts those entries of another node of the same protocol that may have been committed
+	// in place of its own. It reports false, and does nothing, if the other node has applied more.
+	// Afterwards the node must only be read.
+	MergeLog(other MergeableLog) bool
 }
 
 // Repairable is a Node that can fetch from its peers the data that its disk has lost. A node

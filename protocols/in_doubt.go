@@ -18,6 +18,11 @@ type InDoubt struct {
 	Keys []string
 	// WaitsFor holds the other nodes that have a say in the outcome.
 	WaitsFor []NodeID
+	// Tentative is the decision, Commit or Abort, towards which the node's own log has taken a step, or else "".
+	// That is a precommit or a preabort in three-phase commit, and the votes that an acceptor has accepted in Paxos Commit.
+	Tentative string
+	// IsCertain is true if the opposite of Tentative can no longer be decided. The node then refuses to guess it.
+	IsCertain bool
 	// Guess is the heuristic decision that the node has applied, Commit or Abort, or else "".
 	Guess string
 	// Outcome is the real outcome if that contradicts Guess (heuristic damage), and otherwise "".
@@ -56,7 +61,7 @@ const (
 	StillInDoubt ResolutionStatus = "in-doubt"
 	// Guessed means that the node has applied a guess, now or earlier, and does not know the outcome.
 	Guessed ResolutionStatus = "guessed"
-	// GuessRefused means that the node is still in doubt, because another has guessed the opposite.
+	// GuessRefused means that the node is still in doubt, because another has guessed the opposite, or a log proves it.
 	GuessRefused ResolutionStatus = "guess-refused"
 	// DamageForgotten means that the node no longer reports its wrong guess.
 	DamageForgotten ResolutionStatus = "forgotten"

@@ -12,6 +12,7 @@ import (
 	"io"
 	"strings"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -31,6 +32,12 @@ func (r *Replica[M, C, R]) Backup(ctx context.Context, w io.Writer) error {
 	return r.backups.write(tcp.AsOperator(ctx), w)
 }
 
+// BackupLocal is like Backup, but asks no other replica, so it works without a majority. The backup has what Salvage would
+// find in this replica's folder. If that is known to be incomplete, BackupLocal fails.
+func (r *Replica[M, C, R]) BackupLocal(ctx context.Context, w io.Writer) error {
+	return r.backups.writeLocal(ctx, w)
+}
+
 // Restore gives a new cluster the state in a backup. That may have another protocol and other members, but must have the same Config.Cluster, and no
 // command so far. The state changes at one instant, after the whole backup has been verified. The clients of SubmitAs are not part of it.
 //
@@ -42,6 +49,7 @@ func (r *Replica[M, C, R]) Restore(ctx context.Context, backup io.Reader) error 
 // backups hides the type of the snapshots from Replica.
 type backups interface {
 	write(context.Context, io.Writer) error
+	writeLocal(context.Context, io.Writer) error
 	restore(context.Context, io.Reader) error
 }
 
@@ -52,14 +60,31 @@ func (b typedBackups[C, R, S]) write(ctx context.Context, w io.Writer) error {
 	if err := b.inspectLatest(ctx, func(node protocols.Node) { state = machineOf[C, R, S](node).State.Snapshot() }); err != nil {
 		return err
 	}
+	return writeBackup(ctx, w, b.config.Cluster, b.disk.Codec, state)
+}
+
+func (b typedBackups[C, R, S]) writeLocal(ctx context.Context, w io.Writer) (err error) {
+	defer recoverApply(&err)
+	var c realnode.Copy
+	if err := b.inspectLocal(ctx, func(node protocols.Node) { c = realnode.Capture(node) }); err != nil {
+		return err
+	} else if c.IsFlawed() {
+		return notDone(errors.New("this replica has lost a part of its data\n  hint: close all replicas, and give their folders to Salvage"))
+	}
+	machine := b.identity.Protocol.NewMachine(nil).(*statemachine.Machine[C, R, S])
+	c.CopyTo(machine)
+	return writeBackup(ctx, w, b.config.Cluster, b.disk.Codec, machine.State.Snapshot())
+}
+
+func writeBackup[S any](ctx context.Context, w io.Writer, cluster string, typeCodec *codec.Codec, state S) error {
 	sum := sha256.New()
 	w = io.MultiWriter(w, sum)
-	if _, err := fmt.Fprintf(w, "%s%q\n", backupPrefix, b.config.Cluster); err != nil {
+	if _, err := fmt.Fprintf(w, "%s%q\n", backupPrefix, cluster); err != nil {
 		return err
 	}
 	parts := codec.Split(state, backupPartBytes)
 	for i, part := range parts {
-		load := b.disk.Codec.Canonical(statemachine.Load[S]{Index: i, Part: part, IsLast: i == len(parts)-1})
+		load := typeCodec.Canonical(statemachine.Load[S]{Index: i, Part: part, IsLast: i == len(parts)-1})
 		if len(load) > MaxCommandBytes {
 			return fmt.Errorf("the state has a key of about %d bytes, which no command could restore", len(load))
 		}

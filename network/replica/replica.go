@@ -160,9 +160,14 @@ func (r *Replica[M, C, R]) Read(ctx context.Context, read func(M)) error {
 
 // ReadLocal is like Read, but asks no other replica. The state may be arbitrarily old, and after a restart older than it was before.
 func (r *Replica[M, C, R]) ReadLocal(ctx context.Context, read func(M)) error {
+	return r.host.inspectLocal(ctx, func(node protocols.Node) { read(r.stateOf(node)) })
+}
+
+// inspectLocal calls f with the node, once that runs.
+func (h *host) inspectLocal(ctx context.Context, f func(protocols.Node)) error {
 	for {
-		driver, err := r.host.awaitDriver(ctx)
-		if err != nil || inspect(ctx, driver, func(node protocols.Node) { read(r.stateOf(node)) }) {
+		driver, err := h.awaitDriver(ctx)
+		if err != nil || inspect(ctx, driver, f) {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"quorumlab/network/internal/realnode"
+	"quorumlab/network/server/internal/admin"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
@@ -104,8 +105,7 @@ func (s *server) chooseMachine(parameters map[string]string) (string, error) {
 	incarnation := s.describeIncarnation(parameters)
 	incarnation.Machine = machineKV
 	node, err := s.newNode(incarnation)
-	_, exposesLog := protocols.As[protocols.UncommittedLog](node)
-	if nodeconfig.IsZooKeeper(s.protocol.Name) || exposesLog && s.protocol.NewMachine == nil {
+	if admin.NeedsJournal(s.protocol, node) {
 		return machineJournal, err
 	}
 	return machineKV, err

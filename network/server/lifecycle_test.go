@@ -395,7 +395,7 @@ func TestHaltedNodeIsNotRestarted(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		s := c.add(1, "raft", "")
 		s.start(WithMutant(protocols.Mutant{Wrap: func(protocols.Node) protocols.Node { return haltingNode{} }})).put()
-		s.wantFailure("damaged", s.data, "no majority")
+		s.wantFailure("damaged", s.data, "keep the folder")
 	})
 }
 

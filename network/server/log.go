@@ -111,7 +111,7 @@ func (s *server) observeNotes(step tcp.Step) {
 				continue
 			}
 			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with their original disks. If those are lost for good, "+
-				"GET /backup?local=yes from the most up-to-date node, and restore that into a new cluster (see quorumlab cluster backup --help)")
+				"see network/server/runbooks/lost-majority.md")
 		}
 	}
 }

@@ -370,19 +370,15 @@ func closeAll(closers []io.Closer) {
 	}
 }
 
-// withDiskAdvice adds a hint on replacing the data folder to err, if err says that the node stopped
+// withDiskAdvice adds a hint on the data folder to err, if err says that the node stopped
 // because it could not safely continue. It returns any other error unchanged.
 func (s *server) withDiskAdvice(err error) error {
 	if _, halted := errors.AsType[*tcp.HaltedError](err); !halted {
 		return err
 	}
-	advice := wal.Advice
-	if len(s.config.Peers) < 2 {
-		advice = "the other nodes are no majority, so put back a copy of the folder, or restore a backup into a new cluster"
-	}
 	folder := s.config.Data
 	if s.config.DataLog != "" {
 		folder += ", together with " + s.config.DataLog
 	}
-	return fmt.Errorf("%w\n  hint: the data folder is %s. If its contents are the cause: %s", err, folder, advice)
+	return fmt.Errorf("%w\n  hint: the data folder is %s. If its contents are the cause: %s", err, folder, wal.Advice)
 }

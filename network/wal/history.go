@@ -115,7 +115,7 @@ func OldestHistory(dir, logDir string) time.Time {
 
 // adoptLabel makes the store expect the identity that its folder has.
 func (s *Store) adoptLabel() error {
-	err := errors.New("this is not the data folder of a server: it has no file " + labelName)
+	err := ErrNoFolder
 	for _, name := range []string{labelName, labelCopyName} {
 		content, readErr := s.readFile(name)
 		if errors.Is(readErr, fs.ErrNotExist) {

@@ -66,7 +66,7 @@ func TestLabel(t *testing.T) {
 	for _, name := range []string{"label-copy", "label"} {
 		os.Remove(filepath.Join(dir, name))
 		_, err := recoverAs("a")
-		checkError(t, err, "move the folder away")
+		checkError(t, err, "keep the folder")
 	}
 }
 

@@ -95,7 +95,7 @@ func TestFoldersThatDoNotBelongTogetherAreRefused(t *testing.T) {
 		if _, err := wal.New(root+pair[0], options(pair[1])).Check(); !errors.Is(err, wal.ErrLogMisplaced) {
 			t.Errorf("with the folders %q, Check says %v", pair, err)
 		}
-		if _, err := wal.New(root+pair[0], options(pair[1])).Salvage(); err == nil {
+		if _, err := wal.Salvage(root+pair[0], options(pair[1])); err == nil {
 			t.Errorf("the folders %q are salvaged together", pair)
 		}
 	}

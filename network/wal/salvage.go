@@ -3,6 +3,10 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
 	"slices"
 
 	"quorumlab/protocols"
@@ -11,23 +15,56 @@ import (
 // Reading is one way to put together what is readable in a folder.
 type Reading struct {
 	protocols.Disk
-	// IsUnverified is true if no frame points to the snapshot, so that its checksum is lost. It may also be
-	// unfinished, or not belong to the log.
+	// IsUnverified is true if the snapshot does not match its checksum, or if no frame points to it, so that its checksum is
+	// lost. It may then also be unfinished, or not belong to the log.
 	IsUnverified bool
 	// IsEndUnknown is true if nothing shows where the log ended, so that its last writes may be lost.
 	IsEndUnknown bool
 }
 
-// Salvage returns all that is still readable in the folder, including the files named *.damaged. It is
-// called in place of Recover, fails if another process has the folder open, and changes no data.
+// ErrNoFolder is wrapped by the error for a folder that has never been that of a store.
+var ErrNoFolder = errors.New("this is not the data folder of a server: it has no file " + labelName)
+
+// ReadIdentity returns the Options.Identity of the store in dir. It changes nothing.
+func ReadIdentity(dir string) (string, error) {
+	s := New(dir, Options{FS: readOnlyOS{}})
+	err := s.adoptLabel()
+	return s.options.Identity, s.wrapError(err)
+}
+
+// Lock takes the lock of a folder without the right to write there. A copy of a folder may lack the file.
+func (readOnlyOS) Lock(name string) (io.Closer, error) {
+	file, err := os.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return io.NopCloser(nil), nil
+	} else if err != nil {
+		return nil, err
+	}
+	if err := lockFile(file); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
+// Salvage returns all that is still readable in a store's folder, including the files named *.damaged. It
+// fails if another process has the folder open, and changes nothing. If options.LogDir is "" and dir has no log,
+// the log is where dir says.
 //
 // There is at least one reading, and more if the folder has snapshots to which no readable frame points. Only the
-// protocol can tell which of them holds the most.
+// protocol can tell which of them holds the most. If no snapshot is readable, the only reading has SnapshotDamaged set.
 //
 // Unlike Recover, it returns the last readable metadata and snapshot even if later ones are lost, and
 // cannot always tell whether the log went on. No node may therefore vote with the result.
 // Options.OnDamage is called for each file that has unreadable parts.
-func (s *Store) Salvage() ([]Reading, error) {
+func Salvage(dir string, options Options) ([]Reading, error) {
+	if options.FS == nil {
+		options.FS = readOnlyOS{}
+	}
+	s := New(dir, options)
+	folder, isSeparate, _ := s.readLogLocation()
+	if isLogHere, _ := s.hasSegments(dir); isSeparate && !isLogHere && options.LogDir == "" {
+		s.options.LogDir = folder
+	}
 	hasLog, err := s.Check()
 	isLogMissing := errors.Is(err, ErrLogMissing)
 	if isLogMissing {
@@ -63,12 +100,12 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 		return nil, err
 	}
 	state := &salvageState{}
-	if err := s.salvageSegments(state, names, damagedSuffix); err != nil {
+	if err := s.salvageSegments(state, names, damagedSuffix, math.MaxUint64); err != nil {
 		return nil, err
 	}
 	content, _ := s.readFile(syncMarkerName) // Without a marker, the end of the log is unknown.
 	marker, isMarkerValid := decodeSyncMarker(content)
-	if err := s.salvageSegments(state, names, ""); err != nil {
+	if err := s.salvageSegments(state, names, "", marker.sequence); err != nil {
 		return nil, err
 	}
 	// A marker without records belongs to the log that follows one that was set aside, or a snapshot from a peer.
@@ -77,7 +114,7 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 	}
 	readings, err := s.listReadings(state, names)
 	for i := range readings {
-		readings[i].Label, readings[i].Salvaged = label, true
+		readings[i].Label, readings[i].Salvaged, readings[i].Writes = label, true, state.writes
 		readings[i].IsEndUnknown = readings[i].IsEndUnknown || !isMarkerValid || state.hasLostMeta
 	}
 	return readings, err
@@ -112,7 +149,11 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 		readings = append(readings, Reading{Disk: disk})
 	}
 	// Newer snapshots are looked for even if the log seems whole, because its end may be lost without a trace.
-	for _, snapshot := range s.readUnverifiedSnapshots(names, pointer.file) {
+	first := pointer.file + 1
+	if disk.SnapshotDamaged { // It may still be decoded, and may be the only copy.
+		first = pointer.file
+	}
+	for _, snapshot := range s.readUnverifiedSnapshots(names, first) {
 		disk.Snapshot, disk.SnapshotDamaged = snapshot, false
 		if len(disk.Log) > 0 || disk.Meta != nil {
 			readings = append(readings, Reading{Disk: disk, IsUnverified: true, IsEndUnknown: len(disk.Log) == 0})
@@ -124,10 +165,9 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 	switch {
 	case len(readings) > 0:
 		return readings, nil
-	case lacksSnapshot:
-		return nil, errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
-	case mayLackSnapshot:
-		return nil, errors.New("the snapshot is damaged, and a lost part of the log may have pointed to it\n  hint: if the node stopped while it wrote its first snapshot, move that file away and salvage again")
+	case lacksSnapshot || mayLackSnapshot:
+		disk.SnapshotDamaged = true
+		return []Reading{{Disk: disk}}, nil
 	}
 	return nil, errors.New("the log holds no readable data")
 }
@@ -142,11 +182,11 @@ func hasSnapshots(names []string) bool {
 	return len(numbersAmong(names, snapshotName))+len(numbersAmong(names, snapshotName+damagedSuffix)) > 0
 }
 
-// readUnverifiedSnapshots returns the snapshots among names that can be decoded and have a number above after.
-func (s *Store) readUnverifiedSnapshots(names []string, after uint64) (snapshots []protocols.Record) {
+// readUnverifiedSnapshots returns the snapshots among names that can be decoded and have at least the number first.
+func (s *Store) readUnverifiedSnapshots(names []string, first uint64) (snapshots []protocols.Record) {
 	for _, suffix := range []string{"", damagedSuffix} {
 		for _, number := range numbersAmong(names, snapshotName+suffix) {
-			if number <= after {
+			if number < first {
 				continue
 			}
 			if snapshot, err := s.readSnapshot(s.snapshotPath(number)+suffix, nil); err == nil {
@@ -157,16 +197,17 @@ func (s *Store) readUnverifiedSnapshots(names []string, after uint64) (snapshots
 	return snapshots
 }
 
-// salvageSegments applies the readable frames of those segments among names that have the given suffix.
-func (s *Store) salvageSegments(state *salvageState, names []string, suffix string) error {
+// salvageSegments applies the readable frames of those segments among names that have the given suffix. synced is
+// the number of the last frame whose loss is damage.
+func (s *Store) salvageSegments(state *salvageState, names []string, suffix string, synced uint64) error {
 	segments := segmentsAmong(names, suffix)
 	all, err := s.readSegments(segments, suffix)
 	if err != nil {
 		return err
 	}
 	for i, content := range all {
-		if !isWhole(content, segments[i].first) {
-			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, "has unreadable parts, or ends with an interrupted write")
+		if !isWhole(content, segments[i].first, synced) {
+			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, "has unreadable parts")
 		}
 		// The empty log that follows one that was set aside must not replace it.
 		if !slices.ContainsFunc(content.frames, hasData) {
@@ -227,12 +268,13 @@ func (s *Store) salvageFrame(state *salvageState, f frame) error {
 // hasData reports whether the log had a record or a snapshot when f was written.
 func hasData(f frame) bool { return f.next > 1 || f.kind == kindSnapshot }
 
-// isWhole reports whether nothing is unreadable in the segment that begins with the frame first.
-func isWhole(content segmentContent, first uint64) bool {
+// isWhole reports whether nothing is unreadable in the segment that begins with the frame first, except
+// for an interrupted write after the frame synced.
+func isWhole(content segmentContent, first, synced uint64) bool {
 	for i, f := range content.frames {
 		if f.damaged || f.sequence != first+uint64(i) {
 			return false
 		}
 	}
-	return !content.torn
+	return !content.torn || first+uint64(len(content.frames)) > synced
 }

@@ -24,10 +24,10 @@ func (f *fixture) setAside() {
 	f.close()
 }
 
-// readings returns the result of Store.Salvage, and checks that it changes no file.
+// readings returns the result of Salvage, and checks that it changes no file.
 func (f *fixture) readings() ([]wal.Reading, error) {
 	before := f.readFiles()
-	readings, err := wal.New("/node", f.options).Salvage()
+	readings, err := wal.Salvage("/node", f.options)
 	if !maps.EqualFunc(before, f.readFiles(), bytes.Equal) {
 		f.t.Error("Salvage has changed the folder")
 	}
@@ -44,6 +44,14 @@ func (f *fixture) salvage() (protocols.Disk, error) {
 		f.t.Errorf("the readings are %+v", readings)
 	}
 	return readings[0].Disk, nil
+}
+
+func (f *fixture) checkSnapshotIsLost() {
+	f.t.Helper()
+	disk, err := f.salvage()
+	if f.must(err); !disk.SnapshotDamaged {
+		f.t.Errorf("the loss of the snapshot does not show in %+v", disk)
+	}
 }
 
 // checkUnverified checks that all readings have the snapshot, unverified, and that their logs are the given ones.
@@ -73,8 +81,7 @@ func TestSalvageReadsALogThatWasSetAside(t *testing.T) {
 			}
 		}
 		f.createEmpty(paths(f.memory, "snapshot-")...)
-		_, err = f.salvage()
-		checkError(f.t, err, "the snapshot is damaged")
+		f.checkSnapshotIsLost()
 	})
 }
 
@@ -96,11 +103,21 @@ func TestSalvageFindsASnapshotWhosePointerIsLost(t *testing.T) {
 				f.overwrite(path, bytes.Index(f.readFile(path), checksum)-intoHeader, make([]byte, len(checksum)+intoHeader))
 				f.checkUnverified(snapshot, []protocols.Record{Entry{Number: 3}}, []protocols.Record{nil})
 				f.createEmpty(snapshotPath)
-				_, err := f.salvage()
-				checkError(f.t, err, "the snapshot is damaged")
+				f.checkSnapshotIsLost()
 			})
 		}
 	}
+}
+
+func TestSalvageReadsASnapshotThatFailsItsChecksum(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.persist(appendRecord(1), protocols.SaveSnapshot{Snapshot: Entry{Text: "abc"}, Before: 2}, appendRecord(2))
+		f.close()
+		path := paths(f.memory, "snapshot-")[0]
+		f.overwrite(path, bytes.Index(f.readFile(path), []byte("abc")), []byte("x"))
+		f.checkUnverified(Entry{Text: "xbc"}, []protocols.Record{Entry{Number: 2}}, []protocols.Record{nil})
+	})
 }
 
 func TestSalvageFindsASnapshotWhoseLogIsLost(t *testing.T) {
@@ -139,7 +156,7 @@ func TestSalvageNeverOverlooksASnapshotFromAPeer(t *testing.T) {
 				}
 				readings, err := f.readings()
 				isFound := slices.ContainsFunc(readings, func(r wal.Reading) bool { return r.Snapshot == snapshot })
-				if lost == snapshotPath && err == nil || lost != snapshotPath && !isFound {
+				if lost == snapshotPath && err == nil && !readings[0].SnapshotDamaged || lost != snapshotPath && !isFound {
 					f.t.Fatalf("with %d bytes of the log and without %q, the readings are %+v, and the error %v", end, lost, readings, err)
 				}
 				if lost != "" {

@@ -216,7 +216,7 @@ func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, er
 
 // Advice is the hint that is shown to an operator, after the error message, when a node cannot use
 // its data folder.
-const Advice = "if most of the other nodes are serving, move the folder away, and this node gets all data from them; otherwise keep the folders of all nodes, which may hold the only copy of some data, and see quorumlab cluster backup --help and quorumlab cluster salvage --help"
+const Advice = "keep the folder, which may hold the only copy of some data, and see network/server/runbooks/damaged-log.md"
 
 // readFile returns the content of the store's file with the given name.
 func (s *Store) readFile(name string) ([]byte, error) {
@@ -265,6 +265,9 @@ func LockFolder(files FS, folder string) (io.Closer, error) {
 	return lock, s.wrapError(err)
 }
 
+// ErrInUse is wrapped by the error for a folder that another process has locked.
+var ErrInUse = errors.New("the folder is in use")
+
 // lockFolder creates a folder if necessary, and locks it against other processes. Closing the
 // result releases the lock.
 func (s *Store) lockFolder(folder string) (io.Closer, error) {
@@ -274,7 +277,7 @@ func (s *Store) lockFolder(folder string) (io.Closer, error) {
 	path := filepath.Join(folder, lockName)
 	lock, err := s.fs.Lock(path)
 	if errors.Is(err, syscall.EAGAIN) {
-		return nil, fmt.Errorf("the folder is in use: %s cannot be locked (%w)\n  hint: another process has it open; fuser '%s' tells which", path, err, path)
+		return nil, fmt.Errorf("%w: %s cannot be locked (%w)\n  hint: another process has it open; fuser '%s' tells which", ErrInUse, path, err, path)
 	}
 	return lock, err
 }

@@ -86,6 +86,19 @@ type Observation struct {
 // Members returns the initial members of the cluster in increasing order.
 func (l *Label) Members() []protocols.NodeID { return nodesOf(l.InitialDisks) }
 
+// ReplacementSerial returns protocols.Disk.Serial for the node that owns the disk: 0 if the cluster first started with it.
+func (l *Label) ReplacementSerial(owner protocols.NodeID) uint64 {
+	if slices.Contains(l.InitialDisks, InitialDisk{owner, l.Serial}) {
+		return 0
+	}
+	return l.Serial
+}
+
+// IsBehind reports whether a peer's label shows that this disk, which holds writeCount writes, is an older copy.
+func (l *Label) IsBehind(peer *Label, writeCount uint64) bool {
+	return slices.ContainsFunc(peer.Observations, func(o Observation) bool { return l.isBehind(o, writeCount) })
+}
+
 // nodesOf returns the nodes to which the given disks belong.
 func nodesOf(disks []InitialDisk) []protocols.NodeID {
 	var nodes []protocols.NodeID

@@ -347,9 +347,7 @@ func (n *Node) mayStart() bool {
 // tells the wrapped node that its disk was replaced, and that it may have lost state.
 func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	disk := n.Recovered
-	if !slices.Contains(n.Label.InitialDisks, InitialDisk{n.Self, n.Label.Serial}) {
-		disk.Serial = n.Label.Serial
-	}
+	disk.Serial = n.Label.ReplacementSerial(n.Self)
 	n.Phase = Running
 	n.Recovered = protocols.Disk{}
 	n.StartDelayOver = true

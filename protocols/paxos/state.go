@@ -139,6 +139,20 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	return log, epoch
 }
 
+// MergeLog takes the vote with the highest ballot in each slot, as phase 1 does. It implements protocols.MergeableLog.
+func (n *Node) MergeLog(log protocols.MergeableLog) bool {
+	other := log.(*Node)
+	if other.Chosen > n.Chosen {
+		return false
+	}
+	for slot := n.Chosen + 1; slot < other.Log.nextSlot(); slot++ {
+		if own, e := n.Log.entryAt(slot), other.Log.entryAt(slot); e != nil && (own == nil || own.Ballot < e.Ballot) {
+			n.Log.put(slot, *e)
+		}
+	}
+	return true
+}
+
 // Options holds the parsed parameters of a Node.
 type Options struct {
 	// Tick is the unit in which timeouts are configured. The node's periodic timer fires, and a

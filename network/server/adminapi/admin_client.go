@@ -121,13 +121,6 @@ func OpenBackup(ctx context.Context, addresses []string, local bool) (backup io.
 	return backup, err
 }
 
-// GetLocalBackupHeaders asks each node how recent its own data is, without needing a quorum. It
-// returns the header of the backup that each node would write, and each node's error, in the order
-// of the addresses.
-func GetLocalBackupHeaders(ctx context.Context, addresses []string) ([]BackupHeader, []error) {
-	return getFromEach[BackupHeader](ctx, addresses, "/backup?local=yes")
-}
-
 // Restore writes a backup into a cluster through any of its nodes. If aboveZxid is not 0, a tree of znodes
 // assigns only higher zxids afterwards, whatever the clock says.
 func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZxid int64) (result RestoreResult, err error) {

@@ -24,7 +24,7 @@ type BackupHeader struct {
 	Schema int `json:"schema"`
 	// Cluster is the name of the cluster from which the backup was taken.
 	Cluster string `json:"cluster"`
-	// Identity is that cluster's Status.Identity, or "" if the backup is not from a running node.
+	// Identity is that cluster's Status.Identity, or "" if it is unknown.
 	Identity string `json:"identity,omitempty"`
 	// Protocol is the name of that cluster's protocol.
 	Protocol string `json:"protocol"`
@@ -33,6 +33,8 @@ type BackupHeader struct {
 	// Epoch is the epoch, term or ballot of the node's log. Of two backups that were taken without
 	// a quorum, the one with the higher Epoch is more recent; Revision breaks a tie.
 	Epoch uint64 `json:"epoch"`
+	// Unranked is true if Epoch and Revision do not show that, as in Paxos and the commit protocols.
+	Unranked bool `json:"unranked,omitempty"`
 	// Revision says how recent the data is: the last zxid for a ZooKeeper tree, or the number of
 	// changes so far for a key-value store.
 	Revision uint64 `json:"revision"`
@@ -48,12 +50,16 @@ type BackupHeader struct {
 	Damaged bool `json:"damaged,omitempty"`
 	// PartlyRestored is true if the node had only the first parts of another backup, or of ZooKeeper's data.
 	PartlyRestored bool `json:"partly_restored,omitempty"`
-	// Unverified is true if the backup was salvaged from a snapshot whose checksum is lost.
+	// Unverified is true if the backup was salvaged from a snapshot whose checksum is lost or does not match.
 	Unverified bool `json:"unverified,omitempty"`
 	// HasGuesses is true if a node of a commit protocol had a guess that was unconfirmed or wrong.
 	HasGuesses bool `json:"has_guesses,omitempty"`
-	// Time is when the backup was taken.
-	Time time.Time `json:"time"`
+	// LostShards lists the nodes of a commit protocol whose keys the backup lacks, or has from an older one.
+	LostShards []protocols.NodeID `json:"lost_shards,omitempty"`
+	// LostShardsTime is when that older backup was taken, or zero.
+	LostShardsTime time.Time `json:"lost_shards_time,omitzero"`
+	// Time is when the backup was taken, or zero if the folder from which it was made does not say.
+	Time time.Time `json:"time,omitzero"`
 }
 
 // backupLine is a line of a backup after the header: a key with its value, a znode with its data, or a

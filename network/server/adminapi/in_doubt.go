@@ -74,6 +74,10 @@ type InDoubt struct {
 	WaitsFor []protocols.NodeID `json:"waitsFor,omitempty"`
 	// Unreachable holds those of them to which the node has no connection.
 	Unreachable []protocols.NodeID `json:"unreachable,omitempty"`
+	// Tentative is "commit" or "abort" if the node's own log has taken a step towards that, such as a precommit.
+	Tentative string `json:"tentative,omitempty"`
+	// IsCertain is true if the outcome can only be Tentative.
+	IsCertain bool `json:"isCertain,omitempty"`
 	// Guess is "commit" or "abort" if the node has guessed.
 	Guess string `json:"guess,omitempty"`
 	// Outcome is the real outcome if that contradicts Guess.

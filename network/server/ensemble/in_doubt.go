@@ -71,6 +71,8 @@ func findObjection(nodes []NodeDoubts, transaction adminapi.TransactionID, guess
 			case d.Transaction != transaction:
 			case d.Outcome != "":
 				outcomes = append(outcomes, d.Outcome)
+			case d.IsCertain:
+				outcomes = append(outcomes, d.Tentative)
 			case d.Guess != "":
 				guesses = append(guesses, d.Guess)
 			}

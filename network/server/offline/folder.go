@@ -52,7 +52,8 @@ func OpenFolder(data, logs string) (*Folder, error) {
 	}
 	fmt.Sscanf(identity, "%s node %d, %s", &f.header.Cluster, &f.header.Node, &f.header.Protocol) // The next line checks the result.
 	if f.header.Protocol != "zookeeper" {
-		return nil, fmt.Errorf("%s is the folder of %q, and only those of the protocol zookeeper can be read", data, identity)
+		return nil, fmt.Errorf("%s is the folder of %q, and only that of the protocol zookeeper has a history, and can be read while its server runs\n"+
+			"  hint: stop the server and name the folder alone, or use quorumlab cluster backup", data, identity)
 	}
 	if len(f.generations) == 0 {
 		return nil, fmt.Errorf("%s has no readable log\n  hint: name the server's dataLogDir with --logs, or see quorumlab cluster salvage --help", data)

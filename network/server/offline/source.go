@@ -1,5 +1,5 @@
-// Package offline reads what a server for ZooKeeper's clients has stored, without that server: its data folder, with
-// the old snapshots and logs that it keeps, or a backup. It changes nothing, so the server may be running.
+// Package offline reads what a server has stored, without that server: its data folder, or a backup. It changes nothing.
+// A server for ZooKeeper's clients also keeps old snapshots and logs, which can be read while it runs.
 //
 // A folder has one server's view. That server may lag, and its last writes may not have been committed. So may those just
 // before a gap, which it has if it has caught up by a snapshot.
@@ -16,9 +16,13 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/server/zkfolder"
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -53,10 +57,16 @@ func (p Point) precedes(zxid, millis int64) bool {
 	return p.Zxid != 0 && p.Zxid < zxid || !p.Time.IsZero() && p.Time.UnixMilli() < millis
 }
 
-// A State is a tree as of one zxid.
+// A State is a tree as of one zxid, or the keys of another protocol.
 type State struct {
 	// Tree holds the znodes. It has no sessions and no ephemeral znodes if it is from a backup.
 	Tree *tree.Tree
+	// Keys holds the keys, if Tree is nil.
+	Keys *kv.Journal
+	// InDoubt lists the writes of a commit protocol that Keys lacks, because their outcome is unknown.
+	InDoubt []commit.PreparedWrites
+	// Damage describes each file of a stopped server that has unreadable parts.
+	Damage []string
 	// Header is that of the backup, or describes the folder's state as that of a backup would.
 	Header adminapi.BackupHeader
 	// IsBackup is true if the state is from a backup.
@@ -66,6 +76,10 @@ type State struct {
 	IsBeforeGap bool
 	// folders holds the folders of the server's snapshots and logs.
 	folders []string
+	// folder, copy and newMachine are set by ReadStopped. newMachine returns the state machine that the folder's node gets.
+	newMachine func() protocols.StateMachine
+	folder     *realnode.Folder
+	copy       realnode.Copy
 }
 
 // FindNewerZooKeeperFiles returns a folder beside the server's own in which ZooKeeper has later transactions, or "".
@@ -82,12 +96,15 @@ func (s State) FindNewerZooKeeperFiles() string {
 	return ""
 }
 
-// ReadBackup verifies a backup of znodes, and returns its state.
+// ReadBackup verifies a backup, and returns its state.
 func ReadBackup(r io.Reader) (State, error) {
-	t, parts := tree.New(), 0
+	t, keys, parts := tree.New(), kv.NewJournal(), 0
 	header, _, err := adminapi.ReadBackup(r, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
 		if !nodeconfig.IsZooKeeper(header.Protocol) {
-			return fmt.Errorf("the backup is of the protocol %s, which has no znodes", header.Protocol)
+			for _, put := range part.Puts {
+				keys.Values.Set(put.Key, put.Value)
+			}
+			return nil
 		}
 		parts++
 		load := tree.Load{Part: parts, Last: part.IsLast, Zxid: int64(min(header.Revision, math.MaxInt64)), Nodes: part.Znodes}
@@ -96,11 +113,17 @@ func ReadBackup(r io.Reader) (State, error) {
 		}
 		return nil
 	})
+	if !nodeconfig.IsZooKeeper(header.Protocol) {
+		return State{Keys: keys, Header: header, IsBackup: true}, err
+	}
 	return State{Tree: t, Header: header, IsBackup: true}, err
 }
 
 // WriteBackup writes the state as a backup. It ends the sessions of s.Tree.
 func (s State) WriteBackup(w io.Writer) error {
+	if s.Tree == nil {
+		return adminapi.WriteBackup(w, s.Header, s.Keys)
+	}
 	if !s.IsBackup {
 		s.Tree.PrepareBackup()
 		s.Header.Revision = uint64(s.Tree.Zxid)

@@ -1,6 +1,8 @@
 package paxoscommit
 
 import (
+	"slices"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 )
@@ -18,6 +20,18 @@ func (n *Node) Witnesses(id resource.ID) []protocols.NodeID {
 		return p.Managers
 	}
 	return nil
+}
+
+// Tentative returns the decision that follows from the votes which this node has accepted as an acceptor. Other acceptors
+// may yet choose others. It implements txnmanager.Protocol.
+func (n *Node) Tentative(id resource.ID) (_ resource.Decision, isCertain bool) {
+	switch a := n.Acceptors.Find(id); {
+	case a == nil || a.Values == nil:
+		return resource.Undecided, false
+	case slices.Contains(a.Values, Aborted):
+		return resource.Abort, false
+	}
+	return resource.Commit, false
 }
 
 // TellOutcome sends the decision if this resource manager has it. One that has not prepared makes sure that it never

@@ -17,6 +17,23 @@ func (n *Node) Witnesses(id resource.ID) []protocols.NodeID {
 	return txnmanager.Union(n.Store.Branches[id].Writers, id.Coordinator())
 }
 
+// Tentative returns nothing, because a participant logs no step between its vote and the decision. It implements txnmanager.Protocol.
+func (*Node) Tentative(resource.ID) (resource.Decision, bool) { return resource.Undecided, false }
+
+// LoggedDecisions implements resource.DecisionRecord.
+func (d Decision) LoggedDecisions() map[resource.ID]resource.Decision {
+	return Checkpoint{Decisions: []Decision{d}}.LoggedDecisions()
+}
+
+// LoggedDecisions implements resource.DecisionRecord.
+func (c Checkpoint) LoggedDecisions() map[resource.ID]resource.Decision {
+	decisions := map[resource.ID]resource.Decision{}
+	for i := range c.Decisions {
+		decisions[c.Decisions[i].Transaction] = c.Decisions[i].Decision
+	}
+	return decisions
+}
+
 // TellOutcome answers as in cooperative termination. It implements txnmanager.Protocol.
 func (n *Node) TellOutcome(to protocols.NodeID, id resource.ID, out *protocols.Effects) {
 	n.onInquire(to, Inquire{Transaction: id}, out)

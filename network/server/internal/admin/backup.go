@@ -15,6 +15,7 @@ import (
 
 	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
@@ -74,11 +75,6 @@ func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer)
 	}
 }
 
-// CopyLocalState returns what CaptureLocalBackup would write, for a node that does not run.
-func (s *Service) CopyLocalState(node protocols.Node) (adminapi.BackupHeader, protocols.StateMachine) {
-	return s.captureState(node, true)()
-}
-
 // copyState returns a copy of the node's state machine, and the header for a backup of that copy.
 // If the argument `local` is true, the backup is taken without a quorum, and the copy also includes
 // the uncommitted entries of the node's log.
@@ -103,49 +99,46 @@ func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeade
 // quorum; the state machine then also includes the node's uncommitted log entries, as far as they
 // are readable.
 func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi.BackupHeader, protocols.StateMachine) {
-	header := adminapi.BackupHeader{
-		Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(),
-		Local: local, Damaged: local && isRecovering(node),
-	}
-	snapshot := stateMachineOf(node).Snapshot()
-	var uncommitted []protocols.CommandCarrier // An unreadable record is nil.
-	if log, ok := protocols.As[protocols.UncommittedLog](node); ok {
-		var records []protocols.Record
-		records, header.Epoch = log.UncommittedEntries()
-		for _, record := range records {
-			if record == nil && local {
-				header.Missing++
-				uncommitted = append(uncommitted, nil)
-			}
-			if entry, ok := record.(protocols.CommandCarrier); ok && local {
-				if _, executed, obsolete := log.CachedResult(entry.Origin()); !executed && !obsolete {
-					uncommitted = append(uncommitted, entry)
-				}
-			}
-		}
+	header := adminapi.BackupHeader{Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(), Local: local}
+	c := realnode.Capture(node)
+	if !local {
+		c = realnode.Copy{Snapshot: c.Snapshot, Epoch: c.Epoch}
 	}
 	return func() (adminapi.BackupHeader, protocols.StateMachine) {
+		var machine protocols.StateMachine = kv.NewJournal()
 		if s.config.Store == TreeStore {
-			znodes := tree.New()
-			znodes.Restore(snapshot)
-			header.LeftOut = znodes.ApplyWithGaps(commandsOf(uncommitted))
-			header.PartlyRestored = znodes.LoadStatus.InProgress()
+			machine = tree.New()
+		}
+		Rebuild(machine, &header, &c)
+		if znodes, isTree := machine.(*tree.Tree); isTree {
 			znodes.PrepareBackup()
 			header.Revision = uint64(znodes.Zxid)
-			return header, znodes
 		}
-		journal := kv.NewJournal()
-		journal.Restore(snapshot)
-		sessions := kv.NewSessions(journal)
-		for _, entry := range uncommitted {
-			if entry != nil {
-				client, request := entry.Origin()
-				sessions.Apply(client, request, entry.ClientCommand())
-			}
-		}
-		header.Revision = journal.Revision
-		return header, journal
+		return header, machine
 	}
+}
+
+// Rebuild gives an empty state machine the state of a copy, and records in header how recent and complete that is.
+func Rebuild(machine protocols.StateMachine, header *adminapi.BackupHeader, c *realnode.Copy) {
+	header.Epoch, header.Missing = c.Epoch, c.Missing
+	header.Damaged, header.Unverified, header.Unranked = c.IsDamaged, c.IsUnverified, c.IsUnranked
+	if znodes, isTree := machine.(*tree.Tree); isTree {
+		znodes.Restore(c.Snapshot)
+		header.LeftOut = znodes.ApplyWithGaps(commandsOf(c.Uncommitted))
+		header.PartlyRestored, header.Revision = znodes.LoadStatus.InProgress(), uint64(znodes.Zxid)
+		return
+	}
+	c.CopyTo(machine)
+	if journal, isJournal := machine.(*kv.Journal); isJournal {
+		header.Revision = journal.Revision
+	}
+}
+
+// NeedsJournal reports whether the nodes of a protocol replicate a kv.Journal, which backups and comparisons
+// of replicas need, and not a plain kv.KV. trial is any node of the protocol.
+func NeedsJournal(protocol protocols.Protocol, trial protocols.Node) bool {
+	_, exposesLog := protocols.As[protocols.UncommittedLog](trial)
+	return nodeconfig.IsZooKeeper(protocol.Name) || exposesLog && protocol.NewMachine == nil
 }
 
 // commandsOf returns the commands of those entries that have one, and nil for each entry that is nil.

@@ -133,7 +133,7 @@ func (s *Service) serveInDoubt(r *request) (any, error) {
 		for _, d := range node.ListInDoubt() {
 			entry := adminapi.InDoubt{
 				Transaction: adminapi.TransactionID(d.Transaction), Keys: slices.Clone(d.Keys), WaitsFor: slices.Clone(d.WaitsFor),
-				Guess: d.Guess, Outcome: d.Outcome,
+				Tentative: d.Tentative, IsCertain: d.IsCertain, Guess: d.Guess, Outcome: d.Outcome,
 			}
 			if d.Guess == "" {
 				entry.AgeSeconds, entry.IsOlder = s.doubts.age(d.Transaction)

@@ -20,10 +20,10 @@ func (s *Service) isSharded() bool { return len(s.config.Shards) > 0 }
 
 // copyShards is copyState for a sharded cluster. It has all keys before it returns, so a failure leaves no partial backup.
 func (s *Service) copyShards(r *request, local bool) (adminapi.BackupHeader, protocols.StateMachine, error) {
-	header := adminapi.BackupHeader{Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC()}
+	header := adminapi.BackupHeader{Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Unranked: true, Time: time.Now().UTC()}
 	if local {
 		return header, nil, adminapi.NewError(protocols.Unsupported, "a node of "+s.config.Protocol+" has only its own keys, so it gives no local backup",
-			"start all nodes, and leave out --local")
+			"start all nodes and leave out --local, or stop them all and give their folders to quorumlab data backup")
 	}
 	if identity := r.driver.Identity(); identity.IsFormed() {
 		header.Identity = identity.String()
@@ -100,7 +100,7 @@ func (s *Service) askShard(ctx context.Context, node protocols.NodeID, command k
 		}
 		if !tcp.Sleep(ctx, realnode.MinBackoff) {
 			return nil, adminapi.NewError(protocols.NoQuorum, fmt.Sprintf("node %d does not answer, and no other node has its keys", node),
-				"start that node, or reduce its load, and run the command again")
+				"start that node, or reduce its load; if it is lost, see network/server/runbooks/commit.md")
 		}
 	}
 }

@@ -32,9 +32,18 @@ type Resolution struct {
 	IsRepetition bool
 }
 
-// isRefused reports whether the guess would be the first to contradict another participant's. Once both guesses have
-// been made, neither is refused, or the keys would stay locked for good.
-func (r *Resolution) isRefused() bool { return r.PeerGuess != resource.Undecided && !r.IsRepetition }
+// objection returns the decision that the guess contradicts, or Undecided if it may be made. That is the outcome if the
+// node's own log proves it, and otherwise another participant's guess. Once both guesses have been made, neither is
+// refused, or the keys would stay locked for good.
+func (r *Resolution) objection(p Protocol) resource.Decision {
+	switch outcome, isCertain := p.Tentative(r.Transaction); {
+	case isCertain && outcome != r.Guess:
+		return outcome
+	case isCertain || r.IsRepetition:
+		return resource.Undecided
+	}
+	return r.PeerGuess
+}
 
 // TransactionID returns the ID of the transaction. It implements Keyed.
 func (r Resolution) TransactionID() resource.ID { return r.Transaction }
@@ -99,7 +108,10 @@ func (s *Site) DescribeInDoubt(p Protocol) (list []protocols.InDoubt) {
 	for _, branch := range s.Store.PreparedBranches() {
 		if id := branch.Transaction; s.isInDoubt(id) {
 			keys := slices.Concat(branch.Exclusive, branch.Shared)
-			list = append(list, protocols.InDoubt{Transaction: uint64(id), Keys: keys, WaitsFor: s.Others(p.Deciders(id))})
+			tentative, isCertain := p.Tentative(id)
+			list = append(list, protocols.InDoubt{
+				Transaction: uint64(id), Keys: keys, WaitsFor: s.Others(p.Deciders(id)), Tentative: string(tentative), IsCertain: isCertain,
+			})
 		}
 	}
 	for _, h := range s.Store.SortedHeuristics() {
@@ -134,7 +146,7 @@ func (s *Site) onResolve(p Protocol, client protocols.ClientID, request uint64, 
 		s.Journal.Force(resource.DamageForgotten{Transaction: id}, id, reasonForgotten, out)
 		out.Reply(client, request, protocols.Resolution{Status: protocols.DamageForgotten})
 	case c.Forget || !s.isInDoubt(id):
-		out.Reply(client, request, s.resultOf(&Resolution{Transaction: id}))
+		out.Reply(client, request, s.resultOf(p, &Resolution{Transaction: id}))
 	default:
 		s.Resolutions.Remove(id)
 		r := s.Resolutions.Add(Resolution{Transaction: id, Client: client, Request: request, Silent: s.Others(p.Witnesses(id))})
@@ -154,10 +166,10 @@ func (s *Site) onResolveTimer(p Protocol, id resource.ID, out *protocols.Effects
 	case r.Rounds < resolutionRounds:
 		r.Rounds++
 		s.AskWitnesses(p, id, out)
-	case r.Guess != resource.Undecided && !r.isRefused():
+	case r.Guess != resource.Undecided && r.objection(p) == resource.Undecided:
 		s.Guess(id, r.Guess, out)
 	case !s.IsGuessing(id):
-		s.endResolution(r, out)
+		s.endResolution(p, r, out)
 		return
 	}
 	out.SetTimer(TimerOf(timerResolve, id), s.Limits.Timeout, s.Limits.Timeout)
@@ -193,24 +205,24 @@ func (s *Site) onAskOutcomeReply(from protocols.NodeID, m AskOutcomeReply) {
 }
 
 // endResolutions ends the resolutions whose transactions are no longer in doubt.
-func (s *Site) endResolutions(out *protocols.Effects) {
+func (s *Site) endResolutions(p Protocol, out *protocols.Effects) {
 	for i := len(s.Resolutions) - 1; i >= 0; i-- {
 		if r := &s.Resolutions[i]; !s.isInDoubt(r.Transaction) {
-			s.endResolution(r, out)
+			s.endResolution(p, r, out)
 		}
 	}
 }
 
 // endResolution replies to the operator, and discards r.
-func (s *Site) endResolution(r *Resolution, out *protocols.Effects) {
+func (s *Site) endResolution(p Protocol, r *Resolution, out *protocols.Effects) {
 	if r.Client != 0 {
-		out.Reply(r.Client, r.Request, s.resultOf(r))
+		out.Reply(r.Client, r.Request, s.resultOf(p, r))
 	}
 	s.Resolutions.RemoveAndCancel(r.Transaction, timerResolve, out)
 }
 
 // resultOf says what has become of r's transaction.
-func (s *Site) resultOf(r *Resolution) protocols.Resolution {
+func (s *Site) resultOf(p Protocol, r *Resolution) protocols.Resolution {
 	h, hasGuessed := s.Store.Heuristics[r.Transaction]
 	switch {
 	case hasGuessed && !h.IsDamaged():
@@ -218,8 +230,8 @@ func (s *Site) resultOf(r *Resolution) protocols.Resolution {
 	case !s.isInDoubt(r.Transaction):
 		outcome, _ := s.Store.IsFinished(r.Transaction)
 		return protocols.Resolution{Status: protocols.NotInDoubt, Decision: string(cmp.Or(h.Global, outcome))}
-	case r.Guess != resource.Undecided && r.isRefused():
-		return protocols.Resolution{Status: protocols.GuessRefused, Decision: string(r.PeerGuess), Silent: r.Silent}
+	case r.Guess != resource.Undecided && r.objection(p) != resource.Undecided:
+		return protocols.Resolution{Status: protocols.GuessRefused, Decision: string(r.objection(p)), Silent: r.Silent}
 	}
 	return protocols.Resolution{Status: protocols.StillInDoubt, Silent: r.Silent}
 }

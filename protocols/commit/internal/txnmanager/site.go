@@ -96,6 +96,8 @@ type Protocol interface {
 	Deciders(id resource.ID) []protocols.NodeID
 	// Witnesses returns the nodes that may know that outcome. It must leave out read-only participants, which log nothing.
 	Witnesses(id resource.ID) []protocols.NodeID
+	// Tentative returns protocols.InDoubt.Tentative and IsCertain for a transaction that is prepared here.
+	Tentative(id resource.ID) (_ resource.Decision, isCertain bool)
 	// TellOutcome sends a participant in doubt the outcome, if this witness knows it or may still abort.
 	TellOutcome(to protocols.NodeID, id resource.ID, out *protocols.Effects)
 }
@@ -146,6 +148,17 @@ func (s *Site) Resource() commit.Resource {
 	return &s.Store
 }
 
+// Owner implements commit.Shard.
+func (s *Site) Owner(key string) protocols.NodeID { return s.Ownership.Owner(key) }
+
+// Contents implements commit.Shard.
+func (s *Site) Contents() commit.Contents { return s.Store.Contents(s.Self) }
+
+// LoggedOutcomes implements commit.Shard.
+func (*Site) LoggedOutcomes(disk protocols.Disk) map[uint64]string {
+	return resource.LoggedOutcomes(disk)
+}
+
 // Step is the event handler that all commit protocols share. It handles the given event, and calls
 // p for the parts that depend on the protocol. It then delivers the messages that the node has sent
 // to itself, begins the transactions whose turn has come, and takes a snapshot if one is due.
@@ -186,7 +199,7 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 		undecided = s.countUndecided(p)
 		s.finishEvent(p, now, out)
 	}
-	s.endResolutions(out)
+	s.endResolutions(p, out)
 	if !s.Halted { // A snapshot would hide the damage from the next recovery.
 		if through, due := s.Journal.SnapshotDue(s.SnapshotEvery); due {
 			s.Journal.Compact(s.Store.Snapshot(through, s.IDs.Reserved, p.Checkpoint()), out)
@@ -238,6 +251,11 @@ func (s *Site) finishEvent(p Protocol, now time.Duration, out *protocols.Effects
 // then the state of the commit protocol p. It halts the node if the disk is damaged or was
 // replaced.
 func (s *Site) onRecovered(p Protocol, disk protocols.Disk, out *protocols.Effects) {
+	if disk.Salvaged {
+		s.Halted = true
+		s.Store.Salvage(disk)
+		return
+	}
 	s.Journal.Init(disk)
 	found, err := s.Store.Recover(disk)
 	if err != nil {

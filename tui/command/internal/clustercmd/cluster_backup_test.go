@@ -111,7 +111,7 @@ func TestClusterBackup(t *testing.T) {
 			if code, _, errText := c.run("cluster", "backup", file); code != cli.ExitUsage || !strings.Contains(errText, "--force") {
 				t.Errorf("an existing backup: exit code %d, %s", code, errText)
 			}
-			if code, _, errText := c.run("cluster", "backup", "--force", file); code != cli.ExitInconclusive || !strings.Contains(errText, "n1  gives no backup") || !strings.Contains(errText, "n3  epoch") {
+			if code, _, errText := c.run("cluster", "backup", "--force", file); code != cli.ExitInconclusive || !strings.Contains(errText, "lost-majority.md") {
 				t.Errorf("without a quorum: code %d, %s", code, errText)
 			}
 			file += "-local" // The first file is from another cluster.
@@ -227,7 +227,7 @@ func TestClusterOfDamagedDisks(t *testing.T) {
 				c.mustRun("cluster", "restart", node)
 			}
 			file := filepath.Join(t.TempDir(), "backup")
-			if code, _, errText := c.run("cluster", "backup", "--local", "2", file); code != cli.ExitInconclusive || !strings.Contains(errText, "at least 1 record cannot be read") {
+			if code, _, errText := c.run("cluster", "backup", "--local", "2", file); code != cli.ExitInconclusive || !strings.Contains(errText, "at least 1 unreadable record") {
 				t.Errorf("code %d, %s", code, errText)
 			}
 			if s := c.status(); !s.IsStuck() || !strings.Contains(s.CheckMajority().Error(), "3 of them with a replaced or damaged disk") {

@@ -135,7 +135,7 @@ func TestCommitBackupPage(t *testing.T) {
 	_, page, _ := strings.Cut(readServerFile(t, commitRunbook), backupHeading)
 	page = strings.NewReplacer("db1:4101", "localhost:"+port, "db1:8080", s.admin, "db1", "localhost").Replace(page)
 	blocks := regexp.MustCompile("(?s)```shell\n(.*?)```").FindAllStringSubmatch(page, -1)
-	for i, name := range []string{"back-up", "restore", "configure", "connect"} {
+	for i, name := range []string{"back-up", "restore", "rescue", "configure", "connect"} {
 		s.write(name, blocks[i][1])
 	}
 	s.write("node.yaml", fmt.Sprintf("id: 1\ncluster: bank\nprotocol: twopc\ndata: data\nlisten: {clients: %q, admin: %q}\n", s.clients, s.admin))
@@ -147,7 +147,8 @@ func TestCommitBackupPage(t *testing.T) {
 		trap 'kill $server' EXIT
 		. blocks/secure.1; . blocks/secure.2; . ./configure
 		serve; . ./connect; . ./back-up
-		kill $server; wait $server; rm -r data
+		kill $server; wait $server; mv data copy-of-1
+		. ./rescue; mv rescued.jsonl backup.jsonl
 		serve; . ./restore
 		quorumlab kv get greeting $at --cacert ca.pem | grep hello
 		quorumlab kv put a 1 $at 2>&1 | grep 'requires TLS'

@@ -15,9 +15,9 @@ import (
 
 	"quorumlab/network/privatefile"
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/ensemble"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
-	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -33,14 +33,10 @@ func newClusterBackup(a *App) *cobra.Command {
 			"began. The file is text, one JSON object per line, and a reader can check that it is complete. For a\n" +
 			"cluster with --protocol zookeeper it contains everything that clients can see of the znodes, except\n" +
 			"ephemeral ones: they end with their sessions, which are not saved. The name - is the standard output.\n\n" +
-			"With twopc, threepc and paxoscommit, a backup needs all nodes and no transaction in doubt; there is no --local.\n\n" +
+			"With twopc, threepc and paxoscommit, it needs all nodes and no transaction in doubt; otherwise see `data backup`.\n\n" +
 			"If most nodes are gone for good, no node can tell what was acknowledged. With --local the file has\n" +
-			"what one node has, including the end of its log. Writes that only the other nodes had are lost, and\n" +
-			"writes that were still in progress may be included although no client was told that they are done.\n" +
-			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
-			"printed. Then restore the file into a new cluster, and never start the old nodes again. The exit\n" +
-			"code is 3 if the chosen node's own disk was replaced or damaged, or a restore was pending. If the logs\n" +
-			"of all nodes are damaged, stop the nodes, and use `quorumlab cluster salvage`.\n\n" +
+			"what one node has, including the end of its log, and the exit code is 3 if that is known to be\n" +
+			"incomplete. `quorumlab data backup` chooses among such files; see network/server/runbooks/lost-majority.md.\n\n" +
 			"With --servers, --local counts the given addresses from 1. The admin address serves the same as\n" +
 			"GET /backup, or /backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
@@ -66,10 +62,8 @@ func newClusterBackup(a *App) *cobra.Command {
 		} else if ok && isDenial(apiError) {
 			return err
 		}
-		if err != nil || local != 0 {
-			a.printReplicaPositions(ctx, admins)
-		}
 		if err != nil {
+			a.Hint("if most nodes are gone for good, see network/server/runbooks/lost-majority.md")
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("there is no backup: %w", err)}
 		}
 		defer body.Close()
@@ -111,18 +105,15 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 	if nodeconfig.IsZooKeeper(header.Protocol) {
 		a.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, header.Revision, header.Node)
 	} else if header.Revision == 0 && count > 0 { // Without a common log there are no revisions.
-		a.Hint("%s: %d keys of all nodes", name, count)
+		a.Hint("%s: %s", name, cli.Plural(count, "key"))
 	} else {
 		a.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
 	}
-	if header.Local {
-		a.Hint("%s: epoch %s, revision %d", name, display.Term(header.Epoch), header.Revision)
+	if header.Local && len(header.LostShards) == 0 && header.Epoch+header.Revision > 0 {
+		a.Hint("no majority has confirmed it: it lacks the writes that only other nodes had, and may have some that were never acknowledged")
 	}
 	if warning := incompleteWarning(header); warning != "" {
-		if !header.HasGuesses {
-			warning += "\n  hint: take it from a node that has all data, if there is one"
-		}
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning)}
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is written, but %s\n  hint: keep the folders of all nodes, and use any that has more", name, warning)}
 	}
 	return nil
 }
@@ -163,63 +154,27 @@ func whyIrreplaceable(name string, header adminapi.BackupHeader, count int) stri
 	return ""
 }
 
-// incompleteWarning returns a warning if the node that wrote a backup lacked data or could not verify it,
-// and "" otherwise.
+// isDamaged reports whether the node that a backup is from had lost a part of its own data, or could not verify it.
+func isDamaged(b *adminapi.BackupHeader) bool { return b.Damaged || b.Missing > 0 || b.Unverified }
+
+// incompleteWarning says what a backup is known to lack, or returns "".
 func incompleteWarning(b adminapi.BackupHeader) string {
 	var problems []string
-	if b.PartlyRestored {
-		problems = append(problems, fmt.Sprintf("the backup may lack much of the data: node %d had only a part of a restore or a migration", b.Node))
-	} else if b.Damaged || b.Missing > 0 {
-		problem := fmt.Sprintf("the backup may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
-		if b.Missing > 0 {
-			problem += fmt.Sprintf(", and at least %s cannot be read", cli.Plural(b.Missing, "record"))
+	add := func(applies bool, format string, args ...any) {
+		if applies {
+			problems = append(problems, fmt.Sprintf(format, args...))
 		}
-		problems = append(problems, problem)
 	}
-	if b.HasGuesses {
-		problems = append(problems, "the backup may have half of a transaction: a node had a wrong or unconfirmed guess, which `quorumlab cluster in-doubt` lists")
-	}
-	if b.LeftOut > 0 {
-		problems = append(problems, fmt.Sprintf("it also lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write")))
-	}
-	if b.Unverified {
-		problems = append(problems, "the checksum of the snapshot is lost, so damage to it would go unnoticed")
-	}
+	lost := ensemble.FormatNodes(b.LostShards)
+	add(b.PartlyRestored, "it may lack much of the data: node %d had only a part of a restore or a migration", b.Node)
+	add(b.Damaged && !b.PartlyRestored, "it may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
+	add(b.Missing > 0, "it lacks at least %s of the log of node %d", cli.Plural(b.Missing, "unreadable record"), b.Node)
+	add(b.LeftOut > 0, "it lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write"))
+	add(b.Unverified, "it may have wrong values, because a snapshot has no checksum or does not match it")
+	add(len(b.LostShards) > 0 && b.LostShardsTime.IsZero(), "it lacks keys of the nodes %s, and so may have half of a transaction", lost)
+	add(len(b.LostShards) > 0 && !b.LostShardsTime.IsZero(), "it has the keys of the nodes %s as of %s, and so may have half of a transaction", lost, b.LostShardsTime.Format(time.RFC3339))
+	add(b.HasGuesses, "it rests on a guess of a transaction's outcome, which may be wrong")
 	return strings.Join(problems, "; ")
-}
-
-// headerTimeout is how long the nodes may take to say how recent their data is, which they do by
-// sending the header of a backup.
-const headerTimeout = 2 * time.Second
-
-// printReplicaPositions prints how recent the data of the node at each of adminAddresses is, as an
-// epoch and a revision. From these an operator chooses the node to back up when there is no quorum.
-func (a *App) printReplicaPositions(ctx context.Context, adminAddresses []string) {
-	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
-	defer cancel()
-	headers, errs := adminapi.GetLocalBackupHeaders(ctx, adminAddresses)
-	if slices.ContainsFunc(errs, isUnsupported) {
-		return
-	}
-	for i, header := range headers {
-		switch {
-		case errs[i] != nil:
-			a.Hint("n%d  gives no backup: %s", i+1, strings.SplitN(errs[i].Error(), "\n", 2)[0])
-		case header.PartlyRestored:
-			a.Hint("n%d  epoch %s  revision %d  it has only a part of a restore or a migration", header.Node, display.Term(header.Epoch), header.Revision)
-		case incompleteWarning(header) != "":
-			a.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", header.Node, display.Term(header.Epoch), header.Revision)
-		default:
-			a.Hint("n%d  epoch %s  revision %d", header.Node, display.Term(header.Epoch), header.Revision)
-		}
-	}
-	a.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")
-}
-
-// isUnsupported reports whether a node has refused a request that its protocol cannot serve.
-func isUnsupported(err error) bool {
-	apiError, ok := errors.AsType[*adminapi.Error](err)
-	return ok && apiError.Kind == protocols.Unsupported
 }
 
 // newClusterRestore returns the command `cluster restore`, which writes a backup into a new
@@ -351,7 +306,7 @@ func (a *App) openVerifiedBackup(name string) (file *os.File, header adminapi.Ba
 		return nil, header, cli.FileError(name, err)
 	}
 	if warning := incompleteWarning(header); warning != "" {
-		a.Hint("%s", warning)
+		a.Hint("%s: %s", name, warning)
 	}
 	return file, header, nil
 }

@@ -71,6 +71,7 @@ func describeDoubt(d adminapi.InDoubt, all []ensemble.NodeDoubts) string {
 	if len(d.Unreachable) > 0 {
 		waits += " (no connection to " + ensemble.FormatNodes(d.Unreachable) + ")"
 	}
+	waits += describeTentative(d.Tentative, d.IsCertain)
 	age := time.Duration(d.AgeSeconds) * time.Second
 	switch {
 	case d.Outcome != "":
@@ -83,6 +84,16 @@ func describeDoubt(d adminapi.InDoubt, all []ensemble.NodeDoubts) string {
 		return fmt.Sprintf("in doubt since before the restart %v ago  %s", age, waits)
 	}
 	return fmt.Sprintf("in doubt for %v  %s", age, waits)
+}
+
+// describeTentative says what a node's own log shows of a transaction in doubt, after two spaces, or returns "".
+func describeTentative(decision string, isCertain bool) string {
+	if isCertain {
+		return "  its log allows only " + decision
+	} else if decision != "" {
+		return "  its log has a step towards " + decision
+	}
+	return ""
 }
 
 // DescribeDoubts returns the end of a node's line in `cluster status`. It leaves out transactions that are just in progress.
@@ -177,7 +188,7 @@ func describeResolved(r *ensemble.Resolved) string {
 	case r.Status == protocols.Guessed:
 		return "guessed " + r.Decision + ", and freed the keys" + silent
 	case r.Status == protocols.GuessRefused:
-		return "still in doubt: another participant has guessed or learned " + r.Decision + ", so guess the same"
+		return "still in doubt: a log allows only " + r.Decision + ", or another participant has guessed that, so guess the same"
 	case r.Status == protocols.DamageForgotten:
 		return "the wrong guess is dismissed"
 	case r.Decision == "":

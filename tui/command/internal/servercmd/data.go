@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"slices"
@@ -17,17 +16,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/server/offline"
-	"quorumlab/network/server/zkfolder"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/tui/command/internal/cli"
 )
 
 // sourceHelp is the paragraph of help that says what the subcommands of `data` read.
-const sourceHelp = "A SOURCE is a server's dataDir, a backup, or - for a backup on the standard input. The server may be\n" +
-	"running. A folder may be followed by a point in its history: @0x5a1 for a zxid, @2026-12-31T08:15:00Z for a\n" +
-	"time, or @before:0x5a1 for the moment before either. @before:/app is the moment before a client last began to\n" +
-	"delete /app with its children. A folder is one server's view: that server may lag,\n" +
+const sourceHelp = "A SOURCE is a stopped server's data folder, a backup, or - for a backup on the standard input. A server for\n" +
+	"ZooKeeper's clients may be running, and its dataDir may be followed by a point in its history: @0x5a1 for a zxid,\n" +
+	"@2026-12-31T08:15:00Z for a time, or @before:0x5a1 for the moment before either. @before:/app is the moment before\n" +
+	"a client last began to delete /app with its children. A folder is one server's view: that server may lag,\n" +
 	"and its last writes may not have been committed, nor those before a gap in its history."
 
 // gapWarning is shown where a folder's history is incomplete.
@@ -80,6 +82,11 @@ func (f *dataFlags) readState(ctx context.Context, source string) (offline.State
 	if !isFolder(name) {
 		return f.readBackup(name)
 	}
+	if name == source {
+		if state, err := f.readStopped(name); !errors.Is(err, wal.ErrInUse) {
+			return state, err
+		}
+	}
 	folder, err := offline.OpenFolder(name, f.logs)
 	if err != nil {
 		return offline.State{}, err
@@ -95,6 +102,48 @@ func (f *dataFlags) readState(ctx context.Context, source string) (offline.State
 		return state, Failure(cli.WithFileName(name, err))
 	}
 	return state, cli.WithFileName(name, err)
+}
+
+// readStopped returns all that is readable in the folder of a stopped server, and names the damaged files.
+func (f *dataFlags) readStopped(name string) (offline.State, error) {
+	state, err := offline.ReadStopped(name, f.logs, func(name string) (protocols.Protocol, error) {
+		return f.Protocol(&nodeconfig.Config{Protocol: name})
+	})
+	for _, damage := range state.Damage {
+		f.Hint("%s: %s", name, damage)
+	}
+	if errors.Is(err, wal.ErrNoFolder) || errors.Is(err, wal.ErrInUse) {
+		return state, err
+	}
+	return state, Failure(err)
+}
+
+// readWhole is readState for a command that shows the state. It says what that is known to lack.
+func (f *dataFlags) readWhole(ctx context.Context, source string) (offline.State, error) {
+	state, err := f.readState(ctx, source)
+	if warning := incompleteWarning(state.Header); err == nil && warning != "" {
+		f.Hint("%s: %s", source, warning)
+	}
+	printInDoubt(f.Err, &state)
+	return state, err
+}
+
+// describeState says in one line where a state is from, how recent it is, and how large.
+func describeState(s *offline.State) string {
+	h := &s.Header
+	text := fmt.Sprintf("node %d of the %s cluster %s", h.Node, h.Protocol, strings.TrimSpace(h.Cluster+" "+h.Identity))
+	if h.Epoch > 0 {
+		text += ", epoch " + display.Term(h.Epoch)
+	}
+	if s.Tree != nil {
+		text += fmt.Sprintf(", with %s at zxid %#x", cli.Plural(s.Tree.Nodes.Count, "znode"), h.Revision)
+	} else if text += ", with " + cli.Plural(s.Keys.Values.Count, "key"); h.Revision > 0 {
+		text += fmt.Sprint(" at revision ", h.Revision)
+	}
+	if isDamaged(h) {
+		text += ", damaged"
+	}
+	return text
 }
 
 // findDeletion returns the zxid at which the last deletion of the subtree at root began, in the named folder. If
@@ -130,7 +179,7 @@ func (f *dataFlags) findDeletion(ctx context.Context, name, root string) (int64,
 	return 0, Failure(fmt.Errorf("%s\n  hint: write %s@before:ZXID with the zxid of the first wrong change; quorumlab data log lists all changes", problem, name))
 }
 
-// readBackup returns the state of the named backup, and warns if that may be incomplete.
+// readBackup returns the state of the named backup.
 func (f *dataFlags) readBackup(name string) (state offline.State, err error) {
 	if f.logs != "" {
 		return state, cli.UsageError("", "--logs has no effect on the backup %s", name)
@@ -140,10 +189,8 @@ func (f *dataFlags) readBackup(name string) (state offline.State, err error) {
 	} else {
 		state, err = cli.ReadFile(name, offline.ReadBackup)
 	}
-	if _, isDamaged := errors.AsType[*adminapi.Error](err); isDamaged {
+	if _, isBroken := errors.AsType[*adminapi.Error](err); isBroken {
 		return state, Failure(err)
-	} else if warning := incompleteWarning(state.Header); warning != "" {
-		f.Hint("%s", warning)
 	}
 	return state, err
 }
@@ -191,36 +238,52 @@ func pathIn(args []string, index int) string {
 func newDataVerify(f *dataFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "verify SOURCE", Short: "Check a folder or a backup for damage, and show which history it has", Args: cli.OneArg("a folder or a backup"),
-		Long: "Verify checks all checksums. In a folder it also executes the log from each snapshot to the next, and\n" +
-			"compares the result with that. The exit code is 1 if anything is damaged.",
+		Long: "Verify checks all checksums, and says what the source holds. In a folder with a history it also executes the log\n" +
+			"from each snapshot to the next, and compares the result with that. The exit code is 1 if anything is damaged.",
 		Example: "  quorumlab data verify /var/lib/zookeeper\n  quorumlab data verify monday.jsonl",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if isFolder(args[0]) {
-				return f.replayFolder(cmd.Context(), args[0], nil, func(s offline.Span) { fmt.Fprintf(f.Out, "intact from %s to %s\n", s.From, s.To) })
-			}
-			state, err := f.readBackup(args[0])
-			if err == nil {
-				fmt.Fprintf(f.Out, "intact, with %s at zxid %#x\n", cli.Plural(state.Tree.Nodes.Count, "znode"), state.Header.Revision)
-				f.printBackupTime(state.Header)
-			}
-			return err
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return f.verify(cmd.Context(), args[0]) },
 	}
+}
+
+func (f *dataFlags) verify(ctx context.Context, source string) error {
+	if isFolder(source) && offline.HasHistory(source) {
+		if err := f.replayFolder(ctx, source, nil, func(s offline.Span) { fmt.Fprintf(f.Out, "intact from %s to %s\n", s.From, s.To) }); err != nil {
+			return err
+		}
+	}
+	state, err := f.readWhole(ctx, source)
+	if err != nil {
+		return err
+	}
+	if len(state.Damage) > 0 {
+		fmt.Fprintln(f.Out, describeState(&state))
+		return Failure(errors.New("the folder is damaged\n  hint: " + wal.Advice))
+	}
+	fmt.Fprintln(f.Out, "intact:", describeState(&state))
+	if state.IsBackup {
+		f.printBackupTime(state.Header)
+	}
+	return nil
 }
 
 func newDataList(f *dataFlags) *cobra.Command {
 	var depth, largest int
 	cmd := &cobra.Command{
-		Use: "list SOURCE [PATH]", Short: "List the znodes, or the largest subtrees", Args: sourceAndPath(1, "a folder or a backup, and perhaps a path"),
+		Use: "list SOURCE [PATH]", Short: "List the keys or znodes, or the largest subtrees", Args: sourceAndPath(1, "a folder or a backup, and perhaps a path"),
 		Long:    "List shows each znode at and below PATH, with the number of znodes in its subtree, and the bytes of their\npaths, data and ACLs.\n\n" + sourceHelp,
 		Example: "  quorumlab data list /var/lib/zookeeper --depth 2\n  quorumlab data list monday.jsonl /app --largest 10",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			state, err := f.readState(cmd.Context(), args[0])
+			state, err := f.readWhole(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			subtrees := state.Subtrees(pathIn(args, 1), depth)
-			if len(subtrees) == 0 {
+			var subtrees []offline.Subtree
+			heading := [2]string{"znodes", "path"}
+			if state.Tree == nil && (len(args) > 1 || cmd.Flags().Changed("depth")) {
+				return cli.UsageError("leave out the path and --depth", "the protocol %s has keys, which form no tree", state.Header.Protocol)
+			} else if state.Tree == nil {
+				subtrees, heading = state.ListKeys(), [2]string{"keys", "key"}
+			} else if subtrees = state.Subtrees(pathIn(args, 1), depth); len(subtrees) == 0 {
 				return Failure(fmt.Errorf("there is no znode %s at zxid %#x", pathIn(args, 1), state.Header.Revision))
 			}
 			if largest > 0 {
@@ -230,7 +293,7 @@ func newDataList(f *dataFlags) *cobra.Command {
 			f.PrintResult(subtrees, func() {
 				out := bufio.NewWriter(f.Out)
 				defer out.Flush()
-				fmt.Fprintf(out, "%10s %13s  path\n", "znodes", "bytes")
+				fmt.Fprintf(out, "%10s %13s  %s\n", heading[0], "bytes", heading[1])
 				for _, s := range subtrees {
 					fmt.Fprintf(out, "%10d %13d  %s\n", s.Znodes, s.Bytes, quoteIfOdd(s.Path))
 				}
@@ -303,15 +366,23 @@ func newDataDiff(f *dataFlags) *cobra.Command {
 			"/zookeeper/config, and ephemeral znodes if either is a backup. The exit code is 1 if there are any.\n\n" + sourceHelp,
 		Example: "  quorumlab data diff monday.jsonl /var/lib/zookeeper\n  quorumlab data diff /var/lib/zookeeper@before:0x5a1 /var/lib/zookeeper /app",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			before, err := f.readState(cmd.Context(), args[0])
+			before, err := f.readWhole(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			after, err := f.readState(cmd.Context(), args[1])
+			after, err := f.readWhole(cmd.Context(), args[1])
 			if err != nil {
 				return err
 			}
-			differences := append([]offline.Difference{}, offline.Compare(before, after, pathIn(args, 2))...)
+			differences := []offline.Difference{}
+			switch {
+			case before.Tree != nil && after.Tree != nil:
+				differences = append(differences, offline.Compare(before, after, pathIn(args, 2))...)
+			case before.Tree == nil && after.Tree == nil && len(args) == 2:
+				differences = append(differences, offline.CompareKeys(before, after)...)
+			default:
+				return cli.UsageError("", "keys can be compared only with keys, and have no path")
+			}
 			f.PrintResult(differences, func() {
 				out := bufio.NewWriter(f.Out)
 				defer out.Flush()
@@ -323,81 +394,4 @@ func newDataDiff(f *dataFlags) *cobra.Command {
 		},
 	}
 	return f.WithJSONFlag(cmd)
-}
-
-func newDataBackup(f *dataFlags) *cobra.Command {
-	var allowsUncommitted bool
-	cmd := &cobra.Command{
-		Use: "backup SOURCE FILE", Short: "Write a backup of a folder, as of any moment in its history",
-		Long: "Backup writes a new FILE, or to the standard output for -. `cluster restore` puts all of it into a new\n" +
-			"ensemble, or with --subtree a part of it into one that is in use. A backup has no sessions, and ending\nthem may add 1 to its zxid.\n\n" + sourceHelp,
-		Example: "  quorumlab data backup /var/lib/zookeeper@2026-12-31T08:15:00Z morning.jsonl",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 2 {
-				return cli.UsageError(cli.HelpHint(cmd), "%s needs a folder and the file to write, found %d arguments", cmd.CommandPath(), len(args))
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if holdsData(args[1]) {
-				return cli.UsageError("name another file", "%s exists", args[1])
-			}
-			state, err := f.readState(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			if state.IsBeforeGap && !allowsUncommitted {
-				return Failure(errors.New("that moment is before the gap or the damage, so no backup was written\n  hint: if no other folder has it, add --allow-uncommitted"))
-			}
-			backup, w := io.Pipe()
-			defer backup.Close()
-			go func() { w.CloseWithError(state.WriteBackup(w)) }()
-			return f.saveBackup(backup, args[1])
-		},
-	}
-	cmd.Flags().BoolVar(&allowsUncommitted, "allow-uncommitted", false, "also accept a moment before a gap in the history, which may have writes that were never committed")
-	return cmd
-}
-
-func newDataExport(f *dataFlags) *cobra.Command {
-	const defaultMaxBuffer = 0xfffff
-	return &cobra.Command{
-		Use: "export SOURCE FOLDER", Short: "Write a folder or a backup for Apache ZooKeeper, without a running ensemble",
-		Long: "Export writes the new subfolder version-2 of FOLDER. Copy it into the dataDir of every ZooKeeper server.\n" +
-			"All sessions and their ephemeral znodes are lost, and so are the writes that SOURCE lacks. If a majority of\n" +
-			"the ensemble runs, `cluster export` loses neither.\n\n" + sourceHelp,
-		Example: "  quorumlab data export monday.jsonl for-zookeeper",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 2 {
-				return cli.UsageError(cli.HelpHint(cmd), "%s needs a folder or a backup, and the folder to write, found %d arguments", cmd.CommandPath(), len(args))
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			state, err := f.readState(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			if !state.IsBackup && (state.IsBeforeGap || incompleteWarning(state.Header) != "") {
-				return Failure(errors.New("that state may be wrong or incomplete\n  hint: if there is no better one, save it with quorumlab data backup, and export that"))
-			}
-			if newer := state.FindNewerZooKeeperFiles(); newer != "" && isFolder(args[0]) {
-				return Failure(fmt.Errorf("ZooKeeper's own files in %s are newer than this server's\n"+
-					"  hint: if ZooKeeper was started on an export, they are the current data, and it needs no other. If it was started by mistake, "+
-					"they lack this server's writes, so move the folders version-2 aside; see network/server/runbooks/server-down.md", newer))
-			}
-			folder, err := zkfolder.ExportOffline(args[1], state.Tree, int64(min(state.Header.Revision, math.MaxInt64)), state.Header.Time)
-			if err != nil {
-				return Failure(err)
-			}
-			f.Hint("%s: %s as of zxid %#x, without later writes, sessions or ephemeral znodes", folder, cli.Plural(state.Tree.Nodes.Count, "znode"), state.Header.Revision)
-			if largest := state.Tree.LargestData(); largest > defaultMaxBuffer {
-				f.Hint("a znode has %d bytes, so ZooKeeper does not start without -Djute.maxbuffer=%d", largest, 2*largest)
-			}
-			if state.Tree.HasTTLs() {
-				f.Hint("ZooKeeper needs extendedTypesEnabled=true, or it deletes the znodes that have a time to live")
-			}
-			return nil
-		},
-	}
 }

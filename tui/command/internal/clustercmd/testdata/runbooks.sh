@@ -80,9 +80,9 @@ stop 4 5
 stop 2 3
 on 2 damaged-log.1
 rm -r data2/quorumlab data3/quorumlab
-on 1 lost-majority.1 lost-majority.2
-on '1 2 3' lost-majority.3
-on 1 lost-majority.4
+on 1 lost-majority.1 lost-majority.2 lost-majority.3
+on '1 2 3' lost-majority.4
+on 1 lost-majority.5
 quorumlab kv get greeting | grep latest
 quorumlab cluster backup backup.jsonl --force 2>&1 | grep 'another ensemble'
 

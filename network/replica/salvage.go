@@ -1,0 +1,96 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"quorumlab/network/internal/realnode"
+	"quorumlab/protocols"
+	"quorumlab/protocols/support/statemachine"
+)
+
+// Salvaged is the state that the folders of stopped replicas hold. No majority has confirmed it: it lacks the commands that only
+// other replicas had, and may have some that were never acknowledged.
+type Salvaged[M any] struct {
+	// State has all readable commands, including those at the end of the log.
+	State M
+	// Dir is the folder that had the most.
+	Dir string
+	// Damage describes each file of any of the folders that has unreadable parts.
+	Damage []string
+	// Missing counts the unreadable records that State lacks. The later commands were applied without them.
+	Missing int
+	// IsIncomplete is true if records are missing, or if damage or a replaced disk may hide the loss of any number.
+	IsIncomplete bool
+
+	backup func(io.Writer) error
+}
+
+// Backup writes the state as Salvage has found it, for Replica.Restore.
+func (s *Salvaged[M]) Backup(w io.Writer) error { return s.backup(w) }
+
+// Salvage verifies the folders of stopped replicas of one cluster, and returns the most complete state that they have. It
+// needs no majority, reads past damage, and changes nothing. Name all folders that are left. Once the result is restored into a
+// new cluster, they must never be opened again.
+func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...string) (result *Salvaged[M], err error) {
+	defer recoverApply(&err)
+	if len(dirs) == 0 {
+		return nil, errors.New("replica: Salvage needs a folder")
+	}
+	newEmpty := func() protocols.StateMachine { return &statemachine.Machine[C, R, S]{State: newMachine()} }
+	rebuild := func(c *realnode.Copy) *statemachine.Machine[C, R, S] {
+		machine := newEmpty()
+		c.CopyTo(machine)
+		return machine.(*statemachine.Machine[C, R, S])
+	}
+	result = &Salvaged[M]{}
+	var first *realnode.Folder
+	copies := make([]realnode.Copy, len(dirs))
+	for i, dir := range dirs {
+		folder, err := readFolder(newMachine, dir)
+		if err == nil {
+			copies[i], err = folder.Recover(newEmpty, func(c *realnode.Copy) uint64 { return rebuild(c).Version })
+		}
+		if err != nil {
+			return nil, fmt.Errorf("replica: %w", err)
+		}
+		if first == nil {
+			first = folder
+		} else if folder.Label.Identity() != first.Label.Identity() {
+			return nil, fmt.Errorf("replica: the folders %s and %s are of different clusters", first.Dir, dir)
+		}
+		for _, damage := range folder.Damage {
+			result.Damage = append(result.Damage, dir+": "+damage)
+		}
+	}
+	best, index, err := realnode.Best(copies)
+	if err != nil {
+		return nil, fmt.Errorf("replica: %w", err)
+	}
+	options, err := first.DiskOptions()
+	result.State, result.Dir, result.Missing, result.IsIncomplete = rebuild(&best).State.(M), dirs[index], best.Missing, best.IsFlawed()
+	state := result.State.Snapshot()
+	result.backup = func(w io.Writer) error {
+		return writeBackup(context.Background(), w, first.Cluster, options.Codec, state)
+	}
+	return result, err
+}
+
+func readFolder[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dir string) (*realnode.Folder, error) {
+	return realnode.ReadFolder(dir, "", func(name string) (protocols.Protocol, error) {
+		protocol := Protocol(name).Description()
+		if protocol.Name == "" {
+			return protocol, fmt.Errorf("no replica runs the protocol %s", name)
+		}
+		return statemachine.Replicate(protocol, newMachine)
+	})
+}
+
+// recoverApply turns a panic of the state machine into an error.
+func recoverApply(err *error) {
+	if r := recover(); r != nil {
+		*err = fmt.Errorf("replica: the state machine has panicked: %v\n  hint: no command is lost; correct it, and try again", r)
+	}
+}

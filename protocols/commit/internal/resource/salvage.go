@@ -1,0 +1,104 @@
+package resource
+
+import (
+	"maps"
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
+	"quorumlab/protocols/kv"
+)
+
+// Salvage loads what is readable on a disk into the empty store s. It takes no locks, so s can only be read.
+func (s *Store) Salvage(disk protocols.Disk) {
+	if snapshot, ok := disk.Snapshot.(Snapshot); ok {
+		s.restore(snapshot)
+	}
+	var beforeGap []Branch // Their decisions may have been in the unreadable records.
+	for _, record := range disk.Log {
+		switch r := record.(type) {
+		case nil:
+			beforeGap = s.PreparedBranches()
+		case Prepared:
+			s.inferDecisions(beforeGap, &r.Branch)
+		case OnePhase:
+			s.inferDecisions(beforeGap, &r.Branch)
+		}
+		s.replay(record, &Recovered{})
+	}
+}
+
+// inferDecisions resolves those of the earlier branches that change a key which the later one changes too. They have
+// given up their locks, and the later before image shows whether they have committed.
+func (s *Store) inferDecisions(earlier []Branch, later *Branch) {
+	for i := range earlier {
+		id := earlier[i].Transaction
+		for _, image := range s.Branches[id].Images {
+			at := slices.IndexFunc(later.Images, func(other Image) bool { return other.Key == image.Key })
+			if at < 0 || id == later.Transaction {
+				continue
+			}
+			if later.Images[at].Before == image.Before {
+				s.Resolve(id, Abort)
+			} else {
+				s.Resolve(id, Commit)
+			}
+			break
+		}
+	}
+}
+
+// Contents returns what the store of the given node holds.
+func (s *Store) Contents(self protocols.NodeID) commit.Contents {
+	c := commit.Contents{Values: s.Committed.Values, Outcomes: map[uint64]string{}, Guesses: map[uint64]string{}}
+	addOutcomes(c.Outcomes, s.Finished)
+	for _, h := range s.SortedHeuristics() {
+		c.Guesses[uint64(h.Transaction)] = string(h.Local)
+	}
+	for _, branch := range s.PreparedBranches() {
+		part := commit.PreparedWrites{Transaction: uint64(branch.Transaction), Node: self}
+		for _, image := range branch.Images {
+			write := kv.Command{Op: kv.Delete, Key: image.Key}
+			if image.After.Present {
+				write = kv.Command{Op: kv.Put, Key: image.Key, Value: image.After.Text}
+			}
+			part.Writes = append(part.Writes, write)
+		}
+		if len(part.Writes) > 0 {
+			c.Prepared = append(c.Prepared, part)
+		}
+	}
+	return c
+}
+
+// A DecisionRecord is a log record or a checkpoint of a commit protocol that holds decisions.
+type DecisionRecord interface {
+	// LoggedDecisions returns them by transaction.
+	LoggedDecisions() map[ID]Decision
+}
+
+// LoggedOutcomes implements commit.Shard.
+func LoggedOutcomes(disk protocols.Disk) map[uint64]string {
+	outcomes := map[uint64]string{}
+	snapshot, _ := disk.Snapshot.(Snapshot)
+	addOutcomes(outcomes, snapshot.Finished)
+	for _, record := range append([]protocols.Record{snapshot.OwnCheckpoint()}, disk.Log...) {
+		switch r := record.(type) {
+		case Resolved:
+			if !r.Heuristic && r.Decision.IsFinal() {
+				outcomes[uint64(r.Transaction)] = string(r.Decision)
+			}
+		case DecisionRecord:
+			addOutcomes(outcomes, r.LoggedDecisions())
+		}
+	}
+	return outcomes
+}
+
+func addOutcomes(outcomes map[uint64]string, decisions map[ID]Decision) {
+	for _, id := range slices.Sorted(maps.Keys(decisions)) {
+		if decisions[id].IsFinal() {
+			outcomes[uint64(id)] = string(decisions[id])
+		}
+	}
+}

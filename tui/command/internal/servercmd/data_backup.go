@@ -1,0 +1,210 @@
+package servercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/offline"
+	"quorumlab/network/server/zkfolder"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// choiceHelp is the paragraph of help that says what becomes of several sources.
+const choiceHelp = "Name the folder or a backup of every server that is left. Of replicas, the one with the highest epoch and then\n" +
+	"the highest revision is taken. The logs of Paxos are merged, so name its folders."
+
+// sourcesAndTarget returns a validator for at least one source and the name of what is written.
+func sourcesAndTarget(target string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) < 2 {
+			return cli.UsageError(cli.HelpHint(cmd), "%s needs folders or backups, and the %s to write, found %d arguments", cmd.CommandPath(), target, len(args))
+		}
+		return nil
+	}
+}
+
+// readBest returns the most complete state that the sources have. If there are several, it lists them.
+func (f *dataFlags) readBest(ctx context.Context, sources []string, guess func(transaction uint64) string) (offline.State, error) {
+	if f.logs != "" && len(sources) > 1 {
+		return offline.State{}, cli.UsageError("copy the files of each dataLogDir into the copy of its data folder", "--logs can serve only one source")
+	}
+	states := make([]offline.State, len(sources))
+	for i, source := range sources {
+		var err error
+		if states[i], err = f.readState(ctx, source); err != nil {
+			return offline.State{}, err
+		}
+		if len(sources) > 1 {
+			f.Hint("%s: %s", source, describeState(&states[i]))
+		}
+	}
+	state, err := offline.Combine(states, guess)
+	return state, Failure(err)
+}
+
+// guesses is the value of the flag --guess. The key 0 stands for all transactions that are not named.
+type guesses map[adminapi.TransactionID]string
+
+func (guesses) String() string { return "" }
+func (guesses) Type() string   { return "decision" }
+
+func (g guesses) Set(text string) error {
+	var id adminapi.TransactionID
+	if name, decision, isNamed := strings.Cut(text, "="); isNamed {
+		if err := id.UnmarshalText([]byte(name)); err != nil {
+			return err
+		}
+		text = decision
+	}
+	if text != protocols.Commit && text != protocols.Abort || g[id] != "" {
+		return errors.New("write commit, abort or TRANSACTION=DECISION, once for each")
+	}
+	g[id] = text
+	return nil
+}
+
+func newDataBackup(f *dataFlags) *cobra.Command {
+	var allowsUncommitted bool
+	guessed := guesses{}
+	cmd := &cobra.Command{
+		Use: "backup SOURCE... FILE", Short: "Write a backup of what folders hold, without a majority", Args: sourcesAndTarget("file"),
+		Long: "Backup writes a new FILE, or to the standard output for -. `cluster restore` puts all of it into a new\n" +
+			"cluster, or with --subtree a part of it into one that is in use. A backup has no sessions, and ending\n" +
+			"them may add 1 to its zxid. Of a damaged folder it has all that is readable. If anything is known to\n" +
+			"be missing, the command says what, and exits with 3.\n\n" + choiceHelp + "\n\n" +
+			"The shards of a commit protocol are joined, and one older backup may supply the keys of a lost node. A\n" +
+			"transaction whose outcome no folder shows is listed, and nothing is written until you give --guess.\n\n" + sourceHelp,
+		Example: "  quorumlab data backup /var/lib/zookeeper@2026-12-31T08:15:00Z morning.jsonl\n" +
+			"  quorumlab data backup copy-of-1 copy-of-2 rescued.jsonl",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return f.backUp(cmd.Context(), args[:len(args)-1], args[len(args)-1], guessed, allowsUncommitted)
+		},
+	}
+	cmd.Flags().BoolVar(&allowsUncommitted, "allow-uncommitted", false, "also accept a moment before a gap in the history, which may have writes that were never committed")
+	cmd.Flags().Var(guessed, "guess", "commit or abort for all transactions in doubt, or for one as in 3.17=commit; it may be wrong")
+	return cmd
+}
+
+// backUp writes the most complete state of the sources to a new file.
+func (f *dataFlags) backUp(ctx context.Context, sources []string, name string, guessed guesses, allowsUncommitted bool) error {
+	if holdsData(name) || isFolder(name) {
+		return cli.UsageError("the last argument is the file to write; name another", "%s exists", name)
+	}
+	isUsed := map[adminapi.TransactionID]bool{}
+	state, err := f.readBest(ctx, sources, func(transaction uint64) string {
+		id := adminapi.TransactionID(transaction)
+		if guessed[id] == "" {
+			id = 0
+		}
+		isUsed[id] = true
+		if guessed[id] != "" {
+			f.Hint("%s: guessed %s", adminapi.TransactionID(transaction), guessed[id])
+		}
+		return guessed[id]
+	})
+	if err != nil {
+		return err
+	}
+	for id := range guessed {
+		if id != 0 && !isUsed[id] {
+			return cli.UsageError("leave out its --guess", "transaction %s needs no guess: it is not in doubt, or a log or an earlier guess decides it", id)
+		}
+	}
+	if len(state.InDoubt) > 0 {
+		printInDoubt(f.Err, &state)
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New("no backup was written, because no folder shows the outcome of these writes, which may have been acknowledged\n" +
+			"  hint: name the folders of all nodes to quorumlab data backup; if the others are lost, add --guess as network/server/runbooks/commit.md says")}
+	}
+	if state.IsBeforeGap && !allowsUncommitted {
+		return Failure(errors.New("that moment is before the gap or the damage, so no backup was written\n  hint: if no other folder has it, add --allow-uncommitted"))
+	}
+	backup, w := io.Pipe()
+	defer backup.Close()
+	go func() { w.CloseWithError(state.WriteBackup(w)) }()
+	return f.saveBackup(backup, name)
+}
+
+// printInDoubt lists the writes whose outcome is unknown.
+func printInDoubt(w io.Writer, state *offline.State) {
+	for _, part := range state.InDoubt {
+		writes := cli.Map(part.Writes, func(c kv.Command) string {
+			if c.Op == kv.Delete {
+				return fmt.Sprintf("delete %q", c.Key)
+			}
+			return fmt.Sprintf("%q = %.60q", c.Key, c.Value)
+		})
+		fmt.Fprintf(w, "n%d  %s  in doubt%s  %s\n", part.Node, adminapi.TransactionID(part.Transaction), describeTentative(part.Tentative, false), strings.Join(writes, ", "))
+	}
+}
+
+// newClusterSalvage returns the command `cluster salvage`, which is `data backup` for the folders that a configuration names.
+func newClusterSalvage(a *App) *cobra.Command {
+	var configFile string
+	cmd := &cobra.Command{
+		Use: "salvage FILE --config CONFIG", Short: "Write what a stopped server's damaged log still holds to a backup", Args: cli.OneArg("a file"),
+		Long:    "Salvage is `quorumlab data backup` for the folders that a server's configuration names.\nSee network/server/runbooks/damaged-log.md.",
+		Example: "  quorumlab cluster salvage rescued1.jsonl --config zoo1.cfg",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if configFile == "" {
+				return cli.UsageError(cli.HelpHint(cmd), "salvage needs the server's configuration in --config")
+			}
+			config, _, err := a.readConfig(configFile)
+			if err != nil {
+				return err
+			}
+			f := &dataFlags{App: a, logs: config.DataLog}
+			return f.backUp(cmd.Context(), []string{config.Data}, args[0], nil, false)
+		},
+	}
+	cmd.Flags().StringVar(&configFile, "config", "", "the server's configuration `file`")
+	return cmd
+}
+
+func newDataExport(f *dataFlags) *cobra.Command {
+	const defaultMaxBuffer = 0xfffff
+	return &cobra.Command{
+		Use: "export SOURCE... FOLDER", Short: "Write a folder or a backup for Apache ZooKeeper, without a running ensemble",
+		Long: "Export writes the new subfolder version-2 of FOLDER. Copy it into the dataDir of every ZooKeeper server.\n" +
+			"All sessions and their ephemeral znodes are lost, and so are the writes that SOURCE lacks. If a majority of\n" +
+			"the ensemble runs, `cluster export` loses neither.\n\n" + choiceHelp + "\n\n" + sourceHelp,
+		Example: "  quorumlab data export monday.jsonl for-zookeeper",
+		Args:    sourcesAndTarget("folder"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			state, err := f.readBest(cmd.Context(), args[:len(args)-1], func(uint64) string { return "" })
+			if err != nil {
+				return err
+			} else if state.Tree == nil {
+				return cli.UsageError("", "the protocol %s has no znodes", state.Header.Protocol)
+			}
+			if !state.IsBackup && (state.IsBeforeGap || incompleteWarning(state.Header) != "") {
+				return Failure(errors.New("that state may be wrong or incomplete\n  hint: if there is no better one, save it with quorumlab data backup, and export that"))
+			}
+			if newer := state.FindNewerZooKeeperFiles(); newer != "" && isFolder(args[0]) {
+				return Failure(fmt.Errorf("ZooKeeper's own files in %s are newer than this server's\n"+
+					"  hint: if ZooKeeper was started on an export, they are the current data, and it needs no other. If it was started by mistake, "+
+					"they lack this server's writes, so move the folders version-2 aside; see network/server/runbooks/server-down.md", newer))
+			}
+			folder, err := zkfolder.ExportOffline(args[len(args)-1], state.Tree, int64(min(state.Header.Revision, math.MaxInt64)), state.Header.Time)
+			if err != nil {
+				return Failure(err)
+			}
+			f.Hint("%s: %s as of zxid %#x, without later writes, sessions or ephemeral znodes", folder, cli.Plural(state.Tree.Nodes.Count, "znode"), state.Header.Revision)
+			if largest := state.Tree.LargestData(); largest > defaultMaxBuffer {
+				f.Hint("a znode has %d bytes, so ZooKeeper does not start without -Djute.maxbuffer=%d", largest, 2*largest)
+			}
+			if state.Tree.HasTTLs() {
+				f.Hint("ZooKeeper needs extendedTypesEnabled=true, or it deletes the znodes that have a time to live")
+			}
+			return nil
+		},
+	}
+}
