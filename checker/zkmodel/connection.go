@@ -45,6 +45,8 @@ type request struct {
 	zxid int64
 	// result is the model's result at that zxid.
 	result tree.Result
+	// committedZxid is the last zxid that any server had applied when the request arrived.
+	committedZxid int64
 	// oldestZxid is the zxid of the server that was furthest behind when a request to change the
 	// members arrived. The leader decides on the request in that state or a later one.
 	oldestZxid int64
@@ -58,12 +60,12 @@ type request struct {
 	lastSeen time.Duration
 }
 
-// needsLog reports whether a server may not answer a request with this opcode by itself.
+// needsLog reports whether a request with this opcode may have to wait for the log.
 func needsLog(op tree.Op) bool { return !isRead(op) && !isWatchRequest(op) && op != zookeeper.Ping }
 
 // onRequest records a request that a server has received.
 func (c *Checker) onRequest(s *server, conn *connection, m zookeeper.Request) {
-	r := &request{Request: m, oldestZxid: s.zxid, oldestVoters: max(0, len(c.voters)-2), lastSeen: c.calmTime}
+	r := &request{Request: m, committedZxid: c.lastZxid(), oldestZxid: s.zxid, oldestVoters: max(0, len(c.voters)-2), lastSeen: c.calmTime}
 	if m.Operation.Op == tree.Reconfigure {
 		c.reconfigs = append(c.reconfigs, r)
 		for i := range c.servers {
@@ -112,7 +114,7 @@ func (c *Checker) checkResponse(s *server, conn *connection, response *zookeeper
 	c.checkEventsSent(s, conn, zxid)
 	op, want := r.Operation.Op, r.result
 	if r.zxid == 0 {
-		want = c.localResult(s, conn, r, zxid, response.Result.Code)
+		want = c.localResult(s, conn, r, zxid, &response.Result)
 		c.reconfigs = slices.DeleteFunc(c.reconfigs, func(other *request) bool { return other == r })
 	}
 	if d := resultDifference(&response.Result, &want); d != nil {
@@ -165,8 +167,8 @@ func (c *Checker) checkZxid(s *server, conn *connection, r *request, response *z
 }
 
 // localResult returns the model's result for a request that a server has answered without the log,
-// in the state at the given zxid. code is the server's error code.
-func (c *Checker) localResult(s *server, conn *connection, r *request, zxid int64, code tree.Code) tree.Result {
+// in the state at the given zxid. got is the server's result.
+func (c *Checker) localResult(s *server, conn *connection, r *request, zxid int64, got *tree.Result) tree.Result {
 	o := &r.Operation
 	result := tree.Result{Op: o.Op}
 	switch client := c.clientAt(conn, zxid); {
@@ -183,9 +185,12 @@ func (c *Checker) localResult(s *server, conn *connection, r *request, zxid int6
 	case conn.readOnly != nil:
 		result.Code = tree.NotReadOnly
 	case o.Op == tree.Reconfigure:
-		result.Code = c.reconfigRefusal(s, conn, r, code)
-	default:
-		c.violate(i18n.New("zkmodel.not-committed", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", describeRequest(&r.Request)))
+		result.Code = c.reconfigRefusal(s, conn, r, got.Code)
+	default: // A write that changes nothing needs no log, but it must see all writes that came before it.
+		var changesNothing bool
+		if result, changesNothing = c.tryWrite(client, o, zxid, got); !changesNothing || zxid < r.committedZxid {
+			c.violate(i18n.New("zkmodel.not-committed", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", describeRequest(&r.Request)))
+		}
 	}
 	return result
 }

@@ -63,21 +63,25 @@ func (b *bill) isDeferred(e *tree.Entry) bool {
 // refusedPart returns the number, from 1, of the part at which the client's request with the given zxid
 // was refused for its cost, or 0. A request that is not a multi is its own first part.
 func (b *bill) refusedPart(zxid int64) int {
-	switch o := b.outcome(zxid); {
-	case o == nil || o.Session == 0:
-		return 0
-	case o.Result.Code == tree.Throttled:
-		return 1
-	default:
-		return 1 + slices.IndexFunc(o.Result.Parts, func(part tree.Result) bool { return part.Code == tree.Throttled })
+	if o := b.outcome(zxid); o != nil && o.Session != 0 {
+		return throttledPart(&o.Result)
 	}
+	return 0
+}
+
+// throttledPart is like refusedPart, for a request with the given result.
+func throttledPart(result *tree.Result) int {
+	if result.Code == tree.Throttled {
+		return 1
+	}
+	return 1 + slices.IndexFunc(result.Parts, func(part tree.Result) bool { return part.Code == tree.Throttled })
 }
 
 // executeWithinBudget is like execute, except that a write that would succeed fails if it is refused.
 func (t *transaction) executeWithinBudget(o *tree.Operation) tree.Result {
 	before := *t
 	result := t.execute(o)
-	if o.Op != tree.Reconfigure && t.exceedsTreeQuota() {
+	if o.Op != tree.Reconfigure && o.Op != tree.Multi && t.exceedsTreeQuota(o, &before.state) {
 		*t = before
 		return tree.Result{Op: o.Op, Code: tree.QuotaExceeded}
 	}
@@ -86,6 +90,18 @@ func (t *transaction) executeWithinBudget(o *tree.Operation) tree.Result {
 		return tree.Result{Op: o.Op, Code: tree.Throttled}
 	}
 	return result
+}
+
+// tryWrite returns the result of a write in the state at the given zxid, and reports whether it changes nothing. got is a
+// server's result, which says where the budget ends.
+func (c *Checker) tryWrite(client *session, o *tree.Operation, zxid int64, got *tree.Result) (result tree.Result, changesNothing bool) {
+	t := transaction{state: *c.stateAt(zxid), zxid: zxid + 1, client: client, enforcesQuotas: c.setup.Parameters["enforceQuota"] == "yes"}
+	t.limitTree(c.setup.Parameters)
+	if c.meter.budget > 0 {
+		t.refusedAt = throttledPart(got)
+	}
+	result = t.executeWithinBudget(o)
+	return result, result.Failed() || o.Op == tree.Sync || o.Op == tree.Multi && len(t.changes) == 0
 }
 
 // checkCost checks the cost of an operation that t has executed.

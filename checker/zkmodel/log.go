@@ -2,7 +2,6 @@ package zkmodel
 
 import (
 	"reflect"
-	"strconv"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -190,6 +189,8 @@ func (c *Checker) executeRequest(t *transaction, conn *connection, o *tree.Opera
 		asked := &r.Operation
 		switch {
 		case r.zxid != 0:
+		case needsLog(asked.Op) && asked.Size() > o.Size() && reflect.DeepEqual(o, &tree.Operation{Op: tree.Sync}):
+			return // The server withholds the request. localResult checks what becomes of it.
 		case asked.Op == o.Op && (o.Op == tree.Reconfigure || reflect.DeepEqual(asked, o)):
 			if o.Op == tree.Reconfigure && !t.hasNewerConfig(o) {
 				c.checkReconfigDone(t, conn, r, o.Data)
@@ -197,9 +198,7 @@ func (c *Checker) executeRequest(t *transaction, conn *connection, o *tree.Opera
 			if t.enforcesQuotas != (c.setup.Parameters["enforceQuota"] == "yes") {
 				c.violate(i18n.New("zkmodel.wrong-quota-setting", "Zxid", t.zxid))
 			}
-			if quota, _ := strconv.ParseInt(c.setup.Parameters["treeQuota"], 10, 64); quota > 0 {
-				t.bytesMax = max(quota, t.bytes())
-			}
+			t.limitTree(c.setup.Parameters)
 			r.zxid, r.result = t.zxid, t.executeWithinBudget(o)
 			return
 		case needsLog(asked.Op):

@@ -90,4 +90,29 @@ func (s *state) bytes() (sum int64) {
 	return sum
 }
 
-func (t *transaction) exceedsTreeQuota() bool { return t.bytesMax > 0 && t.bytes() > t.bytesMax }
+// limitTree subjects a request that has yet to be executed to the configured quota on the whole tree.
+func (t *transaction) limitTree(parameters map[string]string) {
+	if t.treeQuota, _ = strconv.ParseInt(parameters["treeQuota"], 10, 64); t.treeQuota > 0 {
+		t.bytesBefore = t.bytes()
+	}
+}
+
+// exceedsTreeQuota reports whether a write, or a part of a multi, that has been executed on the state before must be refused.
+func (t *transaction) exceedsTreeQuota(o *tree.Operation, before *state) bool {
+	if t.treeQuota == 0 {
+		return false
+	}
+	const lockBytesMax = 2048
+	limit, reserve, added := t.treeQuota, tree.LockReserve(t.treeQuota), t.bytes()-before.bytes()
+	if o.Op != tree.SetData && o.Op != tree.SetACL && added <= lockBytesMax {
+		switch isContainer := o.Op == tree.CreateContainer; {
+		case isContainer && o.Data == "":
+			limit += reserve / 2
+		case !isContainer && createsEphemeral(*o):
+			limit += reserve
+		case o.Flags == tree.Persistent && o.Data == "":
+			limit += reserve / 4
+		}
+	}
+	return added > 0 && t.bytes() > max(limit, t.bytesBefore)
+}

@@ -170,6 +170,13 @@ func (e *evidence) at(zxid int64) *position {
 // isWrite reports whether a request can change the tree.
 func (x *exchange) isWrite() bool { return needsLog(x.Operation.Op) && x.Operation.Op != tree.Sync }
 
+// mayShareZxid reports whether an answered write is large and has changed nothing, so that our server answers it like a read.
+func (x *exchange) mayShareZxid() bool {
+	o := &x.Operation
+	onlyChecks := o.Op == tree.Multi && !slices.ContainsFunc(o.Parts, func(part tree.Operation) bool { return part.Op != tree.Check })
+	return o.Size() > zookeeper.MaxSmallRequestBytes && (onlyChecks || hasFailed(x.response.Result))
+}
+
 // readConnection adds the messages of a connection, whose client had seen the given zxid before.
 func (e *evidence) readConnection(conn *clientConnection, seen int64) {
 	e.connections = append(e.connections, conn)
@@ -259,7 +266,7 @@ func (e *evidence) addResponse(x *exchange, seen int64) {
 	}
 	e.comparisons, e.answered, conn.lastAnswered, conn.lastShown = e.comparisons+1, append(e.answered, x), zxid, zxid
 	switch p := e.at(zxid); {
-	case !x.isWrite(), result.Code == tree.BadArguments, result.Code == tree.MarshallingError, p.write != nil && hasFailed(*result):
+	case !x.isWrite(), x.mayShareZxid(), result.Code == tree.BadArguments, result.Code == tree.MarshallingError, p.write != nil && hasFailed(*result):
 		p.reads = append(p.reads, x)
 	case p.write != nil && !hasFailed(p.write.response.Result):
 		e.violate(i18n.New("zkmodel.real.same-zxid", "Zxid", hex(zxid), "First", p.write.describe(), "Second", x.describe()))
@@ -304,7 +311,7 @@ func (e *evidence) checkRealTime() {
 	}
 	for _, x := range requests {
 		before, _ := slices.BinarySearchFunc(byTime, x.sentAt, func(a *exchange, at time.Duration) int { return cmp.Compare(a.answeredAt, at) })
-		if x.after = highest[before]; x.response != nil && x.isWrite() && !hasFailed(x.response.Result) && x.response.Zxid <= x.after {
+		if x.after = highest[before]; x.response != nil && x.isWrite() && !hasFailed(x.response.Result) && !x.mayShareZxid() && x.response.Zxid <= x.after {
 			e.violate(i18n.New("zkmodel.real.early-write", "Request", x.describe(), "Zxid", hex(x.response.Zxid), "Last", hex(x.after)))
 		}
 	}

@@ -20,8 +20,8 @@ type transaction struct {
 	// client is the requesting session, or nil for an operation of the service itself.
 	client         *session
 	enforcesQuotas bool
-	// bytesMax is the size to which the request may bring the tree, or 0 for any.
-	bytesMax int64
+	// treeQuota is the size to which the request may enlarge the tree, or 0 for any. bytesBefore is its size before the request.
+	treeQuota, bytesBefore int64
 	// changes lists what the operation has changed, in the order in which watches fire.
 	changes []tree.Change
 	// refusedAt is the number, from 1, of the request's part at which its budget is exceeded, or 0.
@@ -278,7 +278,9 @@ func (t *transaction) multi(o *tree.Operation) tree.Result {
 	attempt, failed := *t, -1
 	results := make([]tree.Result, len(o.Parts))
 	for i := range o.Parts {
-		switch part, ok := decodePart(o.Parts[i]); {
+		before := attempt.state
+		part, ok := decodePart(o.Parts[i])
+		switch {
 		case !ok:
 			return tree.Result{Code: tree.MarshallingError}
 		case failed >= 0:
@@ -289,7 +291,7 @@ func (t *transaction) multi(o *tree.Operation) tree.Result {
 		default:
 			results[i] = attempt.execute(&part)
 		}
-		if results[i].Code == tree.OK && attempt.exceedsTreeQuota() {
+		if results[i].Code == tree.OK && attempt.exceedsTreeQuota(&part, &before) {
 			results[i] = tree.Result{Op: results[i].Op, Code: tree.QuotaExceeded}
 		}
 		if results[i].Code == tree.OK && i+1 == t.refusedAt {

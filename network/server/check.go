@@ -15,15 +15,19 @@ import (
 
 // Check validates a node's configuration without starting the node, and writes a description of the
 // node to w. It opens no port and changes no file, so it may be called while the node runs. It
-// rejects a bad configuration with the same error as Run.
+// rejects a bad configuration with the same error as Run, and also one that is too small for the node's tree.
 func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) error {
 	s := newServer(protocol, config, []Option{WithLogOutput(io.Discard)})
 	plan, err := s.preflight()
 	if err != nil {
 		return err
 	}
+	treeRows, err := s.checkTree(plan)
+	if err != nil {
+		return err
+	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, row := range slices.Concat(s.describeNode(plan), s.describeListeners(), s.describeAccess()) {
+	for _, row := range slices.Concat(s.describeNode(plan), treeRows, s.describeListeners(), s.describeAccess()) {
 		fmt.Fprintf(table, "%s\t%s\n", row[0], row[1])
 	}
 	if config.ZooCfg != nil {

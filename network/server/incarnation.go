@@ -38,7 +38,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	disk.OnSync = s.observeFsync
 	disk.Monitor = s.diskMonitor
 	disk.OnDamage = func(file, what string) { s.log.Warn("a file "+what, "file", file) }
-	driver := tcp.Config{Dial: dialPeer, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log, Limits: c.DriverLimits()}
+	driver := tcp.Config{Dial: dialPeer, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes, s.newQuotaObserver()}, Log: s.log, Limits: c.DriverLimits()}
 	if err := s.recallPeers(&driver, parameters); err != nil {
 		return err
 	}

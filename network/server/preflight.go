@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"quorumlab/network/privatefile"
+	"quorumlab/network/server/internal/capacity"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
@@ -232,7 +233,7 @@ func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[str
 	if budget, err := strconv.Atoi(values["requestBudget"]); err == nil && budget == 0 {
 		return nil, config.ErrorAt("$.parameters.requestBudget", "requestBudget: 1000000", "only a simulation can do without a budget; a server needs a positive one")
 	}
-	if quota, err := strconv.Atoi(values["treeQuota"]); err == nil && 0 < quota && quota < treeQuotaMin {
+	if quota, err := strconv.Atoi(values["treeQuota"]); err == nil && 0 < quota && quota < capacity.QuotaMin {
 		return nil, config.ErrorAt("$.parameters.treeQuota", "it is in bytes, such as 2000000000", "the tree's quota must be at least 1 MiB, or 0 for none")
 	}
 	return protocols.ParameterValues(protocol, values)

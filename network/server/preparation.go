@@ -31,7 +31,7 @@ func (s *server) planStart(ctx context.Context) (startPlan, error) {
 		s.log.Info("there is nothing to prepare, because no ZooKeeper runs on data that this server is to take over")
 	}
 	for err == nil && s.prepares && plan.zooKeeperRuns != nil {
-		if err = s.prepare(ctx); err == nil {
+		if err = s.prepare(ctx, plan.parameters); err == nil {
 			plan, err = s.preflight()
 		}
 	}
@@ -39,7 +39,7 @@ func (s *server) planStart(ctx context.Context) (startPlan, error) {
 }
 
 // prepare reads ZooKeeper's folders into s.preparation, and keeps that up to date until ZooKeeper has stopped.
-func (s *server) prepare(ctx context.Context) error {
+func (s *server) prepare(ctx context.Context, parameters map[string]string) error {
 	snapshots, logs, err := s.zooKeeperFolders()
 	if err != nil {
 		return err
@@ -69,6 +69,9 @@ func (s *server) prepare(ctx context.Context) error {
 			s.log.Warn("the node is not prepared, and will read ZooKeeper's data again", "reason", err)
 			s.notifySystemd("STATUS=reading ZooKeeper's data")
 		case !isPrepared && time.Since(began) < advanceInterval: // Otherwise much has been written meanwhile.
+			if err := s.checkCopyFits(parameters, s.preparation.Size()); err != nil {
+				return err
+			}
 			isPrepared = true
 			s.log.Info("the node is prepared, and takes over when ZooKeeper stops", "zxid", fmt.Sprintf("%#x", zxid))
 			s.notifySystemd("STATUS=prepared; waiting for ZooKeeper to stop")

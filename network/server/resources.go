@@ -10,15 +10,12 @@ import (
 	"strconv"
 	"time"
 
+	"quorumlab/network/server/internal/capacity"
 	"quorumlab/network/server/internal/metric"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 )
-
-// treeShare is the ratio of a server's memory to the tree's quota. The rest is for older versions of the tree that
-// snapshots hold, for the log, for requests and watches, and for garbage.
-const treeShare = 8
 
 // memoryParameters returns the defaults of those parameters of ZooKeeper's service that follow the given bytes
 // of memory, which are 0 if they are unknown, or that follow another limit.
@@ -30,18 +27,8 @@ func memoryParameters(config *nodeconfig.Config, memoryBytes uint64) map[string]
 	}
 	const memoryIfUnknown = 8 << 30
 	disk := min(diskBytes(config.Data), diskBytes(cmp.Or(config.DataLog, config.Data)))
-	values["treeQuota"] = strconv.FormatUint(min(cmp.Or(memoryBytes, memoryIfUnknown)/treeShare, quotaForDisk(disk)), 10)
+	values["treeQuota"] = strconv.FormatInt(capacity.Quota(cmp.Or(memoryBytes, memoryIfUnknown), disk), 10)
 	return values
-}
-
-// treeQuotaMin is the least quota of a tree, in bytes.
-const treeQuotaMin = 1 << 20
-
-// quotaForDisk returns the size of a tree for which a disk has room, with two snapshots and a log. The log of a large tree is
-// about as large as the tree. That of a small one may be eight times as large.
-func quotaForDisk(bytes uint64) uint64 {
-	const logReserve = 256 << 20
-	return max(treeQuotaMin, bytes/16, (bytes-min(bytes, logReserve))/4)
 }
 
 // diskBytes returns the size of the disk of a folder, which need not exist yet. It is the largest number if that is unknown.

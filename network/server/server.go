@@ -308,6 +308,7 @@ func (s *server) start(ctx context.Context, plan startPlan) (err error) {
 		}
 		adminConfig.Store, adminConfig.ZooKeeperMetrics, adminConfig.Counters = admin.TreeStore, s.port.Metrics, s.port.Counters
 		adminConfig.Exporter, adminConfig.MemoryBytes = s.newExporter(), availableMemory()
+		adminConfig.ZnodeBytesMax = s.treeLimits(plan.parameters).ZnodeBytes
 		listenForClients = s.listenForZooKeeperClients
 	}
 	s.admin = admin.New(adminConfig)

@@ -34,6 +34,7 @@ type takeover struct {
 	offer zookeeper.TakeoverOffer
 	// sessions is the number of open sessions.
 	sessions int
+	size     tree.Size
 	parts    iter.Seq[tree.PackedLoad]
 	flaws    []flaw
 	// guard notices if ZooKeeper uses the files again.
@@ -209,10 +210,11 @@ func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
 		}
 		return failure(problem)
 	}
-	if err := s.checkNotReconfigured(data.Configuration()); err != nil {
+	size := data.Size()
+	if err := cmp.Or(s.checkNotReconfigured(data.Configuration()), s.checkCopyFits(plan.parameters, size)); err != nil {
 		return err
 	}
-	plan.takeover = &takeover{offer: data.Offer(), sessions: len(data.Sessions), parts: parts, flaws: listFlaws(data), guard: guard}
+	plan.takeover = &takeover{offer: data.Offer(), sessions: len(data.Sessions), size: size, parts: parts, flaws: listFlaws(data), guard: guard}
 	return nil
 }
 

@@ -16,7 +16,7 @@ import (
 // nothing in flight. If a write arrives behind a waiting read, both go through the log, because a
 // read executed afterwards would see the client's later write. Requests about watches cannot go
 // through the log, and listings are too expensive to compute on every server, so writes wait behind
-// these two kinds.
+// these two kinds. They also wait behind large requests that change nothing (refusal.go).
 
 // isClientMessage reports whether a message is one of those that clients send.
 func isClientMessage(message protocols.Message) bool {
@@ -43,7 +43,7 @@ func (s *Server) onClientMessage(now time.Duration, from protocols.NodeID, messa
 		if c, connected := s.Connections[from]; connected {
 			c.LastHeard = now
 			s.confirmPassword(now, &c, message)
-			s.processRequest(now, from, &c, message, out)
+			s.processRequest(now, from, &c, c.newPendingRequest(message), out)
 		}
 	}
 }
@@ -143,10 +143,9 @@ func (s *Server) attach(client protocols.NodeID, r *tree.Result) {
 }
 
 // processRequest handles a client's Request: it queues a write for replication, answers a read from
-// the local tree, or makes the request wait for earlier ones. It returns the work of a read that it answers.
-func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *Connection, message protocols.Message, out *protocols.Effects) tree.Work {
-	request := message.(Request)
-	w := PendingRequest{Request: message, Op: request.Operation.Op}
+// the local tree, or makes the request wait for earlier ones. It returns the work that it has done on the tree.
+func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *Connection, w PendingRequest, out *protocols.Effects) tree.Work {
+	request := w.Request.(Request)
 	switch {
 	case c.ReadOnly:
 		s.processReadOnlyRequest(client, c, &request, out)
@@ -154,15 +153,10 @@ func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *C
 	case c.Stage == AwaitingLogin:
 		s.processRequestBeforeLogin(client, c, request, out)
 		return 0
-	case c.Session == 0, slices.ContainsFunc(c.Pending, func(w PendingRequest) bool { return isServerOp(w.Op) || w.Op.IsListing() }):
+	case c.Session == 0, slices.ContainsFunc(c.Pending, PendingRequest.holdsBackWrites):
 		c.Pending = append(c.Pending, w)
 	case IsWrite(w.Op):
-		c.Pending = append(c.Pending, w)
-		for i := range c.Pending {
-			if w := &c.Pending[i]; w.Number == 0 {
-				s.enqueue(c, w)
-			}
-		}
+		return s.processWrite(client, c, w, out)
 	case len(c.Pending) > 0:
 		c.Pending = append(c.Pending, w)
 	case w.Op == tree.Reconfigure:
@@ -210,9 +204,11 @@ func (s *Server) enqueue(c *Connection, request *PendingRequest) {
 	protocols.Assert(c.Session != 0, "a client's request is replicated only within a session")
 	c.Number++
 	request.Number = c.Number
-	s.Queue = append(s.Queue, tree.Entry{
-		Session: c.Session, Attachment: c.Attachment, Number: request.Number, Operation: request.Request.(Request).Operation,
-	})
+	operation := request.Request.(Request).Operation
+	if request.IsWithheld {
+		operation = tree.Operation{Op: tree.Sync}
+	}
+	s.Queue = append(s.Queue, tree.Entry{Session: c.Session, Attachment: c.Attachment, Number: request.Number, Operation: operation})
 }
 
 // respondToCommitted sends client the result of a committed operation, given in outcome, if that
@@ -224,13 +220,25 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 	}
 	protocols.Assert(c.Session == outcome.Session, "a result goes only to its own session")
 	protocols.Assert(outcome.Zxid <= s.tree().Zxid, "a client sees no zxid that its server has not applied")
+	if c.Pending[0].IsWithheld { // processPending tries it again, once all watch events have been sent.
+		c.Pending[0].Number = 0
+		return
+	}
 	request := c.popPending()
 	c.Number = max(c.Number, outcome.Number)
 	if request.Operation.Op == tree.Authenticate && outcome.Result.Code == tree.OK {
 		c.Identities, _ = tree.AddIdentities(c.Identities, request.Operation.Identities)
 	}
 	s.Connections[client] = c
-	s.respond(client, &c, &request, outcome.Zxid, outcome.Result, out)
+	s.respondWith(client, &c, &request, outcome, out)
+}
+
+// respondWith is like respond, for a request that has been executed or tried as a write.
+func (s *Server) respondWith(client protocols.NodeID, c *Connection, request *Request, outcome *tree.Outcome, out *protocols.Effects) {
+	if outcome.ExceedsTreeQuota {
+		s.QuotaRefusals++
+	}
+	s.respond(client, c, request, outcome.Zxid, outcome.Result, out)
 }
 
 // popPending removes and returns the connection's oldest pending request.
@@ -273,7 +281,7 @@ func (s *Server) processPending(now time.Duration, client protocols.NodeID, limi
 			put(&s.HasDueReads, client, true)
 			break
 		}
-		work += s.processRequest(now, client, &c, w.Request, out)
+		work += s.processRequest(now, client, &c, w, out)
 	}
 	return work
 }

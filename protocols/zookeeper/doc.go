@@ -10,6 +10,7 @@
 // client whose server crashes continues its session at another server.
 //
 //   - connection.go is the request processor, which keeps each client's requests in order;
+//   - refusal.go keeps large requests that change nothing out of the log;
 //   - watches.go sends watch events, before any response that shows the change;
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
 //   - unauthenticated.go replicates nothing for a client that has yet to log in;
@@ -92,6 +93,7 @@
 //   - The times in a Stat do not go back when a new leader's clock is up to a minute behind.
 //   - If all watches at a server take more than 512 MiB, the clients that have the most are
 //     disconnected. So are those that have the most if waiting requests take more than 128 MiB.
+//   - Large writes that fail may share a zxid with the write before them.
 //   - Under load, a cheap write may pass an expensive one of another session that arrived earlier.
 //   - If one write causes more than about 250,000 watch events at a server, or those that are applied
 //     together eight times as many, the clients that would get the rest are disconnected.

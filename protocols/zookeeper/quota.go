@@ -1,37 +1,90 @@
 package zookeeper
 
-import "quorumlab/protocols"
+import (
+	"slices"
 
-// Every voter must be able to hold the tree, so the leader puts the least of their quotas into each batch. Servers
-// report to all others, so that a new leader also knows the quota of a voter that is down. An observer has no say.
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// Every voter must be able to hold the tree, so the leader puts the least of their limits into each batch. Servers report
+// to all others, so that each can name the voter that sets the quota. Neither an observer nor an absent voter has a say.
 
 // ReportQuota tells another server the sender's Options.TreeQuota.
 type ReportQuota struct {
 	// Bytes is that quota, or 0 for none.
 	Bytes int64
+	// KnowsReserve is false if the sender's version ignores tree.BudgetedBatch.LockReserve.
+	KnowsReserve bool
 }
 
-// quotaReportTicks is the time between two reports. They are repeated because their receivers may restart.
-const quotaReportTicks = 20
+// Quota is the limit of tree.Tree.Bytes.
+type Quota struct {
+	// Bytes is the limit, or 0 for none.
+	Bytes int64
+	// Voter is the server that has room for no more.
+	Voter protocols.NodeID
+}
+
+// ReportedQuota is what a server remembers of a ReportQuota.
+type ReportedQuota struct {
+	ReportQuota
+	// Age is the number of reports that have been due since.
+	Age int
+}
+
+const (
+	// quotaReportTicks is the time between two reports.
+	quotaReportTicks = 20
+	// maxQuotaReportAge is the number of reports that a server may miss before it counts as absent.
+	maxQuotaReportAge = 3
+)
 
 // reportQuota is called at each tick with a leader.
 func (s *Server) reportQuota(out *protocols.Effects) {
-	if s.treeQuota() == 0 { // Otherwise even a server without a quota reports, to replace an earlier one of its own.
+	if s.Options.TreeQuota == 0 && len(s.Quotas) == 0 {
 		return
 	}
 	if s.TicksSinceQuotaReport == 0 {
-		out.SendOthers(s.Self, s.Members, ReportQuota{Bytes: s.Options.TreeQuota})
+		if s.Options.TreeQuota > 0 {
+			out.SendOthers(s.Self, s.Servers, ReportQuota{Bytes: s.Options.TreeQuota, KnowsReserve: true})
+		}
+		for _, id := range s.Servers {
+			if report, isKnown := s.Quotas[id]; isKnown && report.Age < maxQuotaReportAge {
+				report.Age++
+				s.Quotas[id] = report
+			} else {
+				delete(s.Quotas, id)
+			}
+		}
 	}
 	s.TicksSinceQuotaReport = (s.TicksSinceQuotaReport + 1) % quotaReportTicks
 }
 
-// treeQuota returns the least quota of this server and the voters, or 0 if none has one.
-func (s *Server) treeQuota() int64 {
-	least := s.Options.TreeQuota
-	for _, id := range s.Members {
-		if quota := s.Quotas[id]; quota > 0 && (least == 0 || quota < least) {
-			least = quota
+// Quota returns the least limit of the voters that are present, as far as this server knows.
+func (s *Server) Quota() Quota {
+	var least Quota
+	consider := func(id protocols.NodeID, bytes int64) {
+		if bytes > 0 && (least.Bytes == 0 || bytes < least.Bytes || bytes == least.Bytes && id < least.Voter) {
+			least = Quota{Bytes: bytes, Voter: id}
 		}
 	}
+	for _, id := range s.Members {
+		consider(id, s.Quotas[id].Bytes)
+	}
+	if least.Bytes == 0 || slices.Contains(s.Members, s.Self) {
+		consider(s.Self, s.Options.TreeQuota)
+	}
 	return least
+}
+
+// lockReserve returns the reserve for a batch with the given quota. There is none during an upgrade, because an older
+// server would refuse the locks that the others grant.
+func (s *Server) lockReserve(quota int64) int64 {
+	for _, id := range s.Servers {
+		if report, isPresent := s.Quotas[id]; isPresent && !report.KnowsReserve {
+			return 0
+		}
+	}
+	return tree.LockReserve(quota)
 }

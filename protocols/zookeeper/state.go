@@ -115,8 +115,8 @@ type Server struct {
 	// Expiring holds the sessions whose expiry the leader has decided on, until they end or are reopened. While it
 	// cannot commit, that may be all sessions of the tree.
 	Expiring map[int64]bool `cost:"data"`
-	// Quotas holds the latest ReportQuota of each other server.
-	Quotas map[protocols.NodeID]int64
+	// Quotas holds the latest ReportQuota of each other server that is present.
+	Quotas map[protocols.NodeID]ReportedQuota
 	// TicksSinceQuotaReport counts up to quotaReportTicks.
 	TicksSinceQuotaReport int
 	// HasDueReads holds the connections with reads that are due, but would have made a step too long.
@@ -134,6 +134,8 @@ type Server struct {
 	ExpiriesProposedAt time.Duration
 	// ProposedDeletions are the paths in the latest batch of deletions.
 	ProposedDeletions []string
+	// QuotaRefusals counts the requests of this server's clients that the tree's quota has refused.
+	QuotaRefusals int64
 }
 
 // Options holds the parameters of a Server.
@@ -230,6 +232,10 @@ type PendingRequest struct {
 	// Number is the sequence number, within its connection, under which the request is replicated.
 	// It is 0 if the request is waiting for earlier requests and has not been queued.
 	Number uint64
+	// ArrivedAfter is the number of the connection's last operation that had been queued when the request arrived.
+	ArrivedAfter uint64
+	// IsWithheld is true if the request is kept out of the log, because it is large and not known to change anything.
+	IsWithheld bool
 }
 
 // replica returns this server's copy of the replicated state machine. It holds the tree of znodes,
@@ -264,6 +270,8 @@ type Replica struct {
 	ProcedureIdleTicks int
 	// HasSeenExport is true once this replica has applied a stage of an export.
 	HasSeenExport bool
+	// Limits is the latest batch without its time and its entries.
+	Limits tree.BudgetedBatch
 }
 
 // ReplicatorStep says which outcomes a server needs from one step of its consensus node. A server that
@@ -306,6 +314,8 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 		}
 		r.ExtraBytes += max(0, int(work/workPerLogByte)-batch.Size())
 		r.keep(outcomes, work)
+		batch.Time, batch.Entries = 0, nil
+		r.Limits = batch
 		return nil
 	}
 	switch c := command.(type) {

@@ -45,8 +45,10 @@ type Status struct {
 	DataBytes int64
 	// TreeBytes is their size as the quota counts it.
 	TreeBytes int64
-	// TreeQuota is the limit of TreeBytes that this server would set as the leader, or 0 for none.
+	// TreeQuota is the limit of TreeBytes as far as this server knows, or 0 for none.
 	TreeQuota int64
+	// QuotaRefusals is as in Server.
+	QuotaRefusals int64
 	// HasCaughtUp is false while the tree may lack writes that were committed before this server started.
 	HasCaughtUp bool
 }
@@ -64,7 +66,7 @@ func (s *Server) Status() Status {
 		Role: s.Role(), Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
 		DataBytes: int64(t.Nodes.Size()), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp && s.IsConfirmed,
 		WatchBytes: s.Watches.totalBytes(), WatchBytesMax: s.Options.WatchBytesMax, SessionsMax: t.SessionLimit(),
-		TreeBytes: t.Bytes, TreeQuota: s.treeQuota(),
+		TreeBytes: t.Bytes, TreeQuota: s.Quota().Bytes, QuotaRefusals: s.QuotaRefusals,
 	}
 	for _, id := range ordered.Keys(s.Watches.ByConnection) {
 		if count := len(s.Watches.ByConnection[id]); count > 0 {

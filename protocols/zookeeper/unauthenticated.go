@@ -141,7 +141,7 @@ func (s *Server) processRequestBeforeLogin(client protocols.NodeID, c *Connectio
 	switch {
 	case op == tree.Authenticate && len(request.Operation.Identities) > 0:
 		c.Stage = KeepingPromise
-		c.Pending = append(c.Pending, PendingRequest{Request: request, Op: op})
+		c.Pending = append(c.Pending, c.newPendingRequest(request))
 		s.Connections[client] = *c
 		if id := c.ConnectRequest.Session; id > 0 {
 			s.enqueuePromised(client, s.tree().Sessions[id].Attachment, out)

@@ -135,7 +135,12 @@ func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZ
 	if aboveZxid != 0 {
 		path += fmt.Sprint("&above=", aboveZxid)
 	}
-	err = request{method: http.MethodPut, path: path, body: backup, response: &result}.sendToAny(ctx, addresses)
+	// A node writes each part as it arrives, so only a dry run can refuse a backup before any of it is written.
+	for _, path := range []string{path + "&dry-run", path} {
+		if err = (request{method: http.MethodPut, path: path, body: backup, response: &result}).sendToAny(ctx, addresses); err != nil {
+			break
+		}
+	}
 	return result, err
 }
 

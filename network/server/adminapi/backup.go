@@ -232,3 +232,13 @@ func (p *BackupPart) add(line *backupLine) error {
 	p.Znodes = append(p.Znodes, line.Znode)
 	return err
 }
+
+// CheckValues returns an error if a key of a backup has a value that no client could write.
+func CheckValues(puts []kv.Command) error {
+	for _, put := range puts {
+		if len(put.Value) > maxValueBytes {
+			return NewError(TooLarge, fmt.Sprintf("the key %q of the backup has %d bytes, and the limit is %d", put.Key, len(put.Value), maxValueBytes), "")
+		}
+	}
+	return nil
+}

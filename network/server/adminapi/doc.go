@@ -17,6 +17,7 @@
 //	GET  /backup?local=yes                    a backup of this node's data, even without a quorum
 //	PUT  /backup     (a backup)               → {"count": 60, "written": 60}
 //	PUT  /backup?above=ZXID                   the same; zxids continue above ZXID as well as above the clock
+//	PUT  /backup?dry-run                      writes nothing, and fails if the backup exceeds the quota or another limit
 //	PUT  /backup?subtree=PATH                 the same for one subtree, in a cluster that may be in use; &dry-run only lists the changes
 //	GET  /export                              → an ExportFiles: where this node would write its data for ZooKeeper
 //	PUT  /export     (an ExportStage)         moves the cluster's export to that stage, if it can

@@ -270,6 +270,18 @@ type Status struct {
 	HistorySince time.Time `json:"historySince,omitzero"`
 	// Doubts counts the transactions of an atomic commit protocol that may need an operator.
 	Doubts DoubtSummary `json:"doubts,omitzero"`
+	// Tree compares the size of the znodes with their quota.
+	Tree TreeUsage `json:"tree,omitzero"`
+}
+
+// TreeUsage is the size of a tree and its quota, as one node sees them. The leader's quota is in force.
+type TreeUsage struct {
+	// Bytes is the size as the quota counts it.
+	Bytes int64 `json:"bytes"`
+	// Quota is the limit of Bytes, or 0 for none.
+	Quota int64 `json:"quota,omitempty"`
+	// LimitedBy is the voter that has room for no more.
+	LimitedBy protocols.NodeID `json:"limitedBy,omitempty"`
 }
 
 // Members is the body of PUT /members, the request to change the cluster's voting members.

@@ -94,7 +94,7 @@ spec:
             - {name: admin, containerPort: 8080}
           livenessProbe: {httpGet: {path: /commands/ruok, port: admin}, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: admin}, timeoutSeconds: 5, periodSeconds: 5}
-          # The server's own limits follow that on memory.
+          # 2Gi of memory hold a tree of 256 MiB; see runbooks/size.md.
           resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 2Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/internal/capacity"
 	"quorumlab/protocols"
 )
 
@@ -142,4 +143,14 @@ func (s *Status) CheckMajority() error {
 func (s *Status) IsStuck() bool {
 	isStarting := slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State == Running && n.Report == nil })
 	return s.Up && !isStarting && s.CheckMajority() != nil
+}
+
+// DescribeTree returns a line with the size of the leader's tree, its quota and the voter that sets it, or "" if there is none.
+func (s *Status) DescribeTree() string {
+	_, leader := s.MembersAndLeader()
+	if leader == nil || leader.Report.Tree.Quota == 0 {
+		return ""
+	}
+	t := leader.Report.Tree
+	return fmt.Sprintf("tree: %s, %d%% of the quota of %s, which n%d limits\n", capacity.Format(t.Bytes), 100*t.Bytes/t.Quota, capacity.Format(t.Quota), t.LimitedBy)
 }

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"math"
 	"slices"
+
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // A Preparation reads the folders of a running ZooKeeper server, so that little remains to be read once it has stopped.
@@ -60,6 +62,9 @@ func (p *Preparation) Advance() (zxid int64, err error) {
 	}
 	return d.Zxid, nil
 }
+
+// Size returns the size of the tree so far. The last call of Advance must have succeeded.
+func (p *Preparation) Size() tree.Size { return p.data.Size() }
 
 // Finish reads the rest, and returns the data. The server must have stopped. An error says why what was read
 // before cannot be relied on, and only Read can then tell whether the folders are sound.

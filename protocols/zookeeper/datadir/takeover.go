@@ -59,6 +59,16 @@ func (d *Data) Takeover() (iter.Seq[tree.PackedLoad], error) {
 	return draft.Parts(head, partBytes), nil
 }
 
+// Size returns the size of the tree that Takeover, which must have succeeded, loads.
+func (d *Data) Size() tree.Size {
+	size := d.draft.Size()
+	for _, path := range d.listEphemerals() {
+		z, _ := d.export(path) // Its size is right even if it is invalid.
+		size.Add(&z)
+	}
+	return size
+}
+
 // listEphemerals returns the sorted paths of the ephemeral znodes.
 func (d *Data) listEphemerals() []string {
 	var paths []string

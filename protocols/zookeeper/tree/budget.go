@@ -71,6 +71,8 @@ type BudgetedBatch struct {
 	// TreeQuota limits Tree.Bytes. A request that would enlarge the tree beyond it fails with QuotaExceeded.
 	// 0 means no limit.
 	TreeQuota int64
+	// LockReserve is how far the znodes of locks and elections may take the tree beyond TreeQuota. Older logs have 0.
+	LockReserve int64
 }
 
 // BatchOf returns the batch that a command is, and reports whether it is one. A plain Batch has no budget of its own.
@@ -94,12 +96,16 @@ func (budget Work) BaseAllowance() Work { return budget / 400 }
 // whole budget. The cost of a small request is not known in advance. This bound on it is, so a server can let
 // cheap requests pass expensive ones.
 func (budget Work) Allowance(e *Entry) Work {
-	usual := Work(e.Operation.Size())*allowancePerByte + Work(1+len(e.Operation.Parts))*allowancePerPart
-	allowance := max(e.Allowance, budget.BaseAllowance()+usual)
+	allowance := max(e.Allowance, budget.usualWork(&e.Operation))
 	if allowance > budget/16 { // An attempt in vain would add too much to the request's cost.
 		return budget
 	}
 	return allowance
+}
+
+// usualWork returns the most that a request of this size costs on an ordinary tree.
+func (budget Work) usualWork(o *Operation) Work {
+	return budget.BaseAllowance() + Work(o.Size())*allowancePerByte + Work(1+len(o.Parts))*allowancePerPart
 }
 
 // endsAfter reports whether the batch postpones its remaining operations once it has cost spent.

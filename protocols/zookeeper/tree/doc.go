@@ -2,7 +2,7 @@
 // znodes like ZooKeeper's, the sessions of its clients, and their permissions.
 //
 // A [Tree] is a state machine. The log holds the clients' own requests, in a [Batch] with the
-// leader's time, and every replica executes them in the same way, including those that fail.
+// leader's time, and every replica executes them in the same way, including those that fail (but see [Tree.Try]).
 // Unlike ZooKeeper, the tree therefore needs no table of outstanding changes, no idempotent
 // transactions and no fuzzy snapshots. Each entry yields an [Outcome], from which the enclosing
 // server responds to its clients and triggers watches.

@@ -355,6 +355,8 @@ type Outcome struct {
 	// Needs is 0 unless the operation was deferred because it exceeded its allowance. It has then changed
 	// nothing, has no zxid and no result, and must be submitted again with this Entry.Allowance.
 	Needs Work
+	// ExceedsTreeQuota is true if the operation has failed because of BudgetedBatch.TreeQuota.
+	ExceedsTreeQuota bool
 }
 
 // Abbreviate describes a batch of operations in a few characters, for the debugger's picture of a

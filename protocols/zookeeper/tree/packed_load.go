@@ -68,6 +68,14 @@ type Draft struct{ tree *Tree }
 // NewDraft returns a draft with the built-in znodes.
 func NewDraft() Draft { return Draft{New()} }
 
+// Size returns the size of the znodes.
+func (d Draft) Size() (size Size) {
+	for z := range d.tree.Znodes() {
+		size.Add(&z)
+	}
+	return size
+}
+
 // Copy returns a draft that later changes to d do not affect. It is cheap.
 func (d Draft) Copy() Draft {
 	t := New()

@@ -145,7 +145,7 @@ func (t *Tree) Execute(batch BudgetedBatch, dst Outcomes) Outcomes {
 	var c txn
 	var spent Work
 	for i := range batch.Entries {
-		c = txn{Tree: t, enforceQuotas: batch.EnforceQuotas, treeQuota: batch.TreeQuota, budget: batch.Budget, allowance: batch.Budget, staged: c.staged[:0]}
+		c = t.begin(&batch, c.staged[:0])
 		c.keepsPasswords = batch.InheritsBudget && t.Budget == 0
 		outcome, executed := c.execute(&batch.Entries[i])
 		if !executed {
@@ -164,6 +164,38 @@ func (t *Tree) Execute(batch BudgetedBatch, dst Outcomes) Outcomes {
 		t.Marked = MarkedSnapshot{}
 	}
 	return dst
+}
+
+// begin returns the txn for one operation of a batch. It uses the memory of staged.
+func (t *Tree) begin(batch *BudgetedBatch, staged []stagedNode) txn {
+	return txn{
+		Tree: t, enforceQuotas: batch.EnforceQuotas, treeQuota: batch.TreeQuota, lockReserve: batch.LockReserve,
+		budget: batch.Budget, allowance: batch.Budget, staged: staged,
+	}
+}
+
+// Try executes a client's request as the next one, within the limits of a batch, but leaves the tree as it is. It reports
+// whether the request is known to change nothing, and then returns its outcome, with the tree's zxid. It gives up on a
+// request that costs more than its size suggests. The outcome always has the work.
+func (t *Tree) Try(limits BudgetedBatch, session int64, o Operation) (outcome Outcome, changesNothing bool) {
+	open, isOpen := t.Sessions[session]
+	if !isOpen || o.Op == CloseSession || o.Op == Reconfigure {
+		return outcome, false
+	}
+	c := t.begin(&limits, nil)
+	c.session, c.identities = session, open.Identities
+	c.allowance = min(c.budget, c.budget.usualWork(&o))
+	outcome.Zxid = t.Zxid
+	if o.Op == Authenticate { // It is not staged.
+		_, code := AddIdentities(open.Identities, o.Identities)
+		outcome.Result = Result{Op: o.Op, Code: code}
+		return outcome, code != OK
+	}
+	t.Zxid++
+	outcome.Result = c.executeClientOp(o)
+	t.Zxid--
+	outcome.Result.Op, outcome.Work, outcome.ExceedsTreeQuota = o.Op, c.work, c.hasExceededTreeQuota
+	return outcome, !c.exceedsAllowance() && !slices.ContainsFunc(c.staged, func(s stagedNode) bool { return s.isChanged })
 }
 
 // Query answers a Probe, the empty query by which a server checks that the leader has a quorum. It
@@ -242,6 +274,7 @@ func (c *txn) execute(e *Entry) (outcome Outcome, executed bool) {
 	protocols.Assert(len(c.changes) == 0 || !outcome.Result.Failed(), "an operation that fails changes no znode")
 	c.commit()
 	outcome.Work = c.work
+	outcome.ExceedsTreeQuota = c.hasExceededTreeQuota
 	outcome.Result.Op = e.Operation.Op
 	outcome.Changes = c.changes
 	outcome.ClosedSessions = c.closedSessions

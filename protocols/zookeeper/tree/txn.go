@@ -21,8 +21,10 @@ type txn struct {
 	// keepsPasswords is true for those batches in a log of format 7 that precede the first budget. They must have the
 	// effect that they had then.
 	keepsPasswords bool
-	// growth is what the operation adds to Tree.Bytes, and treeQuota is BudgetedBatch.TreeQuota.
-	growth, treeQuota int64
+	// growth is what the operation adds to Tree.Bytes. treeQuota and lockReserve are as in BudgetedBatch.
+	growth, treeQuota, lockReserve int64
+	// hasExceededTreeQuota becomes Outcome.ExceedsTreeQuota.
+	hasExceededTreeQuota bool
 	// work is what the operation has cost so far, including its commit. budget limits it, unless it is 0.
 	work, budget Work
 	// allowance is the work above which the operation is deferred, if that is less than budget.

@@ -13,6 +13,7 @@ import (
 // changes of the request.
 func (c *txn) write(o Operation) (result Result) {
 	c.work += partWork
+	growthBefore := c.growth
 	switch o.Op {
 	case Delete:
 		result = c.delete(o)
@@ -25,7 +26,8 @@ func (c *txn) write(o Operation) (result Result) {
 	default:
 		result = c.create(o)
 	}
-	if result.Code == OK && c.exceedsTreeQuota() {
+	if result.Code == OK && c.exceedsTreeQuota(&o, c.growth-growthBefore) {
+		c.hasExceededTreeQuota = true
 		result = Result{Code: QuotaExceeded}
 	}
 	if result.Code == OK && c.isOverBudget() {

@@ -162,13 +162,10 @@ func commandsOf(entries []protocols.CommandCarrier) (commands []protocols.Comman
 
 // serveRestore serves PUT /backup: it writes a backup into the cluster through the log. The cluster must
 // be empty, except for the first parts of the same backup from an interrupted attempt. With the URL parameter
-// subtree it may be in use.
+// subtree it may be in use. With dry-run nothing is written, and the answer says whether the backup fits.
 func (s *Service) serveRestore(r *request) (any, error) {
 	if r.URL.Query().Has("subtree") {
 		return s.restoreSubtree(r, r.URL.Query().Get("subtree"))
-	}
-	if r.URL.Query().Has("dry-run") {
-		return nil, adminapi.NewError(adminapi.BadRequest, "only the restore of a subtree has a dry run", "add subtree=PATH")
 	}
 	if err := s.catchUp(r); err != nil {
 		return nil, err
@@ -205,6 +202,9 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 		if len(part.Znodes) > 0 {
 			return wrongStoreError("znodes", "keys")
 		}
+		if err := adminapi.CheckValues(part.Puts); err != nil || r.URL.Query().Has("dry-run") {
+			return err
+		}
 		puts := part.Puts
 		for ; hasExisting && len(puts) > 0; puts = puts[1:] {
 			if puts[0].Key != key || puts[0].Value != value {
@@ -222,7 +222,7 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 		}
 		return err
 	})
-	if err == nil && hasExisting {
+	if err == nil && hasExisting && !r.URL.Query().Has("dry-run") {
 		err = notEmptyError(foreignKeys)
 	}
 	if err == nil && result.Written > 0 && !s.isSharded() {
@@ -246,10 +246,19 @@ func (s *Service) restoreTree(r *request, existing *tree.Tree) (result adminapi.
 	load := tree.Load{ProtectsWrites: true}
 	var skipped int64
 	progress := existing.LoadStatus
+	meter := s.newTreeMeter(r, tree.New())
 	_, result.Count, err = adminapi.ReadBackup(r.Body, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
 		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
 		if len(part.Puts) > 0 {
 			return wrongStoreError("keys", "znodes")
+		}
+		for i := range part.Znodes {
+			meter.add(&part.Znodes[i], true)
+		}
+		if err := meter.check(); err != nil && part.IsLast {
+			return err
+		} else if !meter.mayFit() || r.URL.Query().Has("dry-run") {
+			return nil
 		}
 		if load.Part++; load.Part == 1 {
 			load.Backup, load.Time = part.SHA256[:32], header.Time.UnixMilli()

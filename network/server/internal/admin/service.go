@@ -87,6 +87,8 @@ type Config struct {
 	Exporter Exporter
 	// MemoryBytes is the memory that the server's limits follow, or 0.
 	MemoryBytes uint64
+	// ZnodeBytesMax is the size of the largest znode that may be restored, or 0 for any.
+	ZnodeBytesMax int
 	// Reload, if not nil, makes the node read its configuration again.
 	Reload func(context.Context) error
 	// Log receives the Service's log. If it is nil, nothing is logged.

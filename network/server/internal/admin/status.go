@@ -30,6 +30,8 @@ func (s *Service) serveStatus(r *request) (any, error) {
 		case *tree.Tree:
 			status.Revision, status.Keys = uint64(m.Zxid), m.Nodes.Count
 			status.Procedure = procedureOf(node)
+			quota := quotaOf(node)
+			status.Tree = adminapi.TreeUsage{Bytes: m.Bytes, Quota: quota.Bytes, LimitedBy: quota.Voter}
 		case *kv.Journal:
 			status.Revision, status.Keys = m.Revision, m.Values.Count
 		}

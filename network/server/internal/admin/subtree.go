@@ -1,15 +1,12 @@
 package admin
 
 import (
-	"cmp"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"time"
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
-	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -24,23 +21,24 @@ func (s *Service) restoreSubtree(r *request, root string) (adminapi.RestoreResul
 	case !tree.ValidPath(root) || tree.IsInSubtree(root, "/zookeeper") || query.Has("above"):
 		return adminapi.RestoreResult{}, adminapi.NewError(adminapi.BadRequest, fmt.Sprintf("the subtree %q cannot be restored", root),
 			"give a path such as /app, outside /zookeeper, and no zxid")
-	case query.Has("dry-run"):
-		return s.previewSubtree(r, root)
 	}
-	return graftSubtree(r, root, func(command protocols.Command) (protocols.Result, error) {
-		return s.execute(r, "restore", s.node.SubmitIdempotent, command)
-	})
-}
-
-// previewSubtree executes the commands of restoreSubtree on a copy of the tree, and lists their changes.
-func (s *Service) previewSubtree(r *request, root string) (adminapi.RestoreResult, error) {
 	t, err := s.copyTree(r)
 	if err != nil {
 		return adminapi.RestoreResult{}, err
 	}
-	quota, bytesBefore := readQuota(r)
+	meter := s.newTreeMeter(r, t)
+	if r.URL.Query().Has("dry-run") {
+		return previewSubtree(r, root, t, meter)
+	}
+	return graftSubtree(r, root, meter, func(command protocols.Command) (protocols.Result, error) {
+		return s.execute(r, "restore", s.node.SubmitIdempotent, command)
+	})
+}
+
+// previewSubtree executes the commands of restoreSubtree on t, a copy of the tree, and lists their changes.
+func previewSubtree(r *request, root string, t *tree.Tree, meter *treeMeter) (adminapi.RestoreResult, error) {
 	var listed []tree.GraftChange
-	result, err := graftSubtree(r, root, func(command protocols.Command) (protocols.Result, error) {
+	result, err := graftSubtree(r, root, meter, func(command protocols.Command) (protocols.Result, error) {
 		advance, isAdvance := command.(tree.AdvanceGraft)
 		if !isAdvance {
 			return t.Apply(command), nil
@@ -49,9 +47,6 @@ func (s *Service) previewSubtree(r *request, root string) (adminapi.RestoreResul
 		listed = append(listed, changes[:min(len(changes), listedChangesMax-len(listed))]...)
 		return t.Staged.GraftStatus, nil
 	})
-	if err == nil && bytesBefore <= quota && quota < t.Bytes { // Beyond the quota, no more harm is done.
-		return result, quotaError(t.Bytes)
-	}
 	result.Changes = listed
 	persistent := 0
 	for z := range t.Znodes() {
@@ -63,24 +58,8 @@ func (s *Service) previewSubtree(r *request, root string) (adminapi.RestoreResul
 	return result, err
 }
 
-// readQuota returns the tree's quota, which is the largest number if it has none, and its size.
-func readQuota(r *request) (quota, bytes int64) {
-	var status zookeeper.Status
-	r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) {
-		if server, ok := protocols.As[*zookeeper.Server](node); ok {
-			status = server.Status()
-		}
-	})
-	return cmp.Or(status.TreeQuota, math.MaxInt64), status.TreeBytes
-}
-
-func quotaError(bytes int64) error {
-	message := fmt.Sprintf("the tree would have at least %d bytes, which exceeds its quota, so clients could take no more locks", bytes)
-	return adminapi.NewError(protocols.Conflict, message, "delete something, restore a smaller subtree, or raise the quota; see network/server/runbooks/tree-quota.md")
-}
-
 // graftSubtree stages the subtree from the backup in r's body, and then applies it. execute executes one command.
-func graftSubtree(r *request, root string, execute func(protocols.Command) (protocols.Result, error)) (result adminapi.RestoreResult, err error) {
+func graftSubtree(r *request, root string, meter *treeMeter, execute func(protocols.Command) (protocols.Result, error)) (result adminapi.RestoreResult, err error) {
 	id := rand.Uint64() | 1
 	var status tree.GraftStatus
 	submit := func(command protocols.Command) error {
@@ -91,7 +70,7 @@ func graftSubtree(r *request, root string, execute func(protocols.Command) (prot
 		}
 		return err
 	}
-	result.Count, err = stageSubtree(r, tree.StageGraft{ID: id, Root: root}, submit)
+	result.Count, err = stageSubtree(r, tree.StageGraft{ID: id, Root: root}, meter, submit)
 	for err == nil && status.Phase == tree.GraftApplying {
 		err = submit(tree.AdvanceGraft{Time: time.Now().UnixMilli()})
 	}
@@ -105,17 +84,13 @@ func graftSubtree(r *request, root string, execute func(protocols.Command) (prot
 }
 
 // stageSubtree submits commands like part for the backup in r's body, and returns the number of znodes that they
-// restore. It submits the last only if all of the backup is intact.
-func stageSubtree(r *request, part tree.StageGraft, submit func(protocols.Command) error) (count int, err error) {
+// restore. It submits the last only if all of the backup is intact, and the tree has room for it.
+func stageSubtree(r *request, part tree.StageGraft, meter *treeMeter, submit func(protocols.Command) error) (count int, err error) {
 	bytes, hasRoot, submittedAt := 0, false, time.Now()
-	quota, treeBytes := readQuota(r)
-	staged, stagedMax := int64(0), max(quota, treeBytes)
-	flush := func() error {
-		if staged > stagedMax { // Every server holds these znodes beside its tree.
-			return quotaError(staged)
+	flush := func() (err error) {
+		if part.Part++; meter.mayFit() {
+			err = submit(part)
 		}
-		part.Part++
-		err := submit(part)
 		part.Nodes = nil
 		bytes = 0
 		submittedAt = time.Now()
@@ -131,7 +106,7 @@ func stageSubtree(r *request, part tree.StageGraft, submit func(protocols.Comman
 			if tree.IsNeededFor(z.Path, part.Root) {
 				part.Nodes = append(part.Nodes, z)
 				bytes += z.Size()
-				staged += int64(z.QuotaBytes())
+				meter.add(&z, tree.IsRestoredWith(z.Path, part.Root))
 			}
 			if tree.IsRestoredWith(z.Path, part.Root) {
 				count++
@@ -150,6 +125,9 @@ func stageSubtree(r *request, part tree.StageGraft, submit func(protocols.Comman
 	}
 	if !hasRoot {
 		return count, adminapi.NewError(adminapi.NotFound, "the backup has no znode "+part.Root, "take one from before it was deleted; quorumlab data log shows when that was")
+	}
+	if err := meter.check(); err != nil {
+		return count, err
 	}
 	part.Last = true
 	return count, flush()

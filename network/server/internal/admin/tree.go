@@ -130,6 +130,13 @@ func (s *Service) serveSnapshotRestore(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	meter := s.newTreeMeter(r, tree.New())
+	for z := range converted.Znodes.Znodes() {
+		meter.add(&z, true)
+	}
+	if err := meter.check(); err != nil {
+		return nil, err
+	}
 	backup, w := io.Pipe()
 	defer backup.Close()
 	go func() { w.CloseWithError(converted.WriteBackup(w)) }()

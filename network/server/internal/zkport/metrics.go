@@ -32,6 +32,7 @@ func (s portStatus) metrics() []metric.Metric {
 	if count := s.config.DigestMismatches; count != nil {
 		all = append(all, metric.NewCounter("digest_mismatches_count", count()))
 	}
+	all = append(all, metric.NewCounter("tree_quota_refusals_total", s.QuotaRefusals))
 	if s.Role == "" {
 		return all
 	}

@@ -34,7 +34,7 @@ func writeStatus(w io.Writer, s *ensemble.Status, electsLeader bool) {
 		fmt.Fprintln(w)
 	}
 	if members, leader := s.MembersAndLeader(); members != nil {
-		fmt.Fprintf(w, "members: %s\n", ensemble.FormatNodes(members))
+		fmt.Fprintf(w, "members: %s\n%s", ensemble.FormatNodes(members), s.DescribeTree())
 		if err := s.CheckMajority(); electsLeader && err != nil {
 			fmt.Fprintln(w, err)
 		} else if electsLeader && leader == nil {

@@ -112,6 +112,6 @@ func writeRemoteStatus(w io.Writer, s *ensemble.Status) {
 		fmt.Fprintln(w)
 	}
 	if members, _ := s.MembersAndLeader(); members != nil {
-		fmt.Fprintf(w, "members: %s\n", ensemble.FormatNodes(members))
+		fmt.Fprintf(w, "members: %s\n%s", ensemble.FormatNodes(members), s.DescribeTree())
 	}
 }

@@ -105,7 +105,7 @@ func (a *App) serve(ctx context.Context, configFile string, checkOnly bool, run 
 	}
 	if checkOnly {
 		if err = server.Check(a.Out, protocol, config); err == nil {
-			a.Hint("The configuration is valid. No port was opened, and the log was not read.")
+			a.Hint("The configuration is valid. No port was opened, and no file was changed.")
 		}
 		return err
 	}
