@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/zookeeper/tree"
 )
 
 // Every voter must be able to hold the tree, so the leader puts the least of their limits into each batch. Servers report
@@ -14,8 +13,6 @@ import (
 type ReportQuota struct {
 	// Bytes is that quota, or 0 for none.
 	Bytes int64
-	// KnowsReserve is false if the sender's version ignores tree.BudgetedBatch.LockReserve.
-	KnowsReserve bool
 }
 
 // Quota is the limit of tree.Tree.Bytes.
@@ -47,7 +44,7 @@ func (s *Server) reportQuota(out *protocols.Effects) {
 	}
 	if s.TicksSinceQuotaReport == 0 {
 		if s.Options.TreeQuota > 0 {
-			out.SendOthers(s.Self, s.Servers, ReportQuota{Bytes: s.Options.TreeQuota, KnowsReserve: true})
+			out.SendOthers(s.Self, s.Servers, ReportQuota{Bytes: s.Options.TreeQuota})
 		}
 		for _, id := range s.Servers {
 			if report, isKnown := s.Quotas[id]; isKnown && report.Age < maxQuotaReportAge {
@@ -78,13 +75,3 @@ func (s *Server) Quota() Quota {
 	return least
 }
 
-// lockReserve returns the reserve for a batch with the given quota. There is none during an upgrade, because an older
-// server would refuse the locks that the others grant.
-func (s *Server) lockReserve(quota int64) int64 {
-	for _, id := range s.Servers {
-		if report, isPresent := s.Quotas[id]; isPresent && !report.KnowsReserve {
-			return 0
-		}
-	}
-	return tree.LockReserve(quota)
-}

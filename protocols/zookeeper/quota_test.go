@@ -84,19 +84,6 @@ func TestOnlyLocksUseTheReserve(t *testing.T) {
 	}
 }
 
-func TestOlderServerLeavesNoReserve(t *testing.T) {
-	b := newFixture(t)
-	b.server.Servers = []protocols.NodeID{1, 2}
-	b.server.Options.TreeQuota = b.server.tree().Bytes
-	b.connect(5, "a")
-	for knows, want := range map[bool]tree.Code{false: tree.QuotaExceeded, true: tree.OK} {
-		b.step(protocols.Received{From: 2, Message: ReportQuota{KnowsReserve: knows}})
-		if got := b.execute(tree.Operation{Op: tree.Create, Path: "/lock", Flags: tree.EphemeralSequential}); got != want {
-			t.Errorf("the code is %d, want %d", got, want)
-		}
-	}
-}
-
 // commitAndMeasure is like commit, and returns the size of the largest operation.
 func (b *fixture) commitAndMeasure() (largest int) {
 	for len(b.log.Held) > 0 {
