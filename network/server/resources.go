@@ -53,9 +53,9 @@ func diskBytes(folder string) uint64 {
 	return cmp.Or(uint64(size), math.MaxUint64)
 }
 
-// limitMemory does what WithMemoryLimit says. The last fifth is for the program itself and for the kernel's buffers.
+// limitMemory does what WithMemoryLimit says.
 func (s *server) limitMemory() {
-	if bytes := availableMemory() / 5 * 4; s.limitsMemory && bytes > 0 && os.Getenv("GOMEMLIMIT") == "" {
+	if bytes := heapLimit(availableMemory()); s.limitsMemory && bytes > 0 && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(int64(min(bytes, math.MaxInt64)))
 		s.log.Info("garbage is collected early enough to stay within the memory", "limit_mib", bytes>>20, "hint", "GOMEMLIMIT sets another limit")
 	}

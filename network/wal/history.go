@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"maps"
 	"os"
 	"slices"
@@ -16,15 +17,21 @@ import (
 
 // A Generation is one snapshot that a folder still has, with the log that followed it until the next.
 type Generation struct {
-	store *Store
+	index *historyIndex
 	// pointer is the encoded pointer to the snapshot, or nil for the log since the empty state.
 	pointer []byte
-	// segments holds the numbers of the segments that have its frames, and end is the number of the first frame after them.
+	// segments holds the numbers of the segments that have its frames.
 	segments []uint64
-	end      uint64
-	// listedSnapshot is the path of the snapshot's file, if ReadHistory has seen that.
-	listedSnapshot string
+	// start is the number of the frame that points to the snapshot, and end that of the first frame of the next generation.
+	start, end uint64
+	// bounds is the range of its records.
+	bounds
+	// snapshotBytes is the size that the snapshot's file had during ReadHistory, or 0 if there was none.
+	snapshotBytes int64
 }
+
+// A truncation is a frame, or a series of missing ones, that removes the records from an index on.
+type truncation struct{ sequence, from uint64 }
 
 // ErrPurged is wrapped by the error for a Generation that a running node has removed since ReadHistory.
 var ErrPurged = errors.New("a part of the history has been purged while it was read")
@@ -75,16 +82,16 @@ func ReadHistory(dir string, options Options) (generations []Generation, identit
 	}
 	numbers := slices.Concat(numbersAmong(names, segmentName), numbersAmong(names, segmentName+archivedSuffix))
 	slices.Sort(numbers)
-	index := historyIndex{store: s, synced: marker.sequence, ends: map[uint64]uint64{}}
+	index := historyIndex{store: s, synced: marker.sequence, ends: map[uint64]uint64{}, lastFrames: map[uint64]uint64{}}
 	for _, number := range slices.Compact(numbers) {
 		if err := index.addSegment(number); err != nil {
 			return nil, "", s.wrapError(err)
 		}
 	}
-	if index.sequence < marker.sequence {
+	if index.last.sequence < marker.sequence {
 		s.reportDamage("log-*", "lacks its last writes")
 	}
-	return index.retained(names), s.options.Identity, nil
+	return index.retained(), s.options.Identity, nil
 }
 
 // OldestHistory returns when the first of the generations in a store's folders began, or the zero time if there is
@@ -137,10 +144,13 @@ func (s *Store) adoptLabel() error {
 type historyIndex struct {
 	store *Store
 	all   []Generation
-	// sequence is the number of the last frame that was read, and synced that of the last whose loss is damage.
-	sequence, synced uint64
-	// ends holds, for each segment, the index after its highest record.
-	ends map[uint64]uint64
+	// last is the last frame that was read, without its payload.
+	last frame
+	// synced is the number of the last frame whose loss is damage.
+	synced uint64
+	// ends holds, for each segment, the index after its highest record, and lastFrames the number of its last frame.
+	ends, lastFrames map[uint64]uint64
+	truncations      []truncation
 }
 
 // readFrames returns the frames of a segment. It returns none if the file is gone, or has format 6.
@@ -159,15 +169,19 @@ func (x *historyIndex) addSegment(number uint64) error {
 	frames, err := x.store.readFrames(number)
 	isWhole := true
 	for _, f := range frames {
-		isIntact := !f.damaged && (x.sequence == 0 || f.sequence == x.sequence+1)
-		if !isIntact && x.synced > 0 && f.sequence > x.synced+1 && x.sequence >= x.synced || f.damaged && f.sequence == x.synced+1 {
+		isIntact := !f.damaged && (x.last.sequence == 0 || f.sequence == x.last.sequence+1)
+		if !isIntact && x.synced > 0 && f.sequence > x.synced+1 && x.last.sequence >= x.synced || f.damaged && f.sequence == x.synced+1 {
 			break // This write is torn, or still in progress.
 		}
-		isWhole, x.sequence = isWhole && isIntact, f.sequence
+		if from := x.keptBy(&f); from < x.last.next {
+			x.truncations = append(x.truncations, truncation{f.sequence, from})
+		}
 		if f.kind == kindRecord {
 			x.ends[number] = max(x.ends[number], f.next)
 		}
 		x.addFrame(number, &f)
+		isWhole, x.lastFrames[number] = isWhole && isIntact, f.sequence
+		x.last, x.last.payload = f, nil
 	}
 	if !isWhole {
 		x.store.reportDamage(fmt.Sprintf(segmentName, number), "is damaged, or a part of the log before it is missing")
@@ -175,12 +189,20 @@ func (x *historyIndex) addSegment(number uint64) error {
 	return err
 }
 
+// keptBy returns the index after the earlier records that f and the frames missing before it are sure to have left in the log.
+func (x *historyIndex) keptBy(f *frame) uint64 {
+	if f.first < x.last.first { // The log has begun anew.
+		return 0
+	}
+	return (&replayState{sequence: x.last.sequence, writes: x.last.writes}).unreplacedEnd(f)
+}
+
 // addFrame adds a frame of the given segment to the latest generation, or begins the next with it.
 func (x *historyIndex) addFrame(segment uint64, f *frame) {
 	isFirst := len(x.all) == 0
 	switch {
 	case f.kind == kindSnapshot && !f.damaged && (isFirst || !bytes.Equal(f.payload, x.all[len(x.all)-1].pointer)):
-		next := Generation{store: x.store, pointer: bytes.Clone(f.payload)}
+		next := Generation{index: x, pointer: bytes.Clone(f.payload), start: f.sequence, bounds: f.bounds}
 		for _, number := range slices.Sorted(maps.Keys(x.ends)) {
 			if x.ends[number] > f.first {
 				next.segments = append(next.segments, number)
@@ -188,58 +210,104 @@ func (x *historyIndex) addFrame(segment uint64, f *frame) {
 		}
 		x.all = append(x.all, next)
 	case isFirst && f.sequence == 1:
-		x.all = append(x.all, Generation{store: x.store})
+		x.all = append(x.all, Generation{index: x, bounds: f.bounds})
 	case isFirst:
 		return
 	}
 	latest := &x.all[len(x.all)-1]
-	if latest.end = f.sequence + 1; !slices.Contains(latest.segments, segment) {
+	latest.end, latest.next = f.sequence+1, f.next
+	if !slices.Contains(latest.segments, segment) {
 		latest.segments = append(latest.segments, segment)
 	}
 }
 
-// retained leaves out the generations at the beginning whose snapshots have been purged. names lists the store's files.
-func (x *historyIndex) retained(names []string) []Generation {
+// retained leaves out the generations at the beginning whose snapshots have been purged.
+func (x *historyIndex) retained() []Generation {
 	first, isAnyListed := 0, false
 	for i := range x.all {
-		pointer, err := decodePointer(x.all[i].pointer)
-		switch name := fmt.Sprintf(snapshotName, pointer.file); {
-		case err != nil:
-		case slices.Contains(names, name) || slices.Contains(names, name+archivedSuffix):
-			x.all[i].listedSnapshot, isAnyListed = x.store.snapshotPath(pointer.file), true
-		case !isAnyListed && i+1 < len(x.all):
+		g := &x.all[i]
+		g.snapshotBytes = g.measureSnapshot()
+		if isAnyListed = isAnyListed || g.snapshotBytes > 0; g.pointer != nil && !isAnyListed && i+1 < len(x.all) {
 			first = i + 1
 		}
 	}
 	return x.all[first:]
 }
 
-// Read returns what a node would have recovered just before the next snapshot replaced this one. The last
-// records may not have been committed.
-func (g Generation) Read() (protocols.Disk, error) {
-	state := &salvageState{}
-	for _, number := range g.segments {
-		frames, err := g.store.readFrames(number)
-		if err != nil {
-			return protocols.Disk{}, g.store.wrapError(err)
-		}
-		for _, f := range frames {
-			if f.sequence > state.sequence && f.sequence < g.end {
-				state.skipTo(f)
-				state.applyFrame(&f)
-			}
-		}
+// measureSnapshot returns the present size of the snapshot's file, or 0. A purge shortens a file before it removes it.
+func (g Generation) measureSnapshot() int64 {
+	pointer, err := decodePointer(g.pointer)
+	if err != nil {
+		return 0
 	}
-	isGone := g.listedSnapshot != "" && isMissing(g.listedSnapshot) && isMissing(g.listedSnapshot+archivedSuffix)
-	if state.sequence+1 < g.end || isGone {
-		return protocols.Disk{}, g.store.wrapError(ErrPurged)
-	}
-	state.snapshot, state.snapshotDamaged = g.pointer, false
-	disk, err := g.store.decodeDisk(&state.replayState, "")
-	return disk, g.store.wrapError(err)
+	path := g.index.store.snapshotPath(pointer.file)
+	return max(sizeOf(path), sizeOf(path+archivedSuffix))
 }
 
-func isMissing(path string) bool {
-	_, err := os.Stat(path)
-	return errors.Is(err, fs.ErrNotExist)
+// ErrDamaged is wrapped by the error for a part of the history that cannot be read.
+var ErrDamaged = errors.New("the history is damaged")
+
+// Snapshot returns the snapshot with which the generation begins, or nil for the empty state.
+func (g Generation) Snapshot() (protocols.Record, error) {
+	s := g.index.store
+	if g.pointer == nil {
+		return nil, nil
+	}
+	pointer, err := decodePointer(g.pointer)
+	if err != nil {
+		return nil, s.wrapError(newDecodeError("the pointer to the snapshot", err))
+	}
+	snapshot, err := s.readSnapshot(s.snapshotPath(pointer.file), &pointer)
+	if err != nil && g.measureSnapshot() != g.snapshotBytes {
+		err = ErrPurged
+	} else if errors.Is(err, errSnapshotDamaged) {
+		s.reportDamage(fmt.Sprintf(snapshotName, pointer.file), "is damaged or missing")
+		return nil, fmt.Errorf("%w: a snapshot cannot be read\n  hint: use the folder of another server", ErrDamaged)
+	}
+	return snapshot, s.wrapError(err)
+}
+
+// Records returns the log as it was just before the next snapshot replaced this one, and holds one segment at a time.
+// A nil stands for one or more damaged records. The first records may be in the snapshot too, and the last may not have been committed.
+func (g Generation) Records() iter.Seq2[protocols.Record, error] {
+	return func(yield func(protocols.Record, error) bool) {
+		s, next := g.index.store, g.first
+		for _, number := range g.segments {
+			frames, err := s.readFrames(number)
+			// A segment before g.start may go with the previous generation, because the snapshot includes its records.
+			last := g.index.lastFrames[number]
+			if err == nil && last >= g.start && (len(frames) == 0 || frames[len(frames)-1].sequence < last) {
+				err = ErrPurged
+			}
+			if err != nil {
+				yield(nil, s.wrapError(err))
+				return
+			}
+			for _, f := range frames {
+				if f.sequence > last || f.next <= next || !g.hasRecord(&f) {
+					continue
+				}
+				if f.next > next+1 && !yield(nil, nil) {
+					return
+				}
+				record, err := s.options.Codec.DecodeCompatible(f.payload)
+				if err != nil {
+					err = s.wrapError(newDecodeError(fmt.Sprintf("record %d of the log", f.next-1), err))
+				}
+				if next = f.next; !yield(record, err) || err != nil {
+					return
+				}
+			}
+		}
+		if next < g.next {
+			yield(nil, nil)
+		}
+	}
+}
+
+// hasRecord reports whether f holds a readable record that was still in the log at the generation's end.
+func (g Generation) hasRecord(f *frame) bool {
+	return f.kind == kindRecord && !f.damaged && f.sequence < g.end && !slices.ContainsFunc(g.index.truncations, func(t truncation) bool {
+		return f.sequence < t.sequence && t.sequence < g.end && t.from < f.next
+	})
 }

@@ -39,6 +39,14 @@ func writeGenerations(t *testing.T, retention wal.Retention) string {
 	return dir
 }
 
+func readGeneration(g wal.Generation) (log []protocols.Record, err error) {
+	_, err = g.Snapshot()
+	for record, recordErr := range g.Records() {
+		log, err = append(log, record), errors.Join(err, recordErr)
+	}
+	return log, err
+}
+
 func TestHistoryHasWhatIsRetained(t *testing.T) {
 	for name, c := range map[string]struct {
 		retention   wal.Retention
@@ -65,8 +73,8 @@ func TestHistoryHasWhatIsRetained(t *testing.T) {
 				for number := max(1, end-11); number <= end; number++ {
 					want = append(want, Entry{Number: uint64(number)})
 				}
-				if disk, err := generation.Read(); err != nil || disk.SnapshotDamaged || !slices.Equal(disk.Log, want) {
-					t.Errorf("generation %d is %+v, %v", i, disk, err)
+				if log, err := readGeneration(generation); err != nil || !slices.Equal(log, want) {
+					t.Errorf("generation %d is %+v, %v", i, log, err)
 				}
 			}
 		})
@@ -92,13 +100,48 @@ func TestDamagedHistoryIsReportedAndHarmless(t *testing.T) {
 }
 
 func TestPurgeDuringAReadIsNoDamage(t *testing.T) {
-	dir := writeGenerations(t, wal.Retention{Snapshots: 3})
-	generations, _, err := wal.ReadHistory(dir, wal.Options{Codec: recordCodec(t), OnDamage: func(file, problem string) { t.Error(file, problem) }})
-	old, _ := filepath.Glob(filepath.Join(dir, "snapshot-*.old"))
-	if err = errors.Join(err, os.Remove(old[0])); err != nil {
-		t.Fatal(err)
+	for _, pattern := range []string{"snapshot-*.old", "log-*.old"} {
+		for _, purge := range []func(string) error{os.Remove, func(name string) error { return os.Truncate(name, 1) }} {
+			dir := writeGenerations(t, wal.Retention{Snapshots: 3})
+			generations, _, err := wal.ReadHistory(dir, wal.Options{Codec: recordCodec(t), OnDamage: func(file, problem string) { t.Error(file, problem) }})
+			old, _ := filepath.Glob(filepath.Join(dir, pattern))
+			for _, name := range old {
+				err = errors.Join(err, purge(name))
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := readGeneration(generations[0]); !errors.Is(err, wal.ErrPurged) {
+				t.Error(pattern, err)
+			}
+		}
 	}
-	if _, err := generations[0].Read(); !errors.Is(err, wal.ErrPurged) {
-		t.Error(err)
+}
+
+// Whichever segment is lost, also the one with the truncation, a replaced record never returns.
+func TestHistoryLacksTruncatedRecords(t *testing.T) {
+	writes := []protocols.Write{appendRecord(1), appendRecord(92), appendRecord(93), protocols.Truncate{From: 2}, appendRecord(2), appendRecord(3), appendRecord(4)}
+	for lost := range len(writes) {
+		dir, options := t.TempDir(), wal.Options{Codec: recordCodec(t), SegmentBytes: 1, Retention: wal.Retention{Snapshots: math.MaxInt}}
+		store, listener, _ := recoverStore(t, dir, options)
+		for i, write := range writes {
+			store.Persist(protocols.Persist{Mark: uint64(i + 1), Writes: []protocols.Write{write}})
+			if err := listener.await(uint64(i + 1)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := store.Close()
+		if segments, _ := filepath.Glob(filepath.Join(dir, "log-*")); lost > 0 {
+			err = errors.Join(err, os.Remove(segments[lost]))
+		}
+		generations, _, readErr := wal.ReadHistory(dir, options)
+		if err := errors.Join(err, readErr); err != nil {
+			t.Fatal(err)
+		}
+		log, err := readGeneration(generations[0])
+		hasReplaced := slices.ContainsFunc(log, func(r protocols.Record) bool { return r != nil && r.(Entry).Number > 90 })
+		if err != nil || hasReplaced || len(log) < 4 && !slices.Contains(log, nil) || lost == 0 && slices.Contains(log, nil) {
+			t.Errorf("without segment %d the log is %v, %v", lost, log, err)
+		}
 	}
 }

@@ -184,18 +184,27 @@ func (s *Store) salvageSegments(state *salvageState, names []string, suffix stri
 }
 
 // dropReplacedRecords marks as damaged the records that the frames missing before f may have added or replaced.
-// One of those frames may have been a truncation, and all others records that have filled the log again.
 func (r *replayState) dropReplacedRecords(f frame) {
 	if r.first == 0 || f.sequence <= r.sequence+1 {
 		return
 	}
-	next := f.next
+	r.resizeLog(bounds{r.first, max(r.first, min(r.next, r.unreplacedEnd(&f)))})
+	r.resizeLog(bounds{f.first, max(f.first, f.earlierEnd())})
+}
+
+// unreplacedEnd returns the index from which f or the frames missing before it may have replaced records.
+// One of those frames may have been a truncation, and all others records that have filled the log again.
+func (r *replayState) unreplacedEnd(f *frame) uint64 {
+	refilled := max(r.countMissingWrites(f), 1) - 1
+	return f.earlierEnd() - min(refilled, f.earlierEnd())
+}
+
+// earlierEnd returns the index after the records that the log has after f, without the one that f adds.
+func (f *frame) earlierEnd() uint64 {
 	if f.kind == kindRecord {
-		next--
+		return f.next - 1
 	}
-	refilled := min(max(r.countMissingWrites(&f), 1)-1, next)
-	r.resizeLog(bounds{r.first, max(r.first, min(r.next, next-refilled))})
-	r.resizeLog(bounds{f.first, max(f.first, next)})
+	return f.next
 }
 
 // salvageFrame applies f to state, unless that would only replace something readable by a report of damage.

@@ -177,7 +177,7 @@ func (h *History) transactionsBetween(after, to Zxid) iter.Seq[protocols.Record]
 // appendLog adds transaction to the log in memory and queues its write to disk. record must be the
 // same transaction as an interface value; passing both saves an allocation.
 func (n *Node) appendLog(transaction *Transaction, record protocols.Record, out *protocols.Effects) {
-	protocols.Assert(transaction.Zxid.follows(n.History.Last()), "the zxids in the log increase without gaps")
+	protocols.Assert(transaction.Zxid.Follows(n.History.Last()), "the zxids in the log increase without gaps")
 	protocols.Assert(transaction.Zxid.Epoch() <= n.AcceptedEpoch, "the log has no transaction beyond the accepted epoch")
 	protocols.Assert(n.DamagedTail.Records == nil, "nothing is appended behind a damaged record")
 	n.History.Entries = append(n.History.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})

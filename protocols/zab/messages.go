@@ -509,7 +509,7 @@ func hasHistoryUpTo(disk protocols.Disk, zxid Zxid) bool {
 	}
 	first := zxidOfRecord(disk.Log[0])
 	last := zxidOfRecord(disk.Log[len(disk.Log)-1])
-	return max(last, snapshot.Zxid) >= zxid && (first <= snapshot.Base || first.follows(snapshot.Base))
+	return max(last, snapshot.Zxid) >= zxid && (first <= snapshot.Base || first.Follows(snapshot.Base))
 }
 
 // Epoch numbers the period in which one leader leads, like a term in Raft. The first epoch is 1.
@@ -540,9 +540,9 @@ func (z Zxid) String() string {
 		strconv.FormatUint(uint64(z.Counter()), 10)
 }
 
-// follows reports whether z may come directly after last in a log. That is so if z is the next zxid
+// Follows reports whether z may come directly after last in a log. That is so if z is the next zxid
 // of the same epoch, or the first of a later epoch.
-func (z Zxid) follows(last Zxid) bool {
+func (z Zxid) Follows(last Zxid) bool {
 	if z.Epoch() == last.Epoch() {
 		return z == last+1 && z.Counter() != 0
 	}

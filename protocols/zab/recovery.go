@@ -154,7 +154,7 @@ func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.
 	h.Entries = make([]Entry, 0, len(records))
 	for _, record := range records {
 		transaction := record.(Transaction)
-		if !transaction.Zxid.follows(h.Last()) {
+		if !transaction.Zxid.Follows(h.Last()) {
 			return "the log has a hole"
 		}
 		h.Entries = append(h.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})

@@ -15,7 +15,7 @@ func canFollow(record protocols.Record, last Zxid, accepted Epoch) bool {
 	if change, isChange := transaction.Command.(protocols.Reconfigure); isChange && !configurationOf(transaction.Zxid, change).isWellFormed() {
 		return false
 	}
-	return transaction.Zxid.follows(last) && transaction.Zxid.Epoch() <= accepted
+	return transaction.Zxid.Follows(last) && transaction.Zxid.Epoch() <= accepted
 }
 
 // isWellFormed reports whether the members of c have valid IDs, and one disk each or none at all.

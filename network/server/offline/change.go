@@ -24,6 +24,8 @@ type Change struct {
 	Session int64 `json:"session,omitempty"`
 	// Who holds that session's identities as SCHEME:NAME, among them its IP address, and without the hashes of passwords.
 	Who []string `json:"who,omitempty"`
+	// czxid is the zxid at which a znode that a client has deleted was created.
+	czxid int64
 }
 
 // changeKinds holds the names of the changes that are reported. That of a parent's children follows from the others.
@@ -37,12 +39,13 @@ var causes = map[tree.Op]string{
 func (r *replay) executeAndReport(batch tree.BudgetedBatch) {
 	// A client may log in, write and leave within one batch, so the tree has its identities neither before nor after that.
 	identities := map[int64][]tree.Identity{}
-	r.deletedEphemerals = map[string]bool{}
+	r.deleted = map[string]origin{}
 	for i := range batch.Entries {
 		e := &batch.Entries[i]
 		for _, o := range append([]tree.Operation{e.Operation}, e.Operation.Parts...) {
 			if o.Op == tree.Delete {
-				r.deletedEphemerals[o.Path] = r.isEphemeral(o.Path)
+				z, _ := r.tree.Znode(o.Path)
+				r.deleted[o.Path] = origin{z.Czxid, z.Session != 0}
 			}
 		}
 		id := cmp.Or(e.Session, e.Operation.Session)
@@ -76,15 +79,24 @@ func (r *replay) report(outcome *tree.Outcome, millis int64, cause string, ident
 		if kind := changeKinds[applied.Kind]; kind != "" && r.onChange != nil {
 			change := newChange(outcome, millis, kind, applied.Path, identities)
 			change.Cause = cause
-			change.IsEphemeral = applied.Kind == tree.Created && r.isEphemeral(change.Path) || applied.Kind == tree.Deleted && r.deletedEphemerals[change.Path]
+			switch former, isDeleted := r.deleted[change.Path]; applied.Kind {
+			case tree.Created:
+				z, _ := r.tree.Znode(change.Path)
+				if change.IsEphemeral = z.Session != 0; isDeleted {
+					r.deleted[change.Path] = origin{outcome.Zxid, change.IsEphemeral}
+				}
+			case tree.Deleted:
+				change.czxid, change.IsEphemeral = former.czxid, former.isEphemeral
+			}
 			r.onChange(change)
 		}
 	}
 }
 
-func (r *replay) isEphemeral(path string) bool {
-	z, _ := r.tree.Znode(path)
-	return z.Session != 0
+// An origin says when a znode was created, and whether it is known to be ephemeral.
+type origin struct {
+	czxid       int64
+	isEphemeral bool
 }
 
 func newChange(outcome *tree.Outcome, millis int64, kind, path string, identities []tree.Identity) Change {

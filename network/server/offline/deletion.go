@@ -3,8 +3,8 @@ package offline
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"quorumlab/protocols/zookeeper/tree"
@@ -17,53 +17,111 @@ type Deletion struct {
 	First Change
 	// Last is the last.
 	Last Change
-	// Znodes counts the changes.
+	// Znodes counts the deleted znodes that had existed before the session began to delete.
 	Znodes int
-	// MayBeTruncated is true if it may have begun before First, in a part of the history that the folder lacks.
-	MayBeTruncated bool
+	// Newer counts those that were created after that.
+	Newer int
+	// MayBeIncomplete is true if a part of the history is missing in which it may have begun, or been repeated.
+	MayBeIncomplete bool
+	// oldest is the lowest czxid of the deleted znodes.
+	oldest int64
 }
 
-// deletionPauseMax is the longest time between two requests of a Deletion.
-const deletionPauseMax = 10 * time.Second
+// IsRoutine reports whether the session has mostly deleted what was created meanwhile, as the consumer of a queue does.
+func (d *Deletion) IsRoutine() bool { return d.Newer >= d.Znodes }
 
-// Deletions returns those in the history of the subtree at root, ordered by their ends. It leaves out
-// ephemeral znodes. One ends with the root, at a pause, or when its session writes to the subtree.
-func (f *Folder) Deletions(ctx context.Context, root string) (all []Deletion, err error) {
-	open := map[int64]Deletion{}
-	end := func(session int64) {
-		if d := open[session]; d.Znodes > 0 {
-			all = append(all, d)
-		}
-		delete(open, session)
+const (
+	// deletionPauseMax is the longest time between two requests of a Deletion.
+	deletionPauseMax = 10 * time.Second
+	// attemptsPeriod is the time before a deletion in which another may have been an earlier attempt at it.
+	attemptsPeriod = time.Hour
+)
+
+// FindDeletion returns the deletions that an operator may mean by that of the subtree at root. The first is the one that
+// has last removed root, if any has. The others follow by the age of what they have deleted, routine ones last. isCertain
+// is true if only the first can be meant. Ephemeral znodes do not count.
+func (f *Folder) FindDeletion(ctx context.Context, root string) (candidates []*Deletion, isCertain bool, err error) {
+	search := deletionSearch{root: root, sessions: map[int64]*deleter{}}
+	spans, err := f.Replay(ctx, search.add)
+	if err != nil {
+		return nil, false, err
 	}
-	spans, err := f.Replay(ctx, func(c Change) {
-		if c.Cause != "" || c.IsEphemeral || !tree.IsInSubtree(c.Path, root) {
-			return
+	if d := search.removal; d != nil {
+		isBeforeGap := slices.ContainsFunc(spans[:len(spans)-1], func(s Span) bool { return d.First.Zxid <= s.To.Zxid })
+		from := spans[len(spans)-1].From
+		isNearStart := from.Zxid > 0 && d.First.Time.Sub(from.Time) <= deletionPauseMax
+		d.MayBeIncomplete = isBeforeGap || isNearStart && f.hasLostZnodes(root, from.Zxid)
+	}
+	candidates, isCertain = search.candidates()
+	return candidates, isCertain, nil
+}
+
+// deletionSearch sorts the changes of a history into deletions.
+type deletionSearch struct {
+	root     string
+	sessions map[int64]*deleter
+	all      []*Deletion
+	// removal is the last that has removed root.
+	removal *Deletion
+}
+
+// A deleter is a session that has been deleting without a pause since a zxid.
+type deleter struct {
+	since  int64
+	latest time.Time
+	// routine takes the newer znodes once the session has turned out to consume a queue. An old znode then begins another
+	// deletion, so a mistake stands out even if the same session goes on consuming.
+	current, routine *Deletion
+}
+
+func (s *deletionSearch) add(c Change) {
+	if c.Kind != changeKinds[tree.Deleted] || c.Cause != "" || c.IsEphemeral || !tree.IsInSubtree(c.Path, s.root) {
+		return
+	}
+	session := s.sessions[c.Session]
+	if session == nil || c.Time.Sub(session.latest) > deletionPauseMax {
+		session = &deleter{since: c.Zxid}
+		s.sessions[c.Session] = session
+	}
+	session.latest = c.Time
+	isNewer := c.czxid > session.since && c.Path != s.root
+	d := session.current
+	if isNewer && session.routine != nil {
+		d = session.routine
+	} else if d == nil {
+		d = &Deletion{First: c, oldest: math.MaxInt64}
+		session.current, s.all = d, append(s.all, d)
+	}
+	d.Last, d.oldest = c, min(d.oldest, c.czxid)
+	if isNewer {
+		d.Newer++
+	} else {
+		d.Znodes++
+	}
+	if c.Path == s.root {
+		s.removal = d
+		delete(s.sessions, c.Session)
+	} else if session.routine == nil && d.IsRoutine() {
+		session.current, session.routine = nil, d
+	}
+}
+
+func (s *deletionSearch) candidates() (candidates []*Deletion, isCertain bool) {
+	const removal, rival, routine = 0, 1, 2
+	rank := func(d *Deletion) int {
+		switch {
+		case d == s.removal:
+			return removal
+		case d.IsRoutine() && (s.removal == nil || d.First.Session != s.removal.First.Session):
+			return routine
 		}
-		isDeleted := c.Kind == changeKinds[tree.Deleted]
-		if last := open[c.Session].Last; !isDeleted || last.Path == root || c.Time.Sub(last.Time) > deletionPauseMax {
-			end(c.Session)
-		}
-		if d, isOpen := open[c.Session]; isOpen {
-			open[c.Session] = Deletion{First: d.First, Last: c, Znodes: d.Znodes + 1}
-		} else if isDeleted {
-			open[c.Session] = Deletion{First: c, Last: c, Znodes: 1}
-		}
+		return rival // A session that has consumed a queue may have begun its mistake with that queue.
+	}
+	candidates = slices.DeleteFunc(s.all, func(d *Deletion) bool {
+		return s.removal != nil && s.removal.First.Time.Sub(d.Last.Time) > attemptsPeriod
 	})
-	for session := range open {
-		end(session)
-	}
-	slices.SortStableFunc(all, func(a, b Deletion) int { return cmp.Compare(a.Last.Zxid, b.Last.Zxid) })
-	for _, span := range spans {
-		hasLost := sync.OnceValue(func() bool { return f.hasLostZnodes(root, span.From.Zxid) })
-		for i := range all {
-			first := all[i].First
-			if 0 < span.From.Zxid && span.From.Zxid < first.Zxid && first.Time.Sub(span.From.Time) <= deletionPauseMax && hasLost() {
-				all[i].MayBeTruncated = true
-			}
-		}
-	}
-	return all, err
+	slices.SortStableFunc(candidates, func(a, b *Deletion) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.oldest, b.oldest)) })
+	return candidates, s.removal != nil && !s.removal.MayBeIncomplete && (len(candidates) == 1 || rank(candidates[1]) == routine)
 }
 
 // hasLostZnodes reports whether any znode may have been deleted from the subtree at root, up to the given zxid.
@@ -81,25 +139,4 @@ func (f *Folder) hasLostZnodes(root string, zxid int64) bool {
 		}
 	}
 	return false
-}
-
-// attemptsPeriod is the time before a deletion in which another may have been an earlier attempt at it.
-const attemptsPeriod = time.Hour
-
-// Suspects returns those of the deletions that an operator may mean by the deletion of root, the largest first. It is
-// certain only if that is the last which removed the root, none has followed, and none shortly before has failed halfway
-// or was larger. The history must also have its beginning.
-func Suspects(deletions []Deletion, root string) (suspects []Deletion, isCertain bool) {
-	var last *Deletion
-	for _, d := range slices.Backward(deletions) {
-		isComplete := d.Last.Path == root
-		if last == nil || last.First.Time.Sub(d.Last.Time) < attemptsPeriod && (!isComplete || d.Znodes > last.Znodes) {
-			suspects = append(suspects, d)
-		}
-		if last == nil && isComplete {
-			last = &d
-		}
-	}
-	slices.SortStableFunc(suspects, func(a, b Deletion) int { return b.Znodes - a.Znodes })
-	return suspects, last != nil && len(suspects) == 1 && !last.MayBeTruncated
 }

@@ -3,27 +3,112 @@ package offline
 import (
 	"testing"
 	"time"
+
+	"quorumlab/protocols/zookeeper/tree"
 )
 
-func TestDeletionIsChosenOnlyIfItIsCertain(t *testing.T) {
-	at := func(minute int64, lastPath string, znodes int) Deletion {
-		change := Change{Position: Position{Zxid: minute, Time: time.Unix(60*minute, 0)}, Path: lastPath}
-		return Deletion{First: change, Last: change, Znodes: znodes}
+const (
+	keys    = "/app/config/a /app/config/b /app/config/c "
+	parents = "/app/config /app/queue /app"
+)
+
+// trim lets one session fill the queue and another empty it, a dozen times.
+func (h *history) trim(producer, consumer int64) {
+	const entries = "/app/queue/1 /app/queue/2 /app/queue/3 /app/queue/4 /app/queue/5 /app/queue/6 /app/queue/7"
+	for range 12 {
+		h.create(producer, entries)
+		h.delete(consumer, entries)
 	}
-	for name, test := range map[string]struct {
-		deletions []Deletion
-		first     int64
-		isCertain bool
-	}{
-		"deleted long ago too":         {[]Deletion{at(1, "/a", 50), at(2, "/a/b", 1), at(100, "/a", 9)}, 100, true},
-		"begun before the history":     {[]Deletion{{Last: Change{Path: "/a"}, MayBeTruncated: true}}, 0, false},
-		"failed halfway":               {[]Deletion{at(1, "/a/b", 9)}, 1, false},
-		"finished by a second attempt": {[]Deletion{at(1, "/a/b", 124), at(2, "/a", 3)}, 1, false},
-		"recreated and deleted again":  {[]Deletion{at(1, "/a", 124), at(2, "/a", 3)}, 1, false},
-		"the root was a container":     {[]Deletion{at(1, "/a", 2), at(100, "/a/b", 3)}, 100, false},
-	} {
-		if suspects, isCertain := Suspects(test.deletions, "/a"); isCertain != test.isCertain || suspects[0].First.Zxid != test.first {
-			t.Errorf("%s: got %+v, %v", name, suspects, isCertain)
+}
+
+// mistakes holds histories of /app. Each returns the zxid of the mistake, whose place among the candidates must be rank.
+// A rank of 0 demands certainty.
+var mistakes = map[string]struct {
+	rank int
+	run  func(h *history, app, operator int64) int64
+}{
+	"after the work on a queue": {0, func(h *history, app, operator int64) int64 {
+		h.trim(app, app)
+		return h.delete(operator, keys+parents)
+	}},
+	"interleaved with it, and with a retry": {0, func(h *history, app, operator int64) int64 {
+		first := h.delete(operator, keys)
+		h.trim(app, h.connect())
+		h.create(app, "/app/queue/late")
+		h.delete(operator, "/app/queue/late "+parents)
+		return first
+	}},
+	"a multi": {0, func(h *history, _, operator int64) int64 {
+		return h.do(operator, tree.Operation{Op: tree.Multi, Parts: operations(tree.Delete, keys+parents)}).Zxid
+	}},
+	"deleted long ago too": {0, func(h *history, app, operator int64) int64 {
+		h.delete(operator, keys+parents)
+		h.create(app, "/app /app/x")
+		h.now = h.now.Add(2 * time.Hour)
+		return h.delete(operator, "/app/x /app")
+	}},
+	"interleaved in the same session": {1, func(h *history, app, _ int64) int64 {
+		h.trim(app, app)
+		first := h.delete(app, "/app/config/a")
+		h.trim(app, app)
+		h.delete(app, "/app/config/b /app/config/c "+parents)
+		return first
+	}},
+	"stopped by a queue that jobs trim": {1, func(h *history, app, operator int64) int64 {
+		jobs := func() {
+			for range 12 {
+				h.create(app, "/app/queue/1 /app/queue/2 /app/queue/3 /app/queue/4")
+				h.delete(h.connect(), "/app/queue/1 /app/queue/2 /app/queue/3 /app/queue/4")
+			}
 		}
+		jobs()
+		defer jobs()
+		return h.delete(operator, keys)
+	}},
+	"finished by a second attempt": {2, func(h *history, app, operator int64) int64 {
+		first := h.delete(operator, keys)
+		h.trim(app, app)
+		h.delete(h.connect(), parents)
+		return first
+	}},
+	"recreated and deleted again": {2, func(h *history, app, operator int64) int64 {
+		first := h.delete(operator, keys+parents)
+		h.create(app, "/app")
+		h.delete(operator, "/app")
+		return first
+	}},
+	"outrun by the queue": {2, func(h *history, app, operator int64) int64 {
+		first := h.delete(operator, keys)
+		h.trim(app, operator)
+		h.delete(operator, parents)
+		return first
+	}},
+	"begun in a gap": {1, func(h *history, _, operator int64) int64 {
+		h.miss(func() { h.delete(operator, keys) })
+		return h.delete(operator, parents)
+	}},
+	"before a gap": {1, func(h *history, app, operator int64) int64 {
+		defer h.miss(func() { h.create(app, "/app") })
+		return h.delete(operator, keys+parents)
+	}},
+}
+
+func TestDeletionIsFound(t *testing.T) {
+	for name, mistake := range mistakes {
+		t.Run(name, func(t *testing.T) {
+			h := newHistory(t)
+			app, operator := h.connect(), h.connect()
+			h.create(app, "/app /app/config /app/queue "+keys)
+			h.snapshot()
+			zxid := mistake.run(h, app, operator)
+			candidates, isCertain, err := h.open().FindDeletion(t.Context(), "/app")
+			at := max(mistake.rank-1, 0)
+			if err != nil || isCertain != (mistake.rank == 0) || len(candidates) <= at || candidates[at].First.Zxid != zxid {
+				t.Errorf("the mistake began at %#x; certain: %v, %v", zxid, isCertain, err)
+				for _, d := range candidates {
+					t.Logf("%+v", *d)
+				}
+			}
+		})
 	}
 }

@@ -39,11 +39,7 @@ func OpenFolder(data, logs string) (*Folder, error) {
 		return nil, err
 	}
 	f := &Folder{header: adminapi.BackupHeader{Schema: 1, Local: true}}
-	onDamage := func(file, problem string) {
-		if text := file + " " + problem; !slices.Contains(f.Damage, text) {
-			f.Damage = append(f.Damage, text)
-		}
-	}
+	onDamage := func(file, problem string) { f.addDamage(file + " " + problem) }
 	f.folders = []string{ownSubfolder(data), cmp.Or(ownSubfolder(logs), wal.LogFolder(ownSubfolder(data)))}
 	var identity string
 	f.generations, identity, err = wal.ReadHistory(ownSubfolder(data), wal.Options{Codec: typeCodec, LogDir: ownSubfolder(logs), OnDamage: onDamage})
@@ -70,11 +66,16 @@ func ownSubfolder(folder string) string {
 }
 
 // ErrDamaged is wrapped by the error for a part of the history that cannot be read.
-var ErrDamaged = errors.New("the history is damaged")
+var ErrDamaged = wal.ErrDamaged
 
 // StateAt returns the state at a point of the history. It fails rather than return another.
-func (f *Folder) StateAt(point Point) (State, error) {
-	var next *replay
+func (f *Folder) StateAt(point Point) (_ State, err error) {
+	if !point.Time.IsZero() {
+		if point.Zxid, err = f.zxidAt(point.Time); err != nil {
+			return State{}, err
+		}
+	}
+	var next *checkpoint
 	var nextErr error
 	for _, generation := range slices.Backward(f.generations) {
 		r, err := newReplay(generation)
@@ -84,35 +85,68 @@ func (f *Folder) StateAt(point Point) (State, error) {
 		} else if err != nil {
 			return State{}, err
 		}
-		if point.precedes(r.tree.Zxid, r.tree.Time) {
-			next, nextErr = r.start(), nil
+		if r.until = cmp.Or(point.Zxid, r.until); r.until < r.tree.Zxid {
+			next, nextErr = &checkpoint{Position: r.position(), last: r.last}, nil
 			continue
 		}
-		r.until = point
-		err = r.run(next)
+		isConnected, err := r.run(next)
 		switch {
-		case r.hasArrived && (r.tree.Zxid == 0 || r.tree.Zxid != point.Zxid && point.Zxid != 0 || r.isUndated && point.Zxid == 0):
-			return State{}, errors.New("the history has no state for that point, which is before the ensemble got its data\n  hint: quorumlab data log shows the zxids of all changes")
-		case r.hasArrived:
-		case err != nil || nextErr != nil:
-			return State{}, cmp.Or(err, nextErr)
-		case next != nil && r.last != next.last:
-			return State{}, fmt.Errorf("the history has a gap from %s to %s\n  hint: use the folder of another server", r.position(), next.position())
-		case point.Zxid > r.tree.Zxid && next == nil:
+		case err != nil:
+			return State{}, err
+		case r.tree.Zxid == r.until:
+		case r.tree.Zxid > r.until:
+			return State{}, errors.New("the history has no state for that point, which is before the ensemble got its data" + logHint)
+		case nextErr != nil:
+			return State{}, nextErr
+		case next != nil:
+			return State{}, fmt.Errorf("the history has a gap from %s to %s\n  hint: use the folder of another server", r.position(), next.Position)
+		case point.Zxid != 0:
 			return State{}, fmt.Errorf("the history ends at %s", r.position())
-		case point.Time.After(time.Now()) && point.Time.UnixMilli() > r.tree.Time:
-			return State{}, fmt.Errorf("%s is in the future\n  hint: check the time zone; the history ends at %s", point.Time.UTC().Format(TimeLayout), r.position())
 		}
 		header := f.header
 		header.Epoch, header.Revision, header.Time = uint64(r.last.Epoch()), uint64(r.tree.Zxid), time.UnixMilli(r.tree.Time).UTC()
 		header.Damaged = r.tree.Zxid == 0 // This may be a new disk, which has yet to get the data.
 		header.PartlyRestored = r.tree.LoadStatus.InProgress()
-		return State{Tree: r.tree, Header: header, folders: f.folders, IsBeforeGap: nextErr != nil || next != nil && !r.hasLogged(next.last)}, nil
+		return State{Tree: r.tree, Header: header, folders: f.folders, IsBeforeGap: nextErr != nil || next != nil && !isConnected}, nil
 	}
 	if nextErr != nil {
 		return State{}, nextErr
 	}
-	return State{}, fmt.Errorf("the history begins at %s\n  hint: another server may have kept more; autopurge.snapRetainCount says how much", next.position())
+	return State{}, fmt.Errorf("the history begins at %s\n  hint: another server may have kept more; autopurge.snapRetainCount says how much", next.Position)
+}
+
+const logHint = "\n  hint: name a zxid; quorumlab data log shows those of all changes"
+
+// zxidAt returns the zxid that was current at a time. The history must show that: it must have an operation up to that
+// time, whose successor is later, and no leader's clock may have shown that time twice.
+func (f *Folder) zxidAt(at time.Time) (int64, error) {
+	var before, after Position // These are the last operation up to that time, and the first after it.
+	var afterFrom int64
+	spans, err := f.replay(context.Background(), observers{onStep: func(from, to, millis int64) {
+		if position := (Position{to, time.UnixMilli(millis).UTC()}); millis <= at.UnixMilli() {
+			before = position
+		} else if after.Zxid == 0 {
+			after, afterFrom = Position{from + 1, position.Time}, from
+		}
+	}})
+	spans = slices.DeleteFunc(spans, func(s Span) bool { return before.Zxid < s.From.Zxid || s.To.Zxid < before.Zxid })
+	switch text := at.UTC().Format(TimeLayout); {
+	case err != nil:
+		return 0, err
+	case before.Zxid == 0 && after.Zxid == 0:
+		return 0, errors.New("the history has no operation with a time\n  hint: leave out the point, or use the folder of another server")
+	case before.Zxid == 0:
+		return 0, fmt.Errorf("%s is before the history's first operation, at %s\n  hint: check the time zone; another server may have kept more", text, after)
+	case after.Zxid == 0 && before.Time.UnixMilli() < at.UnixMilli():
+		return 0, fmt.Errorf("%s is after the history's last operation, at %s\n  hint: check the time zone, and whether this server lags; for its last state, leave out the point", text, before)
+	case len(spans) > 1:
+		return 0, fmt.Errorf("at %s this server had writes that were never committed\n  hint: use the folder of another server", text)
+	case after.Zxid != 0 && afterFrom < before.Zxid:
+		return 0, fmt.Errorf("%s is ambiguous, because the clock has stepped back between %s and %s%s", text, after, before, logHint)
+	case afterFrom > before.Zxid:
+		return 0, fmt.Errorf("the history has a gap or a restore between %s and %s%s", before, after, logHint)
+	}
+	return before.Zxid, nil
 }
 
 // A Position is a state's zxid, and the time of its last operation.
@@ -145,36 +179,57 @@ type Span struct {
 // Replay executes the folder's whole history, and calls onChange, unless it is nil, for each change to a znode. It returns the
 // parts that it could execute. It adds to f.Damage what it could not, and each snapshot that differs from the replay.
 func (f *Folder) Replay(ctx context.Context, onChange func(Change)) (spans []Span, err error) {
-	var previous *replay
-	for i := 0; i <= len(f.generations) && ctx.Err() == nil; i++ {
-		var next *replay
-		if i < len(f.generations) {
-			if next, err = newReplay(f.generations[i]); errors.Is(err, ErrDamaged) || errors.Is(err, wal.ErrPurged) {
-				continue // The store has named a damaged file.
-			} else if err != nil {
-				return spans, err
-			}
+	return f.replay(ctx, observers{onChange: onChange})
+}
+
+func (f *Folder) replay(ctx context.Context, o observers) (spans []Span, err error) {
+	for i, generation := range f.generations {
+		next, err := f.checkpointAfter(i)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return spans, err
 		}
-		if previous != nil {
-			from := previous.position()
-			previous.onChange = onChange
-			f.replayUntil(previous, next)
-			if last := len(spans) - 1; last >= 0 && spans[last].To == from {
-				from, spans = spans[last].From, spans[:last]
-			}
-			spans = append(spans, Span{from, previous.position()})
+		r, err := newReplay(generation)
+		if errors.Is(err, ErrDamaged) || isLost(err) && next != nil {
+			continue
+		} else if err != nil {
+			return spans, err
 		}
-		previous = next
+		from := r.position()
+		r.observers = o
+		switch isConnected, err := r.run(next); {
+		case errors.Is(err, ErrDamaged):
+			f.addDamage(err.Error())
+		case err != nil && (next == nil || !isLost(err)): // A purge must not pass for the end of the history.
+			return spans, err
+		case isConnected && digestOf(r.tree) != next.digest:
+			f.addDamage(fmt.Sprintf("the snapshot at %s differs from what the log before it gives", next.Position))
+		}
+		if last := len(spans) - 1; last >= 0 && spans[last].To == from {
+			from, spans = spans[last].From, spans[:last]
+		}
+		spans = append(spans, Span{from, r.position()})
 	}
 	return spans, ctx.Err()
 }
 
-// replayUntil executes the log of r up to the snapshot of next, which may be nil, and compares the two.
-func (f *Folder) replayUntil(r, next *replay) {
-	if err := r.run(next); err != nil {
-		f.Damage = append(f.Damage, err.Error())
-	} else if next != nil && r.last == next.last && digestOf(r.tree) != digestOf(next.tree) {
-		f.Damage = append(f.Damage, fmt.Sprintf("the snapshot at %s differs from what the log before it gives", next.position()))
+// isLost reports whether a replay may go on with the next generation after err. The store names a damaged file itself.
+func isLost(err error) bool { return errors.Is(err, ErrDamaged) || errors.Is(err, wal.ErrPurged) }
+
+// checkpointAfter returns the first readable snapshot after the generation with the given index, or nil.
+func (f *Folder) checkpointAfter(index int) (*checkpoint, error) {
+	for _, generation := range f.generations[index+1:] {
+		if r, err := newReplay(generation); err == nil {
+			return &checkpoint{r.position(), r.last, digestOf(r.tree)}, nil
+		} else if !isLost(err) {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+func (f *Folder) addDamage(text string) {
+	if !slices.Contains(f.Damage, text) {
+		f.Damage = append(f.Damage, text)
 	}
 }
 

@@ -1,8 +1,10 @@
 package offline
 
 import (
+	"crypto/sha256"
 	"fmt"
-	"slices"
+	"iter"
+	"math"
 	"time"
 
 	"quorumlab/network/wal"
@@ -19,38 +21,44 @@ type replay struct {
 	tree *tree.Tree
 	// sessions is the layer that skips an operator's repeated commands.
 	sessions *kv.Sessions
-	log      []protocols.Record
+	log      iter.Seq2[protocols.Record, error]
 	// last is Zab's zxid of the last transaction that was executed. A transaction may hold many operations.
 	last zab.Zxid
-	// until is where the replay ends, and hasArrived is true once it has.
-	until      Point
-	hasArrived bool
-	// isUndated is true between a restore or a migration, whose time the log lacks, and the next operation.
-	isUndated bool
-	onChange  func(Change)
-	// deletedEphemerals says which of the paths that the current batch deletes were ephemeral before it.
-	deletedEphemerals map[string]bool
+	// until is the zxid after which no operation is executed.
+	until int64
+	observers
+	// deleted describes the znodes that the current batch asks to delete.
+	deleted map[string]origin
+}
+
+// observers holds the functions that a replay calls, each of which may be nil.
+type observers struct {
+	onChange func(Change)
+	// onStep is called for a command that has taken the tree from one zxid to another, at a Unix time in milliseconds.
+	onStep func(from, to, millis int64)
 }
 
 func newReplay(generation wal.Generation) (*replay, error) {
-	disk, err := generation.Read()
+	record, err := generation.Snapshot()
 	if err != nil {
 		return nil, err
 	}
-	snapshot, isSnapshot := disk.Snapshot.(zab.Snapshot)
-	if disk.SnapshotDamaged || disk.Snapshot != nil && !isSnapshot {
-		return nil, fmt.Errorf("%w: a snapshot cannot be read\n  hint: use the folder of another server", ErrDamaged)
+	snapshot, isSnapshot := record.(zab.Snapshot)
+	if record != nil && !isSnapshot {
+		return nil, fmt.Errorf("%w: a snapshot is a %T", ErrDamaged, record)
 	}
-	r := &replay{tree: tree.New(), log: disk.Log, last: snapshot.Zxid}
+	r := &replay{tree: tree.New(), log: generation.Records(), last: snapshot.Zxid, until: math.MaxInt64}
 	r.StateMachine = r.tree
 	r.sessions = kv.NewSessions(r)
 	r.sessions.Restore(snapshot.State)
 	return r, nil
 }
 
-// start returns a replay that has only the position of r, so that the rest can be freed.
-func (r *replay) start() *replay {
-	return &replay{tree: &tree.Tree{Zxid: r.tree.Zxid, Time: r.tree.Time}, last: r.last}
+// A checkpoint is what is kept of a snapshot while the generation before it is replayed, in place of a second tree.
+type checkpoint struct {
+	Position
+	last   zab.Zxid
+	digest [sha256.Size]byte
 }
 
 func (r *replay) position() Position {
@@ -60,40 +68,44 @@ func (r *replay) position() Position {
 	return Position{r.tree.Zxid, time.UnixMilli(r.tree.Time).UTC()}
 }
 
-// run executes the log until r.until, or up to the snapshot of next if that is not nil.
-func (r *replay) run(next *replay) error {
+// run executes the log until r.until, but not beyond next, which may be nil. It reports whether the log leads to next.
+// If it does not, its last transactions may never have been committed.
+func (r *replay) run(next *checkpoint) (isConnected bool, err error) {
+	if next != nil && next.last == r.last {
+		return true, nil
+	}
 	isAfterDamage := false
-	for _, record := range r.log {
-		if r.hasArrived = r.hasArrived || r.until.Zxid != 0 && r.until.Zxid <= r.tree.Zxid; r.hasArrived || next != nil && r.last >= next.last {
-			return nil
-		}
+	for record, err := range r.log {
 		transaction, isReadable := record.(zab.Transaction)
-		switch {
+		hasArrived := r.tree.Zxid >= r.until
+		switch zxid := transaction.Zxid; {
+		case hasArrived && next == nil:
+			return false, nil
+		case err != nil:
+			return false, err
 		case !isReadable:
 			isAfterDamage = true
-		case transaction.Zxid <= r.last:
+		case zxid <= r.last:
 			isAfterDamage = false // The snapshot includes what was lost.
-		case isAfterDamage && transaction.Zxid != r.last+1:
-			return r.damageError()
-		case next != nil && transaction.Zxid > next.last:
-			return nil
+		case hasArrived:
+		case isAfterDamage && zxid != r.last+1:
+			return false, r.damageError()
+		case next != nil && zxid > next.last:
+			return false, nil
+		case !zxid.Follows(r.last): // The pointer to a snapshot from a peer is lost.
+			return false, r.damageError()
 		default:
-			isAfterDamage, r.last = false, transaction.Zxid
+			isAfterDamage, r.last = false, zxid
 			r.sessions.Apply(transaction.Client, transaction.Request, transaction.Command)
 		}
+		if next != nil && isReadable && transaction.Zxid == next.last {
+			return true, nil
+		}
 	}
-	if r.hasArrived = r.hasArrived || r.until.Zxid != 0 && r.until.Zxid <= r.tree.Zxid; isAfterDamage && !r.hasArrived {
-		return r.damageError()
+	if isAfterDamage && r.tree.Zxid < r.until {
+		return false, r.damageError()
 	}
-	return nil
-}
-
-// hasLogged reports whether the given transaction is the last that was executed, or is in the log.
-func (r *replay) hasLogged(zxid zab.Zxid) bool {
-	return r.last == zxid || slices.ContainsFunc(r.log, func(record protocols.Record) bool {
-		transaction, _ := record.(zab.Transaction)
-		return transaction.Zxid == zxid
-	})
+	return false, nil
 }
 
 func (r *replay) damageError() error {
@@ -102,45 +114,41 @@ func (r *replay) damageError() error {
 
 // Apply executes a command, as far as it is not after r.until.
 func (r *replay) Apply(command protocols.Command) protocols.Result {
-	if batch, isBatch := tree.BatchOf(command); isBatch {
-		r.executeBatch(batch)
-		return nil
-	}
+	from, millis := r.tree.Zxid, int64(0)
 	switch c := command.(type) {
+	case tree.Batch, tree.BudgetedBatch:
+		batch, _ := tree.BatchOf(c)
+		r.executeBatch(batch)
+		millis = batch.Time
 	case tree.Graft:
-		if r.hasArrived = r.until.precedes(0, c.Time); !r.hasArrived {
-			outcome, _ := r.tree.Graft(c)
-			r.report(&outcome, c.Time, "restore", nil)
-		}
-		return nil
+		outcome, _ := r.tree.Graft(c)
+		r.report(&outcome, c.Time, "restore", nil)
+		millis = c.Time
 	case tree.AdvanceGraft:
-		if r.hasArrived = r.until.precedes(0, c.Time); !r.hasArrived {
-			outcome, _ := r.tree.AdvanceGraft(c)
-			r.report(&outcome, c.Time, "restore", nil)
-		}
-		return nil
+		outcome, _ := r.tree.AdvanceGraft(c)
+		r.report(&outcome, c.Time, "restore", nil)
+		millis = c.Time
+	case tree.Mark: // It would keep an older version of the tree in memory.
+	default:
+		return r.tree.Apply(command)
 	}
-	before := r.tree.LoadStatus
-	result := r.tree.Apply(command)
-	r.isUndated = r.isUndated || r.tree.LoadStatus != before
-	return result
+	if r.onStep != nil && r.tree.Zxid != from {
+		r.onStep(from, r.tree.Zxid, millis)
+	}
+	return nil
 }
 
 // executeBatch executes the operations of a batch up to r.until.
 func (r *replay) executeBatch(batch tree.BudgetedBatch) {
-	if r.hasArrived = r.until.precedes(0, batch.Time); r.hasArrived {
-		return
-	}
-	r.isUndated = false
-	if left := r.until.Zxid - r.tree.Zxid; r.until.Zxid != 0 && left < int64(len(batch.Entries)) {
+	if left := r.until - r.tree.Zxid; left < int64(len(batch.Entries)) {
 		// An entry takes one zxid or none. What it does depends on the cost of those before it, so each try begins anew.
 		before, all := r.tree.Snapshot(), batch.Entries
-		for count := left; r.tree.Zxid < r.until.Zxid && count <= int64(len(all)); count += r.until.Zxid - r.tree.Zxid {
+		for count := left; r.tree.Zxid < r.until && count <= int64(len(all)); count += r.until - r.tree.Zxid {
 			r.tree.Restore(before)
 			batch.Entries = all[:count]
 			r.tree.Execute(batch, nil)
 		}
-		if r.tree.Zxid < r.until.Zxid {
+		if r.tree.Zxid < r.until {
 			r.tree.Restore(before)
 			batch.Entries = all
 			r.tree.Execute(batch, nil)

@@ -39,18 +39,23 @@ func ParsePoint(text string) (Point, error) {
 	if isBefore {
 		back = 1
 	}
-	if zxid, err := strconv.ParseInt(text, 0, 64); err == nil && zxid > back {
+	digits, isHexadecimal := strings.CutPrefix(strings.ToLower(text), "0x")
+	base := 10
+	if isHexadecimal {
+		base = 16
+	}
+	// A leading zero shows a time of day, or the digits of a file's name.
+	if number, err := strconv.ParseUint(digits, base, 63); err == nil && (isHexadecimal || digits[0] != '0') {
+		zxid := int64(number)
+		if zxid <= back {
+			return Point{}, errors.New("the first state that a history can have is that of zxid 0x1")
+		}
 		return Point{Zxid: zxid - back}, nil
 	}
 	if at, err := time.Parse(time.RFC3339, text); err == nil && at.Unix() > 0 {
-		return Point{Time: at.Add(-time.Duration(back) * time.Millisecond)}, nil
+		return Point{Time: at.Add(-time.Duration(back))}, nil
 	}
 	return Point{}, fmt.Errorf("%q is neither a zxid nor a time\n  hint: write 0x5a1, 2026-12-31T08:15:00Z or 2026-12-31T09:15:00+01:00, with or without before: in front", text)
-}
-
-// precedes reports whether p is before the state with the given zxid and time, in Unix milliseconds.
-func (p Point) precedes(zxid, millis int64) bool {
-	return p.Zxid != 0 && p.Zxid < zxid || !p.Time.IsZero() && p.Time.UnixMilli() < millis
 }
 
 // A State is a tree as of one zxid.

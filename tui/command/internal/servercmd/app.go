@@ -47,11 +47,11 @@ type LocalCluster interface {
 // ClusterCommands returns the subcommands of `cluster` that work on any servers.
 func (a *App) ClusterCommands() []*cobra.Command {
 	remote := []*cobra.Command{
-		newClusterStatus(a), newClusterMembers(a), newClusterLead(a), newClusterBackup(a), newClusterRestore(a), newClusterCompare(a), newClusterExport(a),
-		newClusterInDoubt(a), newClusterResolve(a),
+		newClusterStatus(a), newClusterMembers(a), newClusterLead(a), a.inFreeMemory(newClusterBackup(a)), a.inFreeMemory(newClusterRestore(a)),
+		newClusterCompare(a), newClusterExport(a), newClusterInDoubt(a), newClusterResolve(a),
 	}
 	const hint = "status, members, lead, backup, restore, compare and export work with --servers"
-	return append(cli.Map(remote, withServers), LocalOnly(hint, newClusterImport(a)), LocalOnly(hint, newClusterSalvage(a)))
+	return append(cli.Map(remote, withServers), LocalOnly(hint, a.inFreeMemory(newClusterImport(a))), LocalOnly(hint, newClusterSalvage(a)))
 }
 
 // addDirFlag adds the flag --dir to a set of flags, if the program has local clusters.

@@ -2,7 +2,6 @@ package servercmd
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,7 +9,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -50,7 +48,9 @@ func (a *App) NewData() *cobra.Command {
 			"  quorumlab data backup /var/lib/zookeeper@before:/app - | quorumlab cluster restore - --subtree /app --dry-run",
 	}
 	cmd.PersistentFlags().StringVar(&f.logs, "logs", "", "the server's dataLogDir, if the log has been moved or copied from where the `folder` says")
-	return cli.Group(cmd, " of data", newDataVerify(f), newDataList(f), newDataLog(f), newDataDiff(f), newDataBackup(f), newDataExport(f))
+	return cli.Group(cmd, " of data", cli.Map([]*cobra.Command{
+		newDataVerify(f), newDataList(f), newDataLog(f), newDataDiff(f), newDataBackup(f), newDataExport(f),
+	}, a.inFreeMemory)...)
 }
 
 // isFolder reports whether a name is that of a folder.
@@ -61,21 +61,9 @@ func isFolder(name string) bool {
 
 // readState returns the state that an argument SOURCE names.
 func (f *dataFlags) readState(ctx context.Context, source string) (offline.State, error) {
-	name, point := source, offline.Point{}
-	if folder, path, isPath := strings.Cut(source, "@before:/"); isPath && isFolder(folder) {
-		zxid, err := f.findDeletion(ctx, folder, "/"+path)
-		if err != nil {
-			return offline.State{}, err
-		}
-		name, point = folder, offline.Point{Zxid: zxid - 1}
-	} else if _, err := os.Stat(source); err != nil && strings.Contains(source, "@") {
-		at := strings.LastIndexByte(source, '@')
-		if point, err = offline.ParsePoint(source[at+1:]); err != nil {
-			return offline.State{}, err
-		}
-		if name = source[:at]; !isFolder(name) {
-			return offline.State{}, cli.UsageError("a backup has only one state", "%s is not a folder, so it has no history", name)
-		}
+	name, point, err := f.parseSource(ctx, source)
+	if err != nil {
+		return offline.State{}, err
 	}
 	if !isFolder(name) {
 		return f.readBackup(name)
@@ -95,39 +83,6 @@ func (f *dataFlags) readState(ctx context.Context, source string) (offline.State
 		return state, Failure(cli.WithFileName(name, err))
 	}
 	return state, cli.WithFileName(name, err)
-}
-
-// findDeletion returns the zxid at which the last deletion of the subtree at root began, in the named folder. If
-// that is not certain, the error lists the candidates.
-func (f *dataFlags) findDeletion(ctx context.Context, name, root string) (int64, error) {
-	const suspectsShown = 10
-	if !tree.ValidPath(root) {
-		return 0, cli.UsageError("for example /app/config", "%q is not the path of a znode", root)
-	}
-	folder, err := offline.OpenFolder(name, f.logs)
-	if err != nil {
-		return 0, err
-	}
-	deletions, err := folder.Deletions(ctx, root)
-	if err != nil {
-		return 0, err
-	}
-	suspects, isCertain := offline.Suspects(deletions, root)
-	if isCertain {
-		f.Hint("the deletion of %s began with  %s", cli.Plural(suspects[0].Znodes, "znode"), describeChange(&suspects[0].First))
-		return suspects[0].First.Zxid, nil
-	}
-	problem := "it is not certain which deletion is meant; these are the largest:"
-	if len(suspects) == 0 {
-		problem = fmt.Sprintf("no client has deleted %s within the history of %s", root, name)
-	}
-	for _, d := range suspects[:min(len(suspects), suspectsShown)] {
-		problem += fmt.Sprintf("\n    %s, from  %s", cli.Plural(d.Znodes, "znode"), describeChange(&d.First))
-		if d.MayBeTruncated {
-			problem += "\n      It may have begun earlier than this history does. Prefer another server's folder, or a backup."
-		}
-	}
-	return 0, Failure(fmt.Errorf("%s\n  hint: write %s@before:ZXID with the zxid of the first wrong change; quorumlab data log lists all changes", problem, name))
 }
 
 // readBackup returns the state of the named backup, and warns if that may be incomplete.
@@ -219,21 +174,15 @@ func newDataList(f *dataFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			subtrees := state.Subtrees(pathIn(args, 1), depth)
-			if len(subtrees) == 0 {
+			if _, exists := state.Tree.Stat(pathIn(args, 1)); !exists {
 				return Failure(fmt.Errorf("there is no znode %s at zxid %#x", pathIn(args, 1), state.Header.Revision))
 			}
+			subtrees := state.Subtrees(pathIn(args, 1), depth)
 			if largest > 0 {
-				slices.SortStableFunc(subtrees, func(a, b offline.Subtree) int { return cmp.Compare(b.Bytes, a.Bytes) })
-				subtrees = subtrees[:min(len(subtrees), largest)]
+				subtrees = largestOf(subtrees, largest)
 			}
-			f.PrintResult(subtrees, func() {
-				out := bufio.NewWriter(f.Out)
-				defer out.Flush()
-				fmt.Fprintf(out, "%10s %13s  path\n", "znodes", "bytes")
-				for _, s := range subtrees {
-					fmt.Fprintf(out, "%10d %13d  %s\n", s.Znodes, s.Bytes, quoteIfOdd(s.Path))
-				}
+			printEach(f.App, subtrees, fmt.Sprintf("%10s %13s  path\n", "znodes", "bytes"), func(s offline.Subtree) string {
+				return fmt.Sprintf("%10d %13d  %s", s.Znodes, s.Bytes, quoteIfOdd(s.Path))
 			})
 			return nil
 		},
@@ -303,23 +252,18 @@ func newDataDiff(f *dataFlags) *cobra.Command {
 			"/zookeeper/config, and ephemeral znodes if either is a backup. The exit code is 1 if there are any.\n\n" + sourceHelp,
 		Example: "  quorumlab data diff monday.jsonl /var/lib/zookeeper\n  quorumlab data diff /var/lib/zookeeper@before:0x5a1 /var/lib/zookeeper /app",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			before, err := f.readState(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			after, err := f.readState(cmd.Context(), args[1])
-			if err != nil {
-				return err
-			}
-			differences := append([]offline.Difference{}, offline.Compare(before, after, pathIn(args, 2))...)
-			f.PrintResult(differences, func() {
-				out := bufio.NewWriter(f.Out)
-				defer out.Flush()
-				for _, d := range differences {
-					fmt.Fprintln(out, strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s", d.Kind, quoteIfOdd(d.Path), strings.Join(d.Fields, ", "))))
+			var both [2]offline.Fingerprints
+			for i := range both {
+				state, err := f.readState(cmd.Context(), args[i])
+				if err != nil {
+					return err
 				}
+				both[i] = state.Fingerprints(pathIn(args, 2))
+			}
+			count := printEach(f.App, offline.Compare(both[0], both[1]), "", func(d offline.Difference) string {
+				return strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s", d.Kind, quoteIfOdd(d.Path), strings.Join(d.Fields, ", ")))
 			})
-			return cli.ViolatedUnless(len(differences) == 0)
+			return cli.ViolatedUnless(count == 0)
 		},
 	}
 	return f.WithJSONFlag(cmd)
