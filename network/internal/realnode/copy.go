@@ -110,7 +110,7 @@ func Best(copies []Copy) (best Copy, index int, err error) {
 		switch log := copies[i].log; {
 		case log == nil:
 			return best, 0, errors.New("nothing in these copies shows which has the most writes\n" +
-				"  hint: for Paxos, name only the folders of stopped nodes, whose logs are merged; otherwise name a single copy")
+				"  hint: name the folders of stopped nodes, or a single copy; each AP store's folder stands alone")
 		case i > 0 && !copies[index].log.MergeLog(log):
 			log.MergeLog(copies[index].log)
 			index = i

@@ -2,14 +2,12 @@ package servercmd
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -52,7 +50,9 @@ func (a *App) NewData() *cobra.Command {
 			"  quorumlab data backup /var/lib/zookeeper@before:/app - | quorumlab cluster restore - --subtree /app --dry-run",
 	}
 	cmd.PersistentFlags().StringVar(&f.logs, "logs", "", "the server's dataLogDir, if the log has been moved or copied from where the `folder` says")
-	return cli.Group(cmd, " of data", newDataVerify(f), newDataList(f), newDataLog(f), newDataDiff(f), newDataBackup(f), newDataExport(f))
+	return cli.Group(cmd, " of data", cli.Map([]*cobra.Command{
+		newDataVerify(f), newDataList(f), newDataLog(f), newDataDiff(f), newDataBackup(f), newDataExport(f),
+	}, a.inFreeMemory)...)
 }
 
 // isFolder reports whether a name is that of a folder.
@@ -63,21 +63,9 @@ func isFolder(name string) bool {
 
 // readState returns the state that an argument SOURCE names.
 func (f *dataFlags) readState(ctx context.Context, source string) (offline.State, error) {
-	name, point := source, offline.Point{}
-	if folder, path, isPath := strings.Cut(source, "@before:/"); isPath && isFolder(folder) {
-		zxid, err := f.findDeletion(ctx, folder, "/"+path)
-		if err != nil {
-			return offline.State{}, err
-		}
-		name, point = folder, offline.Point{Zxid: zxid - 1}
-	} else if _, err := os.Stat(source); err != nil && strings.Contains(source, "@") {
-		at := strings.LastIndexByte(source, '@')
-		if point, err = offline.ParsePoint(source[at+1:]); err != nil {
-			return offline.State{}, err
-		}
-		if name = source[:at]; !isFolder(name) {
-			return offline.State{}, cli.UsageError("a backup has only one state", "%s is not a folder, so it has no history", name)
-		}
+	name, point, err := f.parseSource(ctx, source)
+	if err != nil {
+		return offline.State{}, err
 	}
 	if !isFolder(name) {
 		return f.readBackup(name)
@@ -144,39 +132,6 @@ func describeState(s *offline.State) string {
 		text += ", damaged"
 	}
 	return text
-}
-
-// findDeletion returns the zxid at which the last deletion of the subtree at root began, in the named folder. If
-// that is not certain, the error lists the candidates.
-func (f *dataFlags) findDeletion(ctx context.Context, name, root string) (int64, error) {
-	const suspectsShown = 10
-	if !tree.ValidPath(root) {
-		return 0, cli.UsageError("for example /app/config", "%q is not the path of a znode", root)
-	}
-	folder, err := offline.OpenFolder(name, f.logs)
-	if err != nil {
-		return 0, err
-	}
-	deletions, err := folder.Deletions(ctx, root)
-	if err != nil {
-		return 0, err
-	}
-	suspects, isCertain := offline.Suspects(deletions, root)
-	if isCertain {
-		f.Hint("the deletion of %s began with  %s", cli.Plural(suspects[0].Znodes, "znode"), describeChange(&suspects[0].First))
-		return suspects[0].First.Zxid, nil
-	}
-	problem := "it is not certain which deletion is meant; these are the largest:"
-	if len(suspects) == 0 {
-		problem = fmt.Sprintf("no client has deleted %s within the history of %s", root, name)
-	}
-	for _, d := range suspects[:min(len(suspects), suspectsShown)] {
-		problem += fmt.Sprintf("\n    %s, from  %s", cli.Plural(d.Znodes, "znode"), describeChange(&d.First))
-		if d.MayBeTruncated {
-			problem += "\n      It may have begun earlier than this history does. Prefer another server's folder, or a backup."
-		}
-	}
-	return 0, Failure(fmt.Errorf("%s\n  hint: write %s@before:ZXID with the zxid of the first wrong change; quorumlab data log lists all changes", problem, name))
 }
 
 // readBackup returns the state of the named backup.
@@ -277,26 +232,20 @@ func newDataList(f *dataFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var subtrees []offline.Subtree
 			heading := [2]string{"znodes", "path"}
-			if state.Tree == nil && (len(args) > 1 || cmd.Flags().Changed("depth")) {
-				return cli.UsageError("leave out the path and --depth", "the protocol %s has keys, which form no tree", state.Header.Protocol)
-			} else if state.Tree == nil {
-				subtrees, heading = state.ListKeys(), [2]string{"keys", "key"}
-			} else if subtrees = state.Subtrees(pathIn(args, 1), depth); len(subtrees) == 0 {
+			if state.Tree == nil {
+				if heading = [2]string{"keys", "key"}; len(args) > 1 || cmd.Flags().Changed("depth") {
+					return cli.UsageError("leave out the path and --depth", "the protocol %s has keys, which form no tree", state.Header.Protocol)
+				}
+			} else if _, exists := state.Tree.Stat(pathIn(args, 1)); !exists {
 				return Failure(fmt.Errorf("there is no znode %s at zxid %#x", pathIn(args, 1), state.Header.Revision))
 			}
+			subtrees := state.Subtrees(pathIn(args, 1), depth)
 			if largest > 0 {
-				slices.SortStableFunc(subtrees, func(a, b offline.Subtree) int { return cmp.Compare(b.Bytes, a.Bytes) })
-				subtrees = subtrees[:min(len(subtrees), largest)]
+				subtrees = largestOf(subtrees, largest)
 			}
-			f.PrintResult(subtrees, func() {
-				out := bufio.NewWriter(f.Out)
-				defer out.Flush()
-				fmt.Fprintf(out, "%10s %13s  %s\n", heading[0], "bytes", heading[1])
-				for _, s := range subtrees {
-					fmt.Fprintf(out, "%10d %13d  %s\n", s.Znodes, s.Bytes, quoteIfOdd(s.Path))
-				}
+			printEach(f.App, subtrees, fmt.Sprintf("%10s %13s  %s\n", heading[0], "bytes", heading[1]), func(s offline.Subtree) string {
+				return fmt.Sprintf("%10d %13d  %s", s.Znodes, s.Bytes, quoteIfOdd(s.Path))
 			})
 			return nil
 		},
@@ -366,31 +315,22 @@ func newDataDiff(f *dataFlags) *cobra.Command {
 			"/zookeeper/config, and ephemeral znodes if either is a backup. The exit code is 1 if there are any.\n\n" + sourceHelp,
 		Example: "  quorumlab data diff monday.jsonl /var/lib/zookeeper\n  quorumlab data diff /var/lib/zookeeper@before:0x5a1 /var/lib/zookeeper /app",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			before, err := f.readWhole(cmd.Context(), args[0])
-			if err != nil {
-				return err
+			var both [2]offline.Fingerprints
+			var hasKeys [2]bool
+			for i := range both {
+				state, err := f.readWhole(cmd.Context(), args[i])
+				if err != nil {
+					return err
+				}
+				both[i], hasKeys[i] = state.Fingerprints(pathIn(args, 2)), state.Tree == nil
 			}
-			after, err := f.readWhole(cmd.Context(), args[1])
-			if err != nil {
-				return err
-			}
-			differences := []offline.Difference{}
-			switch {
-			case before.Tree != nil && after.Tree != nil:
-				differences = append(differences, offline.Compare(before, after, pathIn(args, 2))...)
-			case before.Tree == nil && after.Tree == nil && len(args) == 2:
-				differences = append(differences, offline.CompareKeys(before, after)...)
-			default:
+			if hasKeys[0] != hasKeys[1] || hasKeys[0] && len(args) > 2 {
 				return cli.UsageError("", "keys can be compared only with keys, and have no path")
 			}
-			f.PrintResult(differences, func() {
-				out := bufio.NewWriter(f.Out)
-				defer out.Flush()
-				for _, d := range differences {
-					fmt.Fprintln(out, strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s", d.Kind, quoteIfOdd(d.Path), strings.Join(d.Fields, ", "))))
-				}
+			count := printEach(f.App, offline.Compare(both[0], both[1]), "", func(d offline.Difference) string {
+				return strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s", d.Kind, quoteIfOdd(d.Path), strings.Join(d.Fields, ", ")))
 			})
-			return cli.ViolatedUnless(len(differences) == 0)
+			return cli.ViolatedUnless(count == 0)
 		},
 	}
 	return f.WithJSONFlag(cmd)
