@@ -18,7 +18,7 @@ import (
 	"quorumlab/protocols/support/statemachine"
 )
 
-// A backup is a line with backupPrefix and the name of the cluster, followed by frames. A frame has a length of four bytes,
+// A backup is a line with backupPrefix and the name of the cluster, a line with the types, and frames. A frame has a length of four bytes,
 // an encoded statemachine.Load, and the SHA-256 of everything before it in the file. The last Load says that it is the last.
 const (
 	backupPrefix    = "quorumlab replica backup 1 "
@@ -49,17 +49,21 @@ type typedBackups[C, R, S any] struct{ *host }
 
 func (b typedBackups[C, R, S]) write(ctx context.Context, w io.Writer) error {
 	var state S
-	if err := b.inspectLatest(ctx, func(node protocols.Node) { state = machineOf[C, R, S](node).State.Snapshot() }); err != nil {
+	var now int64
+	if err := b.inspectLatest(ctx, func(node protocols.Node) {
+		machine := machineOf[C, R, S](node)
+		state, now = machine.State.Snapshot(), machine.Time
+	}); err != nil {
 		return err
 	}
 	sum := sha256.New()
 	w = io.MultiWriter(w, sum)
-	if _, err := fmt.Fprintf(w, "%s%q\n", backupPrefix, b.config.Cluster); err != nil {
+	if _, err := fmt.Fprintf(w, "%s%q\n%s\n", backupPrefix, b.config.Cluster, typesOf[C, R, S]().encode()); err != nil {
 		return err
 	}
 	parts := codec.Split(state, backupPartBytes)
 	for i, part := range parts {
-		load := b.disk.Codec.Canonical(statemachine.Load[S]{Index: i, Part: part, IsLast: i == len(parts)-1})
+		load := b.disk.Codec.Canonical(statemachine.Load[S]{Index: i, Part: part, IsLast: i == len(parts)-1, Time: now})
 		if len(load) > MaxCommandBytes {
 			return fmt.Errorf("the state has a key of about %d bytes, which no command could restore", len(load))
 		}
@@ -84,6 +88,9 @@ func (b typedBackups[C, R, S]) restore(ctx context.Context, backup io.Reader) er
 		return notDone(fmt.Errorf("the backup is of the cluster %s, and this is %s", cluster, want))
 	}
 	sum.Write(header)
+	if err := typesOf[C, R, S]().checkBackup(buffered, sum); err != nil {
+		return notDone(err)
+	}
 	for attempt := b.client.NextNumber(); ; {
 		load, err := b.readLoad(io.TeeReader(buffered, sum), sum)
 		if err != nil {

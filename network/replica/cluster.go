@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -28,24 +29,32 @@ type Status struct {
 	Connected []ID
 	// IsRecovering is true while the replica has no vote, because its folder was lost, damaged or replaced by an older copy.
 	IsRecovering bool
+	// Differing lists the peers whose state was not this replica's when they last compared digests. That needs an operator.
+	Differing []ID
 }
 
 // Status returns the replica's status, without waiting for anything.
 func (r *Replica[M, C, R]) Status() Status {
 	h := r.host
 	role := h.client.Role()
-	status := Status{
+	h.mu.Lock()
+	differing := slices.Sorted(maps.Keys(h.differing))
+	h.mu.Unlock()
+	return Status{
 		ID: h.config.ID, Leader: ID(h.leader.Load()), Role: role.Name, Epoch: role.Epoch, Members: slices.Clone(role.Members),
-		IsRecovering: h.isRecovering.Load(),
+		IsRecovering: h.isRecovering.Load(), Connected: h.connectedPeers(), Differing: differing,
 	}
+}
+
+func (h *host) connectedPeers() (connected []ID) {
 	if driver := h.client.Driver(); driver != nil && !isClosed(driver.Done()) {
 		for _, peer := range driver.Stats().Peers {
 			if peer.Connected {
-				status.Connected = append(status.Connected, peer.ID)
+				connected = append(connected, peer.ID)
 			}
 		}
 	}
-	return status
+	return connected
 }
 
 // WriteMetrics writes the metrics of the replica's role, disk, requests and connections in Prometheus' text format. They

@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/raft"
+	"quorumlab/protocols/support/statemachine"
 	"quorumlab/protocols/zab"
 )
 
@@ -31,14 +32,21 @@ import (
 // A replica never calls two methods at a time.
 type StateMachine[C, R, S any] interface {
 	// Apply executes a command. Its effect and its result must follow from the state and the command, and so not depend on
-	// a clock, a random number, a file or the order of a map. It reports a failure in its result, and does not panic.
+	// a clock, a random number, a file or the order of a map; see Now for the time. It reports a failure in its result, and does not panic.
 	Apply(command C) R
 	// Snapshot returns a copy of the whole state. Another goroutine reads that while Apply goes on, so they may share
-	// only what never changes, such as strings.
+	// only what never changes, such as strings. Equal states must give equal snapshots, except for the order of slices.
 	Snapshot() S
 	// Restore replaces the whole state with a copy of a snapshot. It must not keep or change the snapshot's maps and slices.
 	Restore(snapshot S)
 }
+
+// Now is the time on which the replicas agree. Give a command's struct a field of this type, outside slices and maps, and leave it
+// zero. Apply then finds the time in it, as the field UnixNano or from the method Time.
+//
+// It is the clock of the replica at which Submit was called, or the time of the previous command if that is later. So it never goes back,
+// and a clock that is ahead makes it stand still until the others have caught up.
+type Now = statemachine.Now
 
 // Protocol names a consensus protocol.
 type Protocol string

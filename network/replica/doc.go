@@ -27,10 +27,23 @@
 // To add a replica, add it to the Peers of the others and reopen them in turn. Then open it, and call [Replica.ChangeMembers].
 //
 // If the state machine panics, the replica stops, and [Replica.Err] has the stack. So do all others that apply the same
-// command. Their logs keep it: correct the code, and open them again. Since a replica replays its log at each start, a new
-// version of Apply must give old commands their old effects. New fields go at the end of a struct, and a command may
-// use them once all replicas have the new version. A struct in a slice or a map may grow to four times its first number of fields, where
-// each element of an array counts as one.
+// command. Their logs keep it: correct the code, and open them again.
+//
+// # Changing the state machine
+//
+// A replica replays its log at each start, so a new version of Apply must give old commands their old effects. The types may gain fields
+// at the end of a struct, and a field may be renamed if it gets the tag `formerly:"OldName"`. A struct in a slice or a map may grow to
+// four times its first number of fields, where each element of an array counts as one.
+//
+// Folders, backups and peers carry a description of the types. After any other change, Open and Restore fail and the peers refuse
+// each other, with the field's name. One from before there were descriptions is trusted.
+//
+// A new field must stay zero until all replicas have it. Submit refuses a command that a connected peer would misread. A replica that
+// gets such a command or snapshot all the same stops before it stores it, and catches up after its upgrade.
+//
+// The replicas compare digests of their snapshots at the same position of the log, at most once in an election timeout, and rarely enough to
+// take about 1% of the time. They log a difference, show it in [Status.Differing], and go on serving. The order of slices counts only if Snapshot
+// returns the state machine's own struct.
 //
 // # Large states
 //

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -77,9 +78,9 @@ func (h *host) errorOf(ctx context.Context, answer tcp.Response) error {
 func (h *host) describeRefusal(refusal string) string {
 	switch {
 	case h.client.Driver() == nil:
-		return "the replica belongs to no cluster yet; a new one starts when all its peers are up"
+		return cmp.Or(h.describeConflict(), "the replica belongs to no cluster yet; a new one starts when all its peers are up")
 	case refusal == protocols.NoQuorum, refusal == protocols.NotLeader:
-		return "the replica reaches no leader with a majority"
+		return strings.TrimSuffix("the replica reaches no leader with a majority; "+h.describeConflict(), "; ")
 	case refusal == protocols.Busy:
 		return "the cluster has more requests than it can replicate"
 	case refusal == protocols.Conflict:

@@ -25,6 +25,8 @@ type host struct {
 	disk     wal.Options
 	tls      *tcp.TLSIdentity
 	client   *realnode.Client
+	types    types
+	guard    guardFunc
 	// failureTimeout is how long the peers wait for a sign of life.
 	failureTimeout time.Duration
 
@@ -40,6 +42,9 @@ type host struct {
 	endLeading context.CancelFunc
 	// changed is closed and replaced when the node starts or begins to lead.
 	changed chan struct{}
+	// peerTypes holds the peers whose types are not the same as this replica's, and differing those whose state was not.
+	peerTypes map[ID]peerTypes
+	differing map[ID]bool
 
 	stop context.CancelFunc
 	// done is closed when the node has stopped for good. err is then the reason, or nil after stop.
@@ -47,9 +52,15 @@ type host struct {
 	err  error
 }
 
+// guardFunc returns a guardedNode around a node, which has the given peers.
+type guardFunc func(h *host, node protocols.Node, nodes []ID) protocols.Node
+
 // openHost returns once the node has read its folder and listens.
-func openHost(config Config, protocol protocols.Protocol) (_ *host, err error) {
-	h := &host{config: config, changed: make(chan struct{}), done: make(chan struct{})}
+func openHost(config Config, protocol protocols.Protocol, own types, guard guardFunc) (_ *host, err error) {
+	h := &host{
+		config: config, types: own, guard: guard, peerTypes: map[ID]peerTypes{}, differing: map[ID]bool{},
+		changed: make(chan struct{}), done: make(chan struct{}),
+	}
 	if h.identity, err = config.identity(protocol); err != nil {
 		return nil, err
 	}
@@ -60,6 +71,9 @@ func openHost(config Config, protocol protocols.Protocol) (_ *host, err error) {
 		return nil, err
 	}
 	if err := privatefile.CheckFolder(config.Dir); errors.Is(err, privatefile.ErrForeign) || errors.Is(err, privatefile.ErrShared) {
+		return nil, err
+	}
+	if err := own.checkFolder(config.Dir); err != nil {
 		return nil, err
 	}
 	h.disk.Monitor = wal.NewMonitor(0, config.Log)
@@ -115,7 +129,10 @@ func (h *host) runOnce(ctx context.Context, onRecovered func()) error {
 	defer h.leader.Store(0)
 	driver, err := realnode.Open(ctx, realnode.Config{
 		Identity: h.identity, Dir: c.Dir, Disk: h.disk, Voters: c.Members, NewNode: h.newNode,
-		Driver: tcp.Config{Peers: peers, Listener: listener, TLS: h.tls, Log: c.Log, Observers: []func(tcp.Step){h.observe}, OnRecovered: onRecovered},
+		Driver: tcp.Config{
+			Peers: peers, Listener: listener, TLS: h.tls, Log: c.Log, Observers: []func(tcp.Step){h.observe}, OnRecovered: onRecovered,
+			Types: h.types.encode(), CodecFor: h.codecFor,
+		},
 	})
 	if err != nil {
 		return err
@@ -130,10 +147,14 @@ func (h *host) runOnce(ctx context.Context, onRecovered func()) error {
 	return driver.Close()
 }
 
+// newNode is called once the replica belongs to a cluster, so a first start that the peers refuse leaves no description.
 func (h *host) newNode(members, nodes []ID) (protocols.Node, error) {
 	node, err := newNode(&h.identity, members, nodes)
+	if err != nil {
+		return nil, err
+	}
 	h.client.SetInitialMembers(members)
-	return haltingNode{node}, err
+	return haltingNode{h.guard(h, node, nodes)}, h.types.store(h.config.Dir)
 }
 
 // haltingNode turns a panic of a node, or of its state machine, into a halt. None of that step's effects is performed.
@@ -167,8 +188,8 @@ func (h *host) observe(step tcp.Step) {
 			h.setLeading(note.Kind == protocols.Leading)
 		}
 	}
-	node := step.Node.(haltingNode).Node
-	if leader := uint32(node.(protocols.Replicator).CurrentLeader()); leader != h.leader.Load() {
+	node, _ := protocols.As[protocols.Replicator](step.Node)
+	if leader := uint32(node.CurrentLeader()); leader != h.leader.Load() {
 		h.leader.Store(leader)
 		h.config.Log.Info("the leader has changed", "leader", leader, "epoch", h.client.Role().Epoch)
 	}

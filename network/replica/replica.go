@@ -29,7 +29,8 @@ type Replica[M, C, R any] struct {
 // Open starts a replica. newMachine returns the state machine before its first command, and may be called several times.
 //
 // Open returns when the replica has read its folder and listens for its peers. Requests then wait until it has found a leader. The error says what
-// is wrong with config or with the types, or why the folder cannot be used: it may be in use, or belong to another replica.
+// is wrong with config or with the types, or why the folder cannot be used: it may be in use, belong to another replica, or
+// have been written with types that this program would misread.
 func Open[M StateMachine[C, R, S], C, R, S any](newMachine func() M, config Config) (*Replica[M, C, R], error) {
 	config = config.withDefaults(reflect.TypeFor[M]())
 	protocol, err := statemachine.Replicate(config.Protocol.Description(), newMachine)
@@ -39,7 +40,13 @@ func Open[M StateMachine[C, R, S], C, R, S any](newMachine func() M, config Conf
 	protocol.NewMachine = func(map[string]string) protocols.StateMachine {
 		return &statemachine.Machine[C, R, S]{State: newMachine(), Nonce: 1 + rand.Uint64()>>1}
 	}
-	h, err := openHost(config, protocol)
+	protocol.Types = protocol.Types.With(digestTypes())
+	h, err := openHost(config, protocol, typesOf[C, R, S](), func(h *host, node protocols.Node, nodes []ID) protocols.Node {
+		return &guardedNode[C, R, S]{
+			Node: node, host: h, nodes: nodes, machine: machineOf[C, R, S](node), digests: map[ID][]digest{},
+			isOrdered: reflect.TypeFor[M]() == reflect.TypeFor[*S](),
+		}
+	})
 	if err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
@@ -127,7 +134,7 @@ func (r *Replica[M, C, R]) submit(ctx context.Context, command C, send submitFun
 	} else if size > MaxCommandBytes {
 		return none, notDone(fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrTooLarge, size, MaxCommandBytes))
 	}
-	answer, err := r.host.execute(ctx, statemachine.Command[C]{Value: codec.Copy(command)}, send)
+	answer, err := r.host.execute(ctx, statemachine.Command[C]{Value: codec.Copy(command), Time: time.Now().UnixNano()}, send)
 	if err != nil {
 		return none, err
 	}

@@ -140,13 +140,15 @@ func TestErrorsSayWhetherACommandMayHaveBeenApplied(t *testing.T) {
 	})
 }
 
+var frequentSnapshots = map[replica.Protocol]map[string]string{
+	replica.Raft: {"snapshot": "3", "retain": "0"}, replica.Zab: {"snapCount": "3", "commitLogCount": "1"}, replica.Paxos: {"snapshot": "3", "retain": "0"},
+}
+
 func TestEmptyReplicaCopiesAStateLargerThanAMessage(t *testing.T) {
 	forEachProtocol(t, func(t *testing.T, protocol replica.Protocol) {
 		c := newCluster(t, protocol, 3)
 		c.template.Tick = 100 * time.Millisecond
-		c.template.Parameters = map[replica.Protocol]map[string]string{
-			replica.Raft: {"snapshot": "3", "retain": "0"}, replica.Zab: {"snapCount": "3", "commitLogCount": "1"}, replica.Paxos: {"snapshot": "3", "retain": "0"},
-		}[protocol]
+		c.template.Parameters = frequentSnapshots[protocol]
 		c.open(1, 2, 3)
 		for i := range 8 {
 			c.submit(1, Append{Name: fmt.Sprint(i), Text: "x"})

@@ -161,7 +161,7 @@ func (d *Driver) readHello(conn net.Conn, addresses map[protocols.NodeID]string)
 	if d.config.TLS != nil {
 		conn = d.config.TLS.server(conn)
 	}
-	frame, err := readHandshake(conn)
+	frame, err := d.config.readHandshake(conn)
 	if err != nil {
 		return conn, hello{}, err
 	}
@@ -209,6 +209,9 @@ func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
 	if !identity.Admits(h.Identity) {
 		d.reportCall(h.From)
 		return &refusal{Code: refuseCluster, Text: fmt.Sprintf("node %d has no data, and joins only a cluster that it finds at the addresses in its own configuration", c.Self)}
+	}
+	if _, err := c.codecFor(h.From, h.Types); err != nil {
+		return &refusal{Code: refuseCluster, Text: err.Error()}
 	}
 	return nil
 }

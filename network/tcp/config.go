@@ -22,6 +22,11 @@ type Config struct {
 	// Format names the protocol and the settings on which all nodes must agree. A peer with a
 	// different Format is refused.
 	Format string
+	// Types describes the types of an application, which may differ between the nodes. The handshake passes it to the peers.
+	Types string
+	// CodecFor, if not nil, returns the codec for the messages of a peer with the given Types, or why the peer is refused.
+	// Any goroutine may call it.
+	CodecFor func(peer protocols.NodeID, types string) (*codec.Codec, error)
 	// Self is the ID of this node.
 	Self protocols.NodeID
 	// Peers holds the address of each other node, as host:port, or several that are separated by "|".

@@ -301,20 +301,20 @@ func (f *fixture) connect(from protocols.NodeID) *peerEnd {
 
 // confirm reads the driver's welcome and confirms it.
 func (p *peerEnd) confirm() *peerEnd {
-	expect(p.f, "the welcome", readAs[welcome](p), welcome{ProtocolVersion, p.f.driver.processID})
+	expect(p.f, "the welcome", readAs[welcome](p), welcome{ProtocolVersion, p.f.driver.processID, ""})
 	return p.write(nil)
 }
 
 // accept welcomes the driver and reads its confirmation.
 func (p *peerEnd) accept() *peerEnd {
-	p.write(welcome{ProtocolVersion, firstProcess}.encode()).expectFrame()
+	p.write(welcome{ProtocolVersion, firstProcess, ""}.encode()).expectFrame()
 	return p
 }
 
 // readAs reads a handshake frame that must have the type T.
 func readAs[T any](p *peerEnd) T {
 	p.f.t.Helper()
-	frame, err := readHandshake(p)
+	frame, err := new(Config).readHandshake(p)
 	typed, ok := frame.(T)
 	if !ok {
 		p.f.t.Fatalf("the driver sent %+v (error: %v), want a %T", frame, err, typed)

@@ -14,15 +14,15 @@ import (
 // FuzzHandshake checks that any bytes are either rejected or parsed into a frame that encodes to
 // the same bytes, and that no more than one handshake frame is read.
 func FuzzHandshake(f *testing.F) {
-	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, false, 9}.encode()))
-	f.Add(network.AppendFrame(nil, welcome{1, 7}.encode()))
+	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, false, 9, ""}.encode()))
+	f.Add(network.AppendFrame(nil, welcome{1, 7, ""}.encode()))
 	f.Add(network.AppendFrame(nil, (&refusal{refuseCluster, "another one", 9}).encode()))
-	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, true, 0}.encode(), "more"...)))
+	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, true, 0, ""}.encode(), "more"...)))
 	f.Add(network.AppendFrame(nil, probeReply{true, []protocols.NodeID{1, 3}, 9, []protocols.NodeID{2}}.encode()))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, said []byte) {
 		reader := bytes.NewReader(said)
-		parsed, err := readHandshake(reader)
+		parsed, err := new(Config).readHandshake(reader)
 		read := len(said) - reader.Len()
 		if read > network.FrameHeader+maxHandshakeBytes {
 			t.Fatalf("%d bytes were read", read)
@@ -81,7 +81,7 @@ func FuzzFrames(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, frame []byte) {
 		d.unknownTypes = nil
-		messages, _, err := s.decodeFrame(frame, nil)
+		messages, _, err := s.decodeFrame(s.peer.driver.config.Codec, frame, nil)
 		if len(d.mailbox.take(nil)) > 0 && err == nil {
 			t.Fatalf("%q stops the node, and yet became %v", frame, messages)
 		}
@@ -99,7 +99,7 @@ func FuzzFrames(f *testing.F) {
 			payload = append(payload, part[network.FrameHeader:]...)
 		}
 		// A message of another version is decoded as this version would have written it.
-		if same, _, err := s.decodeFrame(payload, nil); err != nil || !reflect.DeepEqual(same, messages) {
+		if same, _, err := s.decodeFrame(s.peer.driver.config.Codec, payload, nil); err != nil || !reflect.DeepEqual(same, messages) {
 			t.Fatalf("%q became %v, and that %v, %v", frame, messages, same, err)
 		}
 	})
@@ -139,7 +139,7 @@ func TestOutbox(t *testing.T) {
 				t.Fatalf("a frame of %d bytes", len(frame))
 			}
 			bytesWaiting -= len(frame) - network.FrameHeader
-			messages, _, err := s.decodeFrame(frame[network.FrameHeader:], nil)
+			messages, _, err := s.decodeFrame(s.peer.driver.config.Codec, frame[network.FrameHeader:], nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -173,7 +173,7 @@ func BenchmarkDecodeFrame(b *testing.B) {
 	var messages []protocols.Message
 	b.ReportAllocs()
 	for b.Loop() {
-		if messages, _, err = s.decodeFrame(out.frames[0][network.FrameHeader:], messages[:0]); err != nil || len(messages) != 100 {
+		if messages, _, err = s.decodeFrame(s.peer.driver.config.Codec, out.frames[0][network.FrameHeader:], messages[:0]); err != nil || len(messages) != 100 {
 			b.Fatal(len(messages), err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"quorumlab/network/internal/socketio"
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
+	"quorumlab/protocols/codec"
 )
 
 // The dialer of a connection sends a hello, which says who it is and whom it wants to reach. The
@@ -29,19 +30,21 @@ import (
 // preceded by its length in one byte.
 //
 //	hello        "QLAB" 1  lowest version (16)  highest version (16)  from (16)  to (16)
-//	                       cluster  format  process ID (64)  identity (64)
-//	welcome      "QLAB" 2  version (16)  process ID (64)
+//	                       cluster  format  process ID (64)  identity (64)  types
+//	welcome      "QLAB" 2  version (16)  process ID (64)  types
 //	refusal      "QLAB" 3  code (8)  text  identity (64)
 //	probe        "QLAB" 4  the fields of a hello
 //	probe reply  "QLAB" 5  duplicate ID (8)  number of nodes (16)  each node (16)  identity (64)
 //	                       number of linked nodes (16)  each node (16)
 //
 // A later version may append fields to a frame, but must not change the existing ones. The identity
-// of the sender's cluster was appended in that way, and is bootstrap.Unstated if it is missing.
+// of the sender's cluster was appended in that way, and is bootstrap.Unstated if it is missing. So were the
+// types, which have a length of 32 bits, and are left out if they are empty.
 const (
 	magic = "QLAB"
-	// maxHandshakeBytes is the largest handshake frame that is accepted.
+	// maxHandshakeBytes is the largest handshake frame that is accepted, and maxTypesBytes what Config.Types may add to it.
 	maxHandshakeBytes      = 4096
+	maxTypesBytes          = 1 << 20
 	kindHello         byte = 1
 	kindWelcome       byte = 2
 	kindRefusal       byte = 3
@@ -76,7 +79,12 @@ type hello struct {
 	IsProbe bool
 	// Identity is that of the dialer's cluster.
 	Identity bootstrap.Identity
+	// Types is the dialer's Config.Types.
+	Types longText
 }
+
+// longText is a text in a handshake that may exceed maxTextBytes.
+type longText string
 
 // welcome is the answer of a node that accepts a connection.
 type welcome struct {
@@ -85,6 +93,8 @@ type welcome struct {
 	// ProcessID is a random number that distinguishes the accepting process from any other that
 	// uses its node ID.
 	ProcessID uint64
+	// Types is the acceptor's Config.Types.
+	Types longText
 }
 
 // probeReply answers a probe. A probe is a one-off query in which the dialing node asks a peer
@@ -140,12 +150,12 @@ var errNoAddress = errors.New("the configuration does not list it among the peer
 // fields returns pointers to the fields of a dialer's first handshake frame, in their order on the
 // wire.
 func (h *hello) fields() []any {
-	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.ProcessID, &h.Identity}
+	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.ProcessID, &h.Identity, &h.Types}
 }
 
 // fields returns pointers to the fields of the handshake frame that accepts a connection, in their
 // order on the wire.
-func (w *welcome) fields() []any { return []any{&w.Version, &w.ProcessID} }
+func (w *welcome) fields() []any { return []any{&w.Version, &w.ProcessID, &w.Types} }
 
 // fields returns pointers to the fields of the handshake frame that refuses a connection, in their
 // order on the wire.
@@ -191,6 +201,10 @@ func encodeHandshake(kind byte, fields []any) []byte {
 		case *string:
 			length := min(len(*f), maxTextBytes)
 			put(uint8(length), []byte(*f)[:length])
+		case *longText:
+			if *f != "" {
+				put(uint32(len(*f)), []byte(*f))
+			}
 		case *[]protocols.NodeID:
 			put(uint16(len(*f)), *f)
 		default:
@@ -223,6 +237,13 @@ func decodeFields(b []byte, fields []any) bool {
 			get(&count)
 			*f = make([]protocols.NodeID, count)
 			get(*f)
+		case *longText:
+			var length uint32
+			if binary.Read(r, binary.BigEndian, &length) == nil && int64(length) <= int64(r.Len()) {
+				text := make([]byte, length)
+				get(text)
+				*f = longText(text)
+			}
 		case *bootstrap.Identity:
 			if r.Len() > 0 {
 				get(f)
@@ -268,8 +289,12 @@ func parseHandshake(frame []byte) (parsed any, err error) {
 }
 
 // readHandshake reads and parses one handshake frame. It reads no byte beyond that frame.
-func readHandshake(r io.Reader) (any, error) {
-	frame, err := network.ReadFrame(r, nil, maxHandshakeBytes)
+func (c *Config) readHandshake(r io.Reader) (any, error) {
+	limit := uint32(maxHandshakeBytes)
+	if c.Types != "" {
+		limit += maxTypesBytes
+	}
+	frame, err := network.ReadFrame(r, nil, limit)
 	switch {
 	case errors.Is(err, network.ErrFrameCorrupt), errors.Is(err, network.ErrFrameLimit):
 		return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
@@ -283,6 +308,14 @@ func readHandshake(r io.Reader) (any, error) {
 func writeHandshake(w io.Writer, payload []byte) error {
 	_, err := w.Write(network.AppendFrame(nil, payload))
 	return err
+}
+
+// codecFor calls c.CodecFor, if there is one.
+func (c *Config) codecFor(peer protocols.NodeID, types longText) (*codec.Codec, error) {
+	if c.CodecFor == nil {
+		return c.Codec, nil
+	}
+	return c.CodecFor(peer, string(types))
 }
 
 // jitter returns a random duration between d/2 and d.
@@ -381,11 +414,11 @@ func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, address strin
 		conn = c.TLS.client(conn, id, c.Cluster, address)
 	}
 	h.VersionLow, h.VersionHigh, h.From, h.To = OldestProtocolVersion, ProtocolVersion, c.Self, id
-	h.Cluster, h.Format = c.Cluster, c.Format
+	h.Cluster, h.Format, h.Types = c.Cluster, c.Format, longText(c.Types)
 	if err := writeHandshake(conn, h.encode()); err != nil {
 		return nil, nil, err
 	}
-	answer, err := readHandshake(conn)
+	answer, err := c.readHandshake(conn)
 	if refused, ok := answer.(*refusal); ok {
 		return nil, nil, refused
 	}

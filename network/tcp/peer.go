@@ -369,7 +369,7 @@ func dialErrorLevel(reason error) slog.Level {
 }
 
 // startStream makes conn, whose handshake has succeeded, the connection with the peer, and starts
-// to read and write. agreed holds the version and the peer's process ID, and identity
+// to read and write. agreed holds the version and the peer's process ID and types, and identity
 // is what it has said of its cluster. dialed is true if this node opened the connection. The caller
 // holds p.mu.
 func (p *peer) startStream(conn net.Conn, agreed welcome, identity bootstrap.Identity, dialed bool) {
@@ -380,6 +380,7 @@ func (p *peer) startStream(conn net.Conn, agreed welcome, identity bootstrap.Ide
 	p.driver.log.Info("a peer has connected", "peer", p.id, "address", conn.RemoteAddr().String(), "wire", agreed.Version)
 	p.stream = newStream(p, conn, agreed.ProcessID, dialed)
 	p.stream.peerIdentity.Store(uint64(identity))
+	p.stream.peerTypes = agreed.Types
 	p.driver.goroutines.Go(p.stream.run)
 	notify(p.stream.wake)
 }
@@ -426,7 +427,7 @@ func (p *peer) accept(conn net.Conn, h hello, verified string) error {
 		return err
 	}
 	version := min(h.VersionHigh, ProtocolVersion)
-	err := writeHandshake(conn, welcome{version, p.driver.processID}.encode())
+	err := writeHandshake(conn, welcome{version, p.driver.processID, longText(p.driver.config.Types)}.encode())
 	if err == nil {
 		_, err = network.ReadFrame(conn, nil, 0) // The dialer confirms with an empty frame.
 	}
@@ -454,7 +455,7 @@ func (p *peer) accept(conn net.Conn, h hello, verified string) error {
 	}
 	p.abortConnecting()
 	p.backoff = 0
-	p.startStream(conn, welcome{version, h.ProcessID}, h.Identity, false)
+	p.startStream(conn, welcome{version, h.ProcessID, h.Types}, h.Identity, false)
 	if p.address != verified {
 		p.verifyStream()
 	}

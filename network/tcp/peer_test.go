@@ -418,7 +418,7 @@ func TestDialThatIsCanceledAfterItsHandshakeIsClosed(t *testing.T) {
 		f.send(1, "a")
 		conn, p := f.nextDial(), f.driver.currentPeers()[1]
 		p.mu.Lock()
-		writeHandshake(conn, welcome{ProtocolVersion, firstProcess}.encode())
+		writeHandshake(conn, welcome{ProtocolVersion, firstProcess, ""}.encode())
 		for range 1000 { // The dialer runs up to the mutex, for which synctest.Wait cannot wait.
 			runtime.Gosched()
 		}

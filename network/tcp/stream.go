@@ -28,6 +28,8 @@ type stream struct {
 	// peerProcessID is the random number that identifies the peer's process, as sent in its
 	// handshake.
 	peerProcessID uint64
+	// peerTypes is the peer's Config.Types.
+	peerTypes longText
 	// peerIdentity holds the result of the method identity.
 	peerIdentity atomic.Uint64
 	// startTime is when the handshake was completed.
@@ -185,6 +187,10 @@ func (s *stream) endWriting(frames [][]byte) {
 // reason why it ended.
 func (s *stream) readLoop() error {
 	config := &s.peer.driver.config
+	peerCodec, err := config.codecFor(s.peer.id, s.peerTypes)
+	if err != nil {
+		return err
+	}
 	limits := config.Limits
 	reader := bufio.NewReaderSize(progressConn{conn: s.conn, timeout: limits.SilenceTimeout}, fullFrameBytes)
 	var buffers bufferpool.Pool
@@ -198,7 +204,7 @@ func (s *stream) readLoop() error {
 			return err
 		}
 		var size int
-		if messages, size, err = s.decodeFrame(frame, messages[:0]); err != nil {
+		if messages, size, err = s.decodeFrame(peerCodec, frame, messages[:0]); err != nil {
 			return err
 		}
 		if len(messages) > 0 && !s.peer.driver.mailbox.deliver(s.ctx, s.peer.id, messages, size) {
@@ -221,7 +227,7 @@ func readFrame(reader *bufio.Reader, buffers *bufferpool.Pool, maxBytes int) ([]
 
 // decodeFrame decodes the payload of a frame, and returns messages with the decoded messages
 // appended, and the memory that those take. It skips messages whose type only a newer version knows.
-func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]protocols.Message, int, error) {
+func (s *stream) decodeFrame(peerCodec *codec.Codec, frame []byte, messages []protocols.Message) ([]protocols.Message, int, error) {
 	total := 0
 	for len(frame) > 0 {
 		if len(frame) < lengthBytes {
@@ -232,7 +238,7 @@ func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]prot
 		if length > len(frame) {
 			return nil, 0, fmt.Errorf("the peer's frame ends within a message of %d bytes", length)
 		}
-		message, size, err := s.peer.driver.config.Codec.DecodeWithSize(frame[:length])
+		message, size, err := peerCodec.DecodeWithSize(frame[:length])
 		frame = frame[length:]
 		if hello, ok := message.(bootstrap.Hello); ok {
 			s.peerIdentity.Store(uint64(hello.Identity()))
@@ -250,12 +256,15 @@ func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]prot
 // onDecodeError handles a peer's message that could not be decoded for the given reason. If only a
 // newer version knows the message's type, the message is skipped and the result is nil. Otherwise
 // the result is the error that ends the connection. If a known message contains a value of an
-// unknown type, the whole node stops too: the value may be a command, and skipping it would make
+// unknown type or a guarded field, the whole node stops too: the value may be a command, and skipping it would make
 // this replica diverge.
 func (s *stream) onDecodeError(reason error) error {
 	d, from := s.peer.driver, s.peer.id
 	unknown, ok := errors.AsType[*codec.UnknownTypeError](reason)
+	lost, isLost := errors.AsType[*codec.LostFieldError](reason)
 	switch {
+	case isLost:
+		reason = lost
 	case !ok:
 		return fmt.Errorf("the peer sent bytes that are not a message: %w", reason)
 	case !unknown.Inside:
@@ -263,7 +272,7 @@ func (s *stream) onDecodeError(reason error) error {
 		return nil
 	}
 	// The unknown part may be a command, without which this node's state would diverge.
-	reason = fmt.Errorf("node %d sent a message with a part that this version of quorumlab does not know: %w\n"+
+	reason = fmt.Errorf("node %d sent a message with a part that this version of the program does not know: %w\n"+
 		"  hint: node %d runs a newer version: run that here, too", from, reason, from)
 	d.fail(reason)
 	return reason

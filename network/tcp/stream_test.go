@@ -45,7 +45,7 @@ func largeMessageTransfer(tb testing.TB) func() {
 		if err != nil {
 			tb.Fatal(err)
 		}
-		if _, _, err := s.decodeFrame(frame, nil); err != nil {
+		if _, _, err := s.decodeFrame(s.peer.driver.config.Codec, frame, nil); err != nil {
 			tb.Fatal(err)
 		}
 		buffers.Put(frame)

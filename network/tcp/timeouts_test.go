@@ -100,7 +100,7 @@ func TestProbeNoticesAPeerThatComesUp(t *testing.T) {
 				return
 			}
 			if up {
-				readHandshake(conn)
+				new(Config).readHandshake(conn)
 				writeHandshake(conn, probeReply{}.encode())
 			}
 			conn.Close()

@@ -36,6 +36,8 @@ type Codec struct {
 	anonymous bool
 	// acceptsUnexported is true for a codec from WithUnexported.
 	acceptsUnexported bool
+	// guarded holds the argument of Guarding.
+	guarded []UnknownField
 }
 
 // NewCodec returns a codec for the given types. They must be plain data, without functions,

@@ -443,7 +443,7 @@ func (d *decoder) fields(s *shape, v reflect.Value, depth int) {
 		zero := f.appendCBOR(nil, part.Addr().UnsafePointer(), 0, nil)
 		(&decoder{codec: d.codec, bytes: zero}).value(f, part, 0)
 	}
-	for ; n > known; n-- {
-		d.skip()
+	for index := known; index < n; index++ {
+		d.skipField(s, index)
 	}
 }

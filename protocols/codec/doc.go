@@ -50,6 +50,9 @@
 //   - Do not use a new command, or any other new type in a field that older nodes know,
 //     as long as there are such nodes: it stops them.
 //
+// The types of an application have no TestFormats. A [Description] lets two versions compare
+// them when they meet.
+//
 // The encoder is this package's own and not that of fxamacker/cbor, against
 // which the tests check it: that library cannot tell an int from an int64
 // behind an interface, registers neither pointers nor unnamed types, drops

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"reflect"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -18,8 +19,10 @@ type numbered[C any] struct {
 	Command C
 }
 
+// newRequest returns a request whose time follows from its number. The gaps grow from milliseconds to minutes, so that short and long timeouts expire.
 func newRequest[C any](number int, command C) protocols.Command {
-	return statemachine.Command[numbered[C]]{Value: numbered[C]{number, codec.Copy(command)}}
+	at := time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(number*number*number) * 10 * time.Millisecond)
+	return statemachine.Command[numbered[C]]{Value: numbered[C]{number, codec.Copy(command)}, Time: at.UnixNano()}
 }
 
 // String returns the command, for the stepper.
@@ -110,17 +113,18 @@ type model[C, R, S any] struct {
 	subject *subject[C, R, S]
 	state   statemachine.Interface[C, R, S]
 	history uint64
+	now     int64
 }
 
 // Outcomes implements protocols.Model.
 func (m model[C, R, S]) Outcomes(request protocols.Command) []protocols.Outcome {
-	n := request.(statemachine.Command[numbered[C]]).Value
+	n, now := request.(statemachine.Command[numbered[C]]).Argument(m.now)
 	history := n.after(m.history)
 	if _, wasApplied := m.subject.histories.Load(history); !wasApplied {
 		return nil
 	}
 	t := m.subject.transitionOf(m.state, n.Command)
-	return []protocols.Outcome{{Result: statemachine.Result[R]{Value: t.result}, Next: model[C, R, S]{m.subject, t.next, history}}}
+	return []protocols.Outcome{{Result: statemachine.Result[R]{Value: t.result}, Next: model[C, R, S]{m.subject, t.next, history, now}}}
 }
 
 // GoString returns the text by which the search for a linearization tells states apart.

@@ -27,7 +27,7 @@ const stepVariable = "QUORUMLAB_STEP"
 // send commands while nodes crash, pause and lose their disks, the network splits and delays, and leaders and members change.
 // The test fails unless
 //
-//   - determinism: a command always has the same result and effect in the same state;
+//   - determinism: a command always has the same result and effect in the same state, whatever the clock shows;
 //   - snapshot-restore: Restore brings back the state of Snapshot, and neither shares memory with the state;
 //   - invariant: each of the invariants returns nil in every state;
 //   - linearizable: the clients' results are those of a single copy of the state machine;

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/effort"
+	"quorumlab/network/replica"
 	"quorumlab/tui/replicatest"
 )
 
@@ -27,11 +28,13 @@ type (
 	Queues struct {
 		Items map[string][]int
 		Total int
+		Last  replica.Now
 	}
 	Operation struct {
 		Queue string
 		Push  int
 		Tags  []string
+		Now   replica.Now
 	}
 )
 
@@ -47,6 +50,7 @@ func (q *Queues) Apply(o Operation) int {
 		return 0
 	}
 	if o.Push != 0 {
+		q.Last = o.Now
 		q.Items[o.Queue] = append(q.Items[o.Queue], o.Push)
 		q.Total++
 		return 0
@@ -58,6 +62,8 @@ func (q *Queues) Apply(o Operation) int {
 	switch {
 	case bug == "clock":
 		return time.Now().Year()
+	case bug == "early-deadline" && time.Now().Unix() >= int64(q.Total), bug == "late-deadline" && time.Now().Year() < 2200:
+		return -1
 	case bug == "random":
 		return rand.Int()
 	case len(names) == 0 && bug != "panic":
@@ -76,9 +82,9 @@ func (q *Queues) Apply(o Operation) int {
 
 func (q *Queues) Snapshot() Queues {
 	if bug == "shallow-snapshot" {
-		return Queues{maps.Clone(q.Items), q.Total}
+		return Queues{maps.Clone(q.Items), q.Total, q.Last}
 	}
-	return Queues{cloneItems(q.Items), q.Total}
+	return Queues{cloneItems(q.Items), q.Total, q.Last}
 }
 
 func (q *Queues) Restore(s Queues) {
@@ -94,7 +100,7 @@ func (q *Queues) Restore(s Queues) {
 	default:
 		q.Items = cloneItems(s.Items)
 	}
-	q.Total = s.Total
+	q.Total, q.Last = s.Total, s.Last
 }
 
 func cloneItems(items map[string][]int) map[string][]int {
@@ -113,6 +119,9 @@ func countsItsItems(q *Queues) error {
 	if len(slices.Concat(slices.Collect(maps.Values(q.Items))...)) != q.Total {
 		return errors.New("the total is wrong")
 	}
+	if q.Total > 0 && q.Last.UnixNano == 0 {
+		return errors.New("a command has had no time")
+	}
 	return nil
 }
 
@@ -130,6 +139,8 @@ func TestPlantedBugsAreFoundAndOpenInTheStepper(t *testing.T) {
 	for bug, want := range map[string]string{
 		"map-order":        "determinism is violated.*the same value of the field Items",
 		"clock":            "determinism is violated.*the same result",
+		"early-deadline":   "determinism is violated.*the same result",
+		"late-deadline":    "determinism is violated.*the same result",
 		"random":           "determinism is violated.*the same result",
 		"count":            "invariant is violated.*the total is wrong",
 		"shallow-snapshot": "snapshot-restore is violated.*Snapshot must copy more: Items",

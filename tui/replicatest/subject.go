@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -111,7 +110,7 @@ func (s *subject[C, R, S]) findNondeterminism(state statemachine.Interface[C, R,
 		compare(s.apply(state, command))
 	}
 	if differing == nil {
-		synctest.Test(s.t, func(*testing.T) { compare(s.apply(state, command)) }) // The clock shows the year 2000 there.
+		atOtherTimes(s.t, func() { compare(s.apply(state, command)) })
 	}
 	if differing == nil {
 		return ""

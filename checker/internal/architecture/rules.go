@@ -178,7 +178,7 @@ reports/guides: reports/site scenarios/course scenarios/spec github.com/yuin/gol
 reports/...: protocols/... network network/version sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site
 	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2
-tui/replicatest tests: protocols/... network/replica sim checker/property scenarios/labtest tui/command pgregory.net/rapid
+tui/replicatest tests: protocols/... network/replica sim checker/property scenarios/labtest tui/command pgregory.net/rapid unsafe
 tui/command/...: ... github.com/go-zookeeper/zk github.com/spf13/cobra github.com/spf13/pflag
 .: tui/command
 `

@@ -45,6 +45,8 @@ func Replicate[M Interface[C, R, S], C, R, S any](protocol protocols.Protocol, n
 type Command[C any] struct {
 	// Value is the argument of Apply.
 	Value C
+	// Time is the clock of the replica that has submitted it, in nanoseconds since 1970.
+	Time int64
 }
 
 // String returns the application's command, for the stepper.
@@ -78,6 +80,8 @@ type Load[S any] struct {
 	Part codec.Part[S]
 	// IsLast makes the state machine take the state of all parts.
 	IsLast bool
+	// Time is the agreed time when the backup was taken.
+	Time int64
 }
 
 // Size implements protocols.Sized.
@@ -99,21 +103,33 @@ type Machine[C, R, S any] struct {
 	// Nonce, unless it is 0, is different for each transfer of a snapshot. Two transfers of equal states may list their elements
 	// in different orders, so their parts must never be mixed. A real node begins with a random number.
 	Nonce uint64
+	// Time is the agreed time: the highest Time of a command so far.
+	Time int64
+	// KeepAt is the Version at which Apply puts a snapshot of State into Kept, since one step may apply many commands.
+	KeepAt uint64
+	// Kept is nil or an S.
+	Kept any
 }
 
 // Apply implements protocols.StateMachine.
-func (m *Machine[C, R, S]) Apply(command protocols.Command) protocols.Result {
+func (m *Machine[C, R, S]) Apply(command protocols.Command) (result protocols.Result) {
 	switch c := command.(type) {
 	case Command[C]:
-		m.Version++
+		var argument C
+		argument, m.Time = c.Argument(m.Time)
 		m.IsUsed = true
 		m.Loading = nil
-		return Result[R]{Value: codec.Copy(m.State.Apply(codec.Copy(c.Value)))}
+		result = Result[R]{Value: codec.Copy(m.State.Apply(argument))}
 	case Load[S]:
-		m.Version++
-		return m.load(c)
+		result = m.load(c)
+	default:
+		result, _ = m.Query(command)
+		return result
 	}
-	result, _ := m.Query(command)
+	m.Version++
+	if m.Version == m.KeepAt {
+		m.Kept = m.State.Snapshot()
+	}
 	return result
 }
 
@@ -137,6 +153,7 @@ func (m *Machine[C, R, S]) load(l Load[S]) (refusal string) {
 		return err.Error()
 	}
 	m.IsUsed = true
+	m.Time = l.Time
 	m.State.Restore(state)
 	return ""
 }
@@ -157,8 +174,9 @@ type snapshot[S any] struct {
 	Loading []codec.Part[S]
 	// Bytes is the size of State and Loading.
 	Bytes int
-	// Version and Nonce come last, because the last part identifies a large snapshot (see kv.SnapshotSplitter).
+	// Version and Nonce must be in the last part, which identifies a large snapshot (see kv.SnapshotSplitter).
 	Version, Nonce uint64
+	Time           int64
 }
 
 // Size implements protocols.Sized.
@@ -166,7 +184,7 @@ func (s snapshot[S]) Size() int { return s.Bytes }
 
 // Snapshot implements protocols.StateMachine.
 func (m *Machine[C, R, S]) Snapshot() protocols.Record {
-	s := snapshot[S]{State: m.State.Snapshot(), IsUsed: m.IsUsed, Attempt: m.Attempt, Loading: slices.Clone(m.Loading), Version: m.Version}
+	s := snapshot[S]{State: m.State.Snapshot(), IsUsed: m.IsUsed, Attempt: m.Attempt, Loading: slices.Clone(m.Loading), Version: m.Version, Time: m.Time}
 	s.Bytes = codec.Size(s)
 	return s
 }
@@ -179,11 +197,14 @@ func (m *Machine[C, R, S]) Restore(record protocols.Record) {
 	m.Attempt = s.Attempt
 	m.Loading = slices.Clone(s.Loading)
 	m.Version = s.Version
+	m.Time = s.Time
 }
 
 // SplitSnapshot implements kv.SnapshotSplitter.
 func (m *Machine[C, R, S]) SplitSnapshot(record protocols.Record, size int) (records []protocols.Record) {
 	s := record.(snapshot[S])
+	records = append(records, codec.Part[snapshot[S]]{Value: snapshot[S]{Time: s.Time}}) // Otherwise it could be alone in the last part.
+	s.Time = 0
 	if m.Nonce == 0 { // A simulated node must give the same parts in each run.
 		for _, part := range codec.Split(s, size) {
 			records = append(records, part)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 )
 
@@ -25,7 +27,7 @@ func TestTransfersOfOneSnapshotAreDifferentSeries(t *testing.T) {
 	for _, kilobytes := range []int{200, 2000} {
 		sessions := kv.NewSessions(&Machine[[]byte, bool, []string]{State: &set{map[string]bool{}}, Nonce: 1})
 		for i := range kilobytes {
-			sessions.Apply(0, 0, Command[[]byte]{fmt.Appendf(nil, "%1000d", i)})
+			sessions.Apply(0, 0, Command[[]byte]{Value: fmt.Appendf(nil, "%1000d", i)})
 		}
 		snapshot := sessions.Snapshot()
 		first, second := sessions.Split(snapshot, 64<<10), sessions.Split(snapshot, 64<<10)
@@ -37,7 +39,40 @@ func TestTransfersOfOneSnapshotAreDifferentSeries(t *testing.T) {
 
 func TestSubmitterAppliesWhatItsPeersDecode(t *testing.T) {
 	m := &Machine[[]byte, bool, []string]{State: &set{map[string]bool{}}}
-	if result := m.Apply(Command[[]byte]{[]byte{}}); result != (Result[bool]{true}) {
+	if result := m.Apply(Command[[]byte]{Value: []byte{}}); result != (Result[bool]{true}) {
 		t.Error("an empty slice is not nil, as it is at the other replicas")
+	}
+}
+
+// clock returns the time that its command has.
+type clock struct{ Text string }
+
+type tick struct{ Inner struct{ Now } }
+
+func (*clock) Apply(t tick) int64 { return t.Inner.UnixNano }
+func (c *clock) Snapshot() clock  { return *c }
+func (c *clock) Restore(s clock)  { *c = s }
+
+func TestTimeNeverGoesBackAndSurvivesATransfer(t *testing.T) {
+	m := &Machine[tick, int64, clock]{State: &clock{Text: "longer than a part"}, Nonce: 1}
+	for _, c := range [][2]int64{{5, 5}, {3, 5}, {0, 5}, {9, 9}} {
+		if got := m.Apply(Command[tick]{Time: c[0]}); got != (Result[int64]{c[1]}) {
+			t.Errorf("a command with the time %d gets %v", c[0], got)
+		}
+	}
+	for size := 1; size < 60; size++ {
+		var parts []protocols.Record
+		for _, part := range m.SplitSnapshot(m.Snapshot(), size) {
+			parts = append(parts, kv.Chunk{Part: part}.Built().Part)
+		}
+		if parts[len(parts)-1].(codec.Part[snapshot[clock]]).Value.Nonce != m.Nonce {
+			t.Errorf("the last part of %d bytes does not identify the transfer", size)
+		}
+		joined, _ := m.JoinSnapshot(parts)
+		other := &Machine[tick, int64, clock]{State: &clock{}}
+		other.Restore(joined)
+		if got := other.Apply(Command[tick]{Time: 1}); got != (Result[int64]{9}) {
+			t.Errorf("after a transfer in parts of %d bytes, a command gets %v", size, got)
+		}
 	}
 }
