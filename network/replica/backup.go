@@ -19,7 +19,7 @@ import (
 	"quorumlab/protocols/support/statemachine"
 )
 
-// A backup is a line with backupPrefix and the name of the cluster, followed by frames. A frame has a length of four bytes,
+// A backup is a line with backupPrefix and the name of the cluster, a line with the types, and frames. A frame has a length of four bytes,
 // an encoded statemachine.Load, and the SHA-256 of everything before it in the file. The last Load says that it is the last.
 const (
 	backupPrefix    = "quorumlab replica backup 1 "
@@ -56,11 +56,11 @@ type backups interface {
 type typedBackups[C, R, S any] struct{ *host }
 
 func (b typedBackups[C, R, S]) write(ctx context.Context, w io.Writer) error {
-	var state S
-	if err := b.inspectLatest(ctx, func(node protocols.Node) { state = machineOf[C, R, S](node).State.Snapshot() }); err != nil {
+	var content backupContent[S]
+	if err := b.inspectLatest(ctx, func(node protocols.Node) { content = contentOf(machineOf[C, R, S](node)) }); err != nil {
 		return err
 	}
-	return writeBackup(ctx, w, b.config.Cluster, b.disk.Codec, state)
+	return content.write(ctx, w, b.config.Cluster, b.disk.Codec)
 }
 
 func (b typedBackups[C, R, S]) writeLocal(ctx context.Context, w io.Writer) (err error) {
@@ -73,18 +73,29 @@ func (b typedBackups[C, R, S]) writeLocal(ctx context.Context, w io.Writer) (err
 	}
 	machine := b.identity.Protocol.NewMachine(nil).(*statemachine.Machine[C, R, S])
 	c.CopyTo(machine)
-	return writeBackup(ctx, w, b.config.Cluster, b.disk.Codec, machine.State.Snapshot())
+	return contentOf(machine).write(ctx, w, b.config.Cluster, b.disk.Codec)
 }
 
-func writeBackup[S any](ctx context.Context, w io.Writer, cluster string, typeCodec *codec.Codec, state S) error {
+// backupContent is a copy of a state, with its agreed time and the description of its types.
+type backupContent[S any] struct {
+	state S
+	now   int64
+	types types
+}
+
+func contentOf[C, R, S any](machine *statemachine.Machine[C, R, S]) backupContent[S] {
+	return backupContent[S]{machine.State.Snapshot(), machine.Time, typesOf[C, R, S]()}
+}
+
+func (c backupContent[S]) write(ctx context.Context, w io.Writer, cluster string, typeCodec *codec.Codec) error {
 	sum := sha256.New()
 	w = io.MultiWriter(w, sum)
-	if _, err := fmt.Fprintf(w, "%s%q\n", backupPrefix, cluster); err != nil {
+	if _, err := fmt.Fprintf(w, "%s%q\n%s\n", backupPrefix, cluster, c.types.encode()); err != nil {
 		return err
 	}
-	parts := codec.Split(state, backupPartBytes)
+	parts := codec.Split(c.state, backupPartBytes)
 	for i, part := range parts {
-		load := typeCodec.Canonical(statemachine.Load[S]{Index: i, Part: part, IsLast: i == len(parts)-1})
+		load := typeCodec.Canonical(statemachine.Load[S]{Index: i, Part: part, IsLast: i == len(parts)-1, Time: c.now})
 		if len(load) > MaxCommandBytes {
 			return fmt.Errorf("the state has a key of about %d bytes, which no command could restore", len(load))
 		}
@@ -109,6 +120,9 @@ func (b typedBackups[C, R, S]) restore(ctx context.Context, backup io.Reader) er
 		return notDone(fmt.Errorf("the backup is of the cluster %s, and this is %s", cluster, want))
 	}
 	sum.Write(header)
+	if err := typesOf[C, R, S]().checkBackup(buffered, sum); err != nil {
+		return notDone(err)
+	}
 	for attempt := b.client.NextNumber(); ; {
 		load, err := b.readLoad(io.TeeReader(buffered, sum), sum)
 		if err != nil {

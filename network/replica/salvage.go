@@ -70,15 +70,17 @@ func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...
 		return nil, fmt.Errorf("replica: %w", err)
 	}
 	options, err := first.DiskOptions()
-	result.State, result.Dir, result.Missing, result.IsIncomplete = rebuild(&best).State.(M), dirs[index], best.Missing, best.IsFlawed()
-	state := result.State.Snapshot()
-	result.backup = func(w io.Writer) error {
-		return writeBackup(context.Background(), w, first.Cluster, options.Codec, state)
-	}
+	machine := rebuild(&best)
+	content := contentOf(machine)
+	result.State, result.Dir, result.Missing, result.IsIncomplete = machine.State.(M), dirs[index], best.Missing, best.IsFlawed()
+	result.backup = func(w io.Writer) error { return content.write(context.Background(), w, first.Cluster, options.Codec) }
 	return result, err
 }
 
 func readFolder[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dir string) (*realnode.Folder, error) {
+	if err := typesOf[C, R, S]().checkFolder(dir); err != nil {
+		return nil, err
+	}
 	return realnode.ReadFolder(dir, "", func(name string) (protocols.Protocol, error) {
 		protocol := Protocol(name).Description()
 		if protocol.Name == "" {

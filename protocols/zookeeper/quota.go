@@ -74,4 +74,3 @@ func (s *Server) Quota() Quota {
 	}
 	return least
 }
-

@@ -50,6 +50,9 @@ func newSubject[M statemachine.Interface[C, R, S], C, R, S any](t *testing.T, ne
 	if s.codec, err = codec.NewCodec(s.types); err != nil || reflect.TypeFor[M]().Kind() != reflect.Pointer {
 		return nil, fmt.Errorf("the simulator copies, compares and shows %T, so that must be a pointer to a struct of plain data with exported fields: %v", none, err)
 	}
+	if place := findClockRead(reflect.TypeFor[M]()); place != "" {
+		return nil, fmt.Errorf("determinism is violated: Apply reads the clock, with %s\n  hint: give the command a field of the type replica.Now", place)
+	}
 	return s, nil
 }
 

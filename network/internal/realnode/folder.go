@@ -32,6 +32,9 @@ type Folder struct {
 	Readings []wal.Reading
 }
 
+// TypesFile is the file in which package replica describes the types of a folder's state machine.
+const TypesFile = "types.json"
+
 var storedIdentity = regexp.MustCompile(`(?s)^(.*?) node (\d+), (\S+)(.*)$`)
 
 // ReadFolder reads a folder and changes nothing. logDir is the folder of its log, or "" if the log is in dir or where dir

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +25,10 @@ import (
 // ReadStopped returns all that is readable in the folder of a stopped server of any protocol, including the end of its log,
 // whether that was committed or not. data and logs are as for OpenFolder. The error wraps wal.ErrInUse if the server runs.
 func ReadStopped(data, logs string, findProtocol func(name string) (protocols.Protocol, error)) (State, error) {
+	if _, err := os.Stat(filepath.Join(data, realnode.TypesFile)); err == nil {
+		return State{}, fmt.Errorf("%s is the folder of an embedded replica, whose types only its own program knows\n"+
+			"  hint: call replica.Salvage there; see network/server/runbooks/lost-majority.md", data)
+	}
 	folder, err := realnode.ReadFolder(ownSubfolder(data), ownSubfolder(logs), findProtocol)
 	if err != nil {
 		return State{}, err

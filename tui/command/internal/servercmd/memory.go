@@ -20,13 +20,17 @@ import (
 func (a *App) inFreeMemory(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		defer server.UseFreeMemory(func(err error) {
-			cli.PrintError(a.Streams, err)
-			os.Exit(cli.ExitInconclusive)
-		})()
+		defer a.useFreeMemory()()
 		return run(cmd, args)
 	}
 	return cmd
+}
+
+func (a *App) useFreeMemory() (stop func()) {
+	return server.UseFreeMemory(func(err error) {
+		cli.PrintError(a.Streams, err)
+		os.Exit(cli.ExitInconclusive)
+	})
 }
 
 // printEach prints results as they come, as lines below a heading or as an array of JSON. It returns their number.

@@ -104,6 +104,7 @@ func (a *App) serve(ctx context.Context, configFile string, checkOnly bool, run 
 		return err
 	}
 	if checkOnly {
+		defer a.useFreeMemory()() // The check reads the tree, perhaps beside the running server.
 		if err = server.Check(a.Out, protocol, config); err == nil {
 			a.Hint("The configuration is valid. No port was opened, and no file was changed.")
 		}
