@@ -128,7 +128,7 @@ func TestMetricsPortHasWhatAlertsAndDocumentsName(t *testing.T) {
 		checked := 0
 		rules, _, _ := strings.Cut(leader.read("deploy/alerts.yaml"), "- name: commit") // See TestCommitMetricsAreThoseOfAlertsAndDocuments.
 		for _, rule := range regexp.MustCompile(`expr: (.*)`).FindAllStringSubmatch(rules, -1) {
-			operands := regexp.MustCompile(`\{.*?\}|\[.*?\]|(\w+ by|on) \(.*?\)|\w+\(|\bup\b`).ReplaceAllString(rule[1], " ")
+			operands := regexp.MustCompile(`\{.*?\}|\[.*?\]|(\w+ by|on) \(.*?\)|\w+\(|\b(quorumlab:\w+|up|and|or|process_start_time_seconds)\b`).ReplaceAllString(rule[1], " ")
 			for _, name := range regexp.MustCompile(`[a-z]\w+`).FindAllString(operands, -1) {
 				if checked++; !strings.Contains(page, "\n"+name+" ") && !strings.Contains(page, "\n"+name+"{") {
 					c.Errorf("an alert reads %s, which is not exported", name)

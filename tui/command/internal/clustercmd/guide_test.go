@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -75,12 +76,30 @@ func TestRunbooks(t *testing.T) {
 	}
 }
 
-func TestEachAlertNamesARunbook(t *testing.T) {
+// alertTests is the file with promtool's tests of the alert rules.
+const alertTests = serverFolder + "/testdata/alerts_test.yaml"
+
+func TestAlertsFire(t *testing.T) {
+	readServerFile(t, "deploy/alerts.yaml", "promtool")
+	if output, err := exec.Command("promtool", "test", "rules", alertTests).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+}
+
+func TestEachAlertHasARunbookAndATest(t *testing.T) {
 	rules, err := os.ReadFile(filepath.Join(serverFolder, "deploy/alerts.yaml"))
-	if err != nil {
+	tests, errOfTests := os.ReadFile(alertTests)
+	if err := errors.Join(err, errOfTests); err != nil {
 		t.Fatal(err)
 	}
 	for _, rule := range strings.Split(string(rules), "- alert: ")[1:] {
+		name, _, _ := strings.Cut(rule, "\n")
+		if !strings.Contains(string(tests), `{labels: '{alertname="`+name+`"`) {
+			t.Errorf("no test in %s makes %s fire", alertTests, name)
+		}
+		if strings.Contains(rule, " for: ") {
+			t.Errorf("%s would overlook a fault that comes and goes; see the top of alerts.yaml", name)
+		}
 		_, page, _ := strings.Cut(rule, "runbook: ")
 		page, _, _ = strings.Cut(page, "\n")
 		if _, err := os.ReadFile(filepath.Join(moduleRoot, strings.TrimSpace(page))); err != nil {
