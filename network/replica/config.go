@@ -193,5 +193,10 @@ func (c *Config) tlsIdentity() (*tcp.TLSIdentity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Config.TLS: %w", err)
 	}
-	return &tcp.TLSIdentity{Stores: stores}, nil
+	identity := &tcp.TLSIdentity{Stores: stores}
+	identity.GuardReloads(c.ID, c.Cluster, "", nil)
+	if err := identity.VerifySelf(c.ID, c.Cluster, ""); err != nil {
+		c.Log.Warn("the certificate will be refused", "error", err)
+	}
+	return identity, nil
 }

@@ -15,11 +15,11 @@ import (
 
 // Check validates a node's configuration without starting the node, and writes a description of the
 // node to w. It opens no port and changes no file, so it may be called while the node runs. It
-// rejects a bad configuration with the same error as Run.
+// rejects a bad configuration with the same error as Run, and also a certificate of which Run only warns.
 func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) error {
 	s := newServer(protocol, config, []Option{WithLogOutput(io.Discard)})
 	plan, err := s.preflight()
-	if err != nil {
+	if err := cmp.Or(err, plan.badCertificate); err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)

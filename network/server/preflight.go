@@ -36,6 +36,9 @@ type startPlan struct {
 	zooKeeperRuns error
 	// foundFiles describes ZooKeeper's files if the node has found some, and has yet to join an ensemble. Otherwise it is nil.
 	foundFiles *foundFiles
+	// badCertificate, if not nil, says why a port's certificate will be refused. The node starts all the same, because its other
+	// ports work, and it can load a better one while it runs.
+	badCertificate error
 }
 
 // preflight validates the configuration as far as it can without opening a port or changing a file.
@@ -55,7 +58,7 @@ func (s *server) preflight() (p startPlan, err error) {
 	if s.machine, err = s.chooseMachine(p.parameters); err != nil {
 		return p, err
 	}
-	if err := s.loadStores(); err != nil {
+	if err := s.loadStores(&p); err != nil {
 		return p, err
 	}
 	if s.kerberos, err = loadKerberos(c); err != nil {

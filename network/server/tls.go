@@ -25,8 +25,9 @@ const (
 	portAdmin  = "admin"
 )
 
-// loadStores loads the key store and the trust store of each port that uses TLS.
-func (s *server) loadStores() error {
+// loadStores loads the key store and the trust store of each port that uses TLS. It notes in p if the other ends would
+// refuse a certificate.
+func (s *server) loadStores(p *startPlan) error {
 	c := s.config
 	s.stores = map[string]*keystore.Reloader{}
 	for _, use := range []struct {
@@ -49,9 +50,11 @@ func (s *server) loadStores() error {
 			return err
 		}
 		s.stores[use.port] = stores
-	}
-	if identity := s.peerIdentity(); identity != nil {
-		identity.GuardReloads(c.ID, c.Cluster, ownAddress(c), nil)
+		if err := s.guardCertificate(use.port); err != nil {
+			s.log.Warn("the certificate will be refused", "port", use.port, "error", err, "hint", certificateHint)
+			p.badCertificate = c.ErrorAt(use.yamlPath+"."+string(keystore.FieldCertificate), certificateHint,
+				"the certificate of the %s port will be refused: %v", use.port, err)
+		}
 	}
 	if c.PeerTLS.Unified {
 		message := "the peer port also accepts connections without TLS"
@@ -61,6 +64,44 @@ func (s *server) loadStores() error {
 		s.log.Warn(message, "hint", "turn port unification off when all servers dial with TLS")
 	}
 	return nil
+}
+
+const certificateHint = "reissue it, and keep its authority in this server's trust store; see network/server/runbooks/secure.md"
+
+// guardCertificate keeps a port from changing to a certificate that the other ends would refuse. It returns an error if
+// they would refuse the present one.
+func (s *server) guardCertificate(port string) error {
+	c, stores := s.config, s.stores[port]
+	if port != portPeer {
+		stores.SetCheck(func(present, next *keystore.Credentials) error {
+			if verifyForClients(present) != nil {
+				return nil
+			}
+			return verifyForClients(next)
+		})
+		return verifyForClients(stores.Current())
+	}
+	identity, address := s.peerIdentity(), ownAddress(c)
+	identity.GuardReloads(c.ID, c.Cluster, address, nil)
+	if host, _, _ := net.SplitHostPort(address); c.ZooCfg == nil || net.ParseIP(host).IsUnspecified() {
+		address = "" // The file says only where the server listens.
+	}
+	return identity.VerifySelf(c.ID, c.Cluster, address)
+}
+
+// verifyForClients checks the dates and the usage of a certificate. Which authorities and names the clients expect is unknown.
+func verifyForClients(c *keystore.Credentials) error {
+	if len(c.Certificate.Certificate) == 0 {
+		return nil
+	}
+	leaf, err := x509.ParseCertificate(c.Certificate.Certificate[0])
+	if err != nil {
+		return err
+	}
+	itself := x509.NewCertPool()
+	itself.AddCert(leaf)
+	_, err = leaf.Verify(x509.VerifyOptions{Roots: itself})
+	return err
 }
 
 // ownAddress returns the first host and port at which peers dial this node, as far as its own file tells.

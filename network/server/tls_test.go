@@ -240,6 +240,55 @@ func TestRenewedCertificatesAreUsedAndReported(t *testing.T) {
 	})
 }
 
+func TestCheckRefusesACertificateThatOthersWould(t *testing.T) {
+	const (
+		peers   = "sslQuorum=true\nssl.quorum.keyStore.location=DIR/key\nssl.quorum.trustStore.location=DIR/ca\nserver.2=127.0.0.2:1:2\n"
+		named   = peers + "server.1=127.0.0.1:1:2"
+		clients = "secureClientPort=4\nssl.clientAuth=none\nssl.keyStore.location=DIR/key"
+	)
+	serverOnly, clientOnly := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+	for _, test := range []struct {
+		settings, ip, issuer, want string
+		days                       int
+		usages                     []x509.ExtKeyUsage
+	}{
+		{named, "127.0.0.1", "ca", "", 1, nil},
+		{named, "127.0.0.1", "ca", "needs both extended key usages", 1, serverOnly},
+		{named, "127.0.0.1", "ca", "expired", -1, nil},
+		{named, "127.0.0.1", "other", "unknown authority", 1, nil},
+		{named, "127.0.0.2", "ca", `not for "127.0.0.1"`, 1, nil},
+		{named + "\nssl.quorum.hostnameVerification=false", "127.0.0.2", "ca", "", 1, nil},
+		{peers + "server.1=0.0.0.0:1:2", "127.0.0.1", "ca", "", 1, nil},
+		{clients, "127.0.0.2", "other", "", 1, serverOnly},
+		{clients, "127.0.0.1", "ca", "key usage", 1, clientOnly},
+		{clients, "127.0.0.1", "ca", "expired", -1, nil},
+	} {
+		c := &testCluster{T: t, dir: t.TempDir()}
+		issuers := map[string]*tls.Certificate{"ca": c.issue("ca", nil, "127.0.0.9", 9), "other": c.issue("other", nil, "127.0.0.9", 9)}
+		c.issue("key", issuers[test.issuer], test.ip, test.days, test.usages...)
+		c.must(os.WriteFile(c.dir+"/myid", []byte("1"), 0o600))
+		config, err := nodeconfig.Parse("file", []byte(strings.ReplaceAll("dataDir=DIR\nclientPort=3\n"+test.settings, "DIR", c.dir)))
+		c.must(err)
+		if err := Check(io.Discard, c.add(1, "zookeeper", "").protocol, config); test.want != "" {
+			c.wantText(err, "keyStore.location: ", "will be refused", test.want)
+		} else if err != nil {
+			t.Errorf("%+v: %v", test, err)
+		}
+	}
+}
+
+func TestAdminPortKeepsItsCertificateIfTheNewOneIsUnusable(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		authority := c.issue("ca", nil, "127.0.0.9", 9)
+		c.issue("key", authority, "127.0.0.1", 1)
+		stores := c.add(1, "zab", "admin: {tls: {certificate: DIR/key}}").start().server.stores[portAdmin]
+		before := stores.Current()
+		if c.issue("key", authority, "127.0.0.1", 5, x509.ExtKeyUsageClientAuth); !stores.Current().Expiry.Equal(before.Expiry) {
+			c.Error("a certificate that is only for clients is in use")
+		}
+	})
+}
+
 func TestWrongPasswordIsReportedAtItsLine(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		const emptyJKS = "\xfe\xed\xfe\xed\x00\x00\x00\x02\x00\x00\x00\x00" + "twenty bytes of hash"

@@ -126,25 +126,35 @@ func (i *TLSIdentity) verifyPeer(conn net.Conn, id protocols.NodeID, cluster, ad
 	return err
 }
 
-// GuardReloads keeps i.Stores from changing to files with which the given node, at its address, would not accept itself.
-// Its peers usually have the same rules and trust store. A rule that the present files break too does not count. If running is
-// not nil, the files are also tried on its peers.
-func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string, running *Driver) {
-	verify := func(c *keystore.Credentials) (errs [3]error) {
-		chain, _ := x509.ParseCertificates(slices.Concat(c.Certificate.Certificate...)) // Package keystore has parsed them.
-		if len(chain) == 0 {
-			return errs
-		}
-		errs[0] = i.verifyName(chain[0], id, cluster, address)
-		errs[1] = verifyChain(chain, c.Trusted, x509.ExtKeyUsageServerAuth)
-		if !i.ServerUsageSuffices {
-			errs[2] = verifyChain(chain, c.Trusted, x509.ExtKeyUsageClientAuth)
-		}
+// VerifySelf returns an error if the given node would not accept itself as a peer. Its peers usually have the same rules
+// and trust store. address is where they dial it, or "" if that is unknown.
+func (i *TLSIdentity) VerifySelf(id protocols.NodeID, cluster, address string) error {
+	errs := i.verifyOwn(i.Stores.Current(), id, cluster, address)
+	return cmp.Or(errs[:]...)
+}
+
+// verifyOwn returns the errors of a node's own certificate under each of its rules: for the name, for being dialed, and for dialing.
+func (i *TLSIdentity) verifyOwn(c *keystore.Credentials, id protocols.NodeID, cluster, address string) (errs [3]error) {
+	chain, _ := x509.ParseCertificates(slices.Concat(c.Certificate.Certificate...)) // Package keystore has parsed them.
+	if len(chain) == 0 {
 		return errs
 	}
+	if needsAddress := i.Name == HostName || i.Name == DialedHostName; address != "" || !needsAddress {
+		errs[0] = i.verifyName(chain[0], id, cluster, address)
+	}
+	errs[1] = verifyChain(chain, c.Trusted, x509.ExtKeyUsageServerAuth)
+	if !i.ServerUsageSuffices {
+		errs[2] = verifyChain(chain, c.Trusted, x509.ExtKeyUsageClientAuth)
+	}
+	return errs
+}
+
+// GuardReloads keeps i.Stores from changing to files that fail VerifySelf. A rule that the present files break too does not
+// count. If running is not nil, the files are also tried on its peers.
+func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string, running *Driver) {
 	i.Stores.SetCheck(func(present, next *keystore.Credentials) error {
-		before := verify(present)
-		for rule, err := range verify(next) {
+		before := i.verifyOwn(present, id, cluster, address)
+		for rule, err := range i.verifyOwn(next, id, cluster, address) {
 			if err != nil && before[rule] == nil {
 				return fmt.Errorf("the peers would refuse this node: %w", err)
 			}
