@@ -57,11 +57,19 @@ func writeBlocks(t *testing.T, dir string) {
 	}
 }
 
-// TestRunbooks needs the ports 228N, 288N and 808N.
-func TestRunbooks(t *testing.T) {
+func TestRunbooks(t *testing.T) { followRunbooks(t, "testdata/runbooks.sh") }
+
+// TestRehearsal limits the memory of its servers if the phase rehearsal of .ci/run has made cgroups for them.
+func TestRehearsal(t *testing.T) {
+	readServerFile(t, "deploy/alerts.yaml", "prometheus", "promtool")
+	followRunbooks(t, "testdata/rehearsal.sh")
+}
+
+// followRunbooks runs a script that uses the blocks of the runbooks. It needs the ports 228N, 288N and 808N.
+func followRunbooks(t *testing.T, script string) {
 	dir := t.TempDir()
 	writeBlocks(t, dir)
-	script, err := filepath.Abs("testdata/runbooks.sh")
+	script, err := filepath.Abs(script)
 	if err != nil {
 		t.Fatal(err)
 	}

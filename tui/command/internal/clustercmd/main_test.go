@@ -15,10 +15,10 @@ import (
 const parallelTests = "5"
 
 // TestMain puts the test binary on the PATH under the program's name, so that tests can start it
-// as a process.
+// as a process. The rehearsal's application gets there in the same way.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", parallelTests); err != nil {
 		panic(err)
 	}
-	testscript.Main(m, map[string]func(){cli.ProgramName: func() { command.Main() }})
+	testscript.Main(m, map[string]func(){cli.ProgramName: func() { command.Main() }, "application": runApplication})
 }
