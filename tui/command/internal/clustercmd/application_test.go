@@ -113,7 +113,9 @@ func (a application) work() {
 // fill creates that many children, or for 0 as many as fit, to the last byte.
 func (a application) fill(parent string, count int) {
 	for _, size := range []int{1000, 0} {
-		inParallel(func(i int) bool { return (count == 0 || i < count) && a.record(fmt.Sprint(parent, "/", size, "-", i), size) })
+		inParallel(func(i int) bool {
+			return (count == 0 || i < count) && a.record(fmt.Sprint(parent, "/", size, "-", i), size)
+		})
 		if count > 0 {
 			return
 		}
