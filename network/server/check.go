@@ -15,11 +15,12 @@ import (
 
 // Check validates a node's configuration without starting the node, and writes a description of the
 // node to w. It opens no port and changes no file, so it may be called while the node runs. It
-// rejects a bad configuration with the same error as Run, and also one that is too small for the node's tree.
+// rejects a bad configuration with the same error as Run, and also what Run only warns of: a certificate that others
+// would refuse, and too little room for the node's tree.
 func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) error {
 	s := newServer(protocol, config, []Option{WithLogOutput(io.Discard)})
 	plan, err := s.preflight()
-	if err != nil {
+	if err := cmp.Or(err, plan.badCertificate); err != nil {
 		return err
 	}
 	treeRows, err := s.checkTree(plan)
