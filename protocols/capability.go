@@ -87,6 +87,22 @@ type UncommittedLog interface {
 	UncommittedEntries() (log []Record, epoch uint64)
 }
 
+// MatchingLog is an UncommittedLog with Raft's property of log matching: two logs that share an entry also share
+// all earlier ones. So one log can supply the entries that another has lost.
+type MatchingLog interface {
+	UncommittedLog
+	// EntryIDs returns the ID of the last applied entry, and then one for each of UncommittedEntries. It is zero for one that is nil.
+	EntryIDs() []EntryID
+}
+
+// EntryID identifies an entry of a MatchingLog.
+type EntryID struct {
+	// Epoch is the epoch or term in which the entry was created.
+	Epoch uint64
+	// Index grows within an epoch.
+	Index uint64
+}
+
 // MergeableLog is an UncommittedLog whose entries are chosen one by one, so that each of several
 // logs may have committed entries that the others lack.
 type MergeableLog interface {

@@ -46,6 +46,9 @@ type StateMachine[C, R, S any] interface {
 //
 // It is the clock of the replica at which Submit was called, or the time of the previous command if that is later. So it never goes back,
 // and a clock that is ahead makes it stand still until the others have caught up.
+//
+// To append such a field in a cluster that is in service, first give it the tag `replica:"later"`, which keeps it zero. Remove the tag
+// once all replicas have the field.
 type Now = statemachine.Now
 
 // Protocol names a consensus protocol.
@@ -102,7 +105,7 @@ type Config struct {
 	// Tick is the time between two heartbeats, and the unit of all timeouts. A silent leader is replaced after 10 to 20 ticks.
 	// Default: 100 ms.
 	Tick time.Duration
-	// Parameters tunes the protocol; `quorumlab list protocols --verbose` describes them. Values that would give up a guarantee are refused.
+	// Parameters tunes the protocol; `quorumlab list protocols --json` describes them. Values that would give up a guarantee are refused.
 	Parameters map[string]string
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -80,7 +79,7 @@ func (h *host) describeRefusal(refusal string) string {
 	case h.client.Driver() == nil:
 		return cmp.Or(h.describeConflict(), "the replica belongs to no cluster yet; a new one starts when all its peers are up")
 	case refusal == protocols.NoQuorum, refusal == protocols.NotLeader:
-		return strings.TrimSuffix("the replica reaches no leader with a majority; "+h.describeConflict(), "; ")
+		return "the replica reaches no leader with a majority; " + cmp.Or(h.describeConflict(), "if most folders are lost for good, see replica.Salvage")
 	case refusal == protocols.Busy:
 		return "the cluster has more requests than it can replicate"
 	case refusal == protocols.Conflict:

@@ -184,6 +184,9 @@ func (h *host) observe(step tcp.Step) {
 			continue
 		}
 		h.client.Observe(note)
+		if note.Kind == protocols.VotesLost {
+			h.config.Log.Warn("a replica has no vote until a majority accepts its folder", "reason", note.Text, "hint", "if most folders are lost, see replica.Salvage")
+		}
 		if note.Kind == protocols.Role || note.Kind == protocols.Leading {
 			h.setLeading(note.Kind == protocols.Leading)
 		}

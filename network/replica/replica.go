@@ -134,7 +134,7 @@ func (r *Replica[M, C, R]) submit(ctx context.Context, command C, send submitFun
 	} else if size > MaxCommandBytes {
 		return none, notDone(fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrTooLarge, size, MaxCommandBytes))
 	}
-	answer, err := r.host.execute(ctx, statemachine.Command[C]{Value: codec.Copy(command), Time: time.Now().UnixNano()}, send)
+	answer, err := r.host.execute(ctx, statemachine.NewCommand(command, time.Now().UnixNano()), send)
 	if err != nil {
 		return none, err
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"quorumlab/network/internal/realnode"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/statemachine"
 )
@@ -36,9 +37,6 @@ func (s *Salvaged[M]) Backup(w io.Writer) error { return s.backup(w) }
 // new cluster, they must never be opened again.
 func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...string) (result *Salvaged[M], err error) {
 	defer recoverApply(&err)
-	if len(dirs) == 0 {
-		return nil, errors.New("replica: Salvage needs a folder")
-	}
 	newEmpty := func() protocols.StateMachine { return &statemachine.Machine[C, R, S]{State: newMachine()} }
 	rebuild := func(c *realnode.Copy) *statemachine.Machine[C, R, S] {
 		machine := newEmpty()
@@ -47,15 +45,21 @@ func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...
 	}
 	result = &Salvaged[M]{}
 	var first *realnode.Folder
-	copies := make([]realnode.Copy, len(dirs))
-	for i, dir := range dirs {
+	var copies []realnode.Copy
+	var used []string
+	for _, dir := range dirs {
+		var c realnode.Copy
 		folder, err := readFolder(newMachine, dir)
 		if err == nil {
-			copies[i], err = folder.Recover(newEmpty, func(c *realnode.Copy) uint64 { return rebuild(c).Version })
+			c, err = folder.Recover(newEmpty, func(c *realnode.Copy) uint64 { return rebuild(c).Version })
 		}
-		if err != nil {
+		if errors.Is(err, wal.ErrNoData) {
+			result.Damage = append(result.Damage, err.Error())
+			continue
+		} else if err != nil {
 			return nil, fmt.Errorf("replica: %w", err)
 		}
+		copies, used = append(copies, c), append(used, dir)
 		if first == nil {
 			first = folder
 		} else if folder.Label.Identity() != first.Label.Identity() {
@@ -65,6 +69,9 @@ func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...
 			result.Damage = append(result.Damage, dir+": "+damage)
 		}
 	}
+	if first == nil {
+		return nil, fmt.Errorf("replica: none of the folders %q holds readable data", dirs)
+	}
 	best, index, err := realnode.Best(copies)
 	if err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
@@ -72,7 +79,7 @@ func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...
 	options, err := first.DiskOptions()
 	machine := rebuild(&best)
 	content := contentOf(machine)
-	result.State, result.Dir, result.Missing, result.IsIncomplete = machine.State.(M), dirs[index], best.Missing, best.IsFlawed()
+	result.State, result.Dir, result.Missing, result.IsIncomplete = machine.State.(M), used[index], best.Missing, best.IsFlawed()
 	result.backup = func(w io.Writer) error { return content.write(context.Background(), w, first.Cluster, options.Codec) }
 	return result, err
 }

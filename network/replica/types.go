@@ -21,9 +21,6 @@ import (
 // The encoding identifies a field by its position. So a folder, a backup and the handshake with a peer each have a description of
 // the types with which they were written. Those from before there were descriptions have none, and are trusted.
 
-// typesFile is the file of a replica's folder that holds the description.
-const typesFile = realnode.TypesFile
-
 // types describes the types of a state machine.
 type types struct{ Command, Result, Snapshot codec.Description }
 
@@ -71,7 +68,7 @@ func (t types) checkStored(encoded string) error {
 
 // checkFolder returns an error if this program would misread a replica's folder. It changes nothing.
 func (t types) checkFolder(dir string) error {
-	name := filepath.Join(dir, typesFile)
+	name := filepath.Join(dir, realnode.TypesFile)
 	stored, err := os.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -79,14 +76,14 @@ func (t types) checkFolder(dir string) error {
 		return err
 	}
 	if err := t.checkStored(string(stored)); err != nil {
-		return fmt.Errorf("the program's types do not fit those in %s: %w", name, err)
+		return fmt.Errorf("the program's types do not fit those in %s: %w\n  If the types have not changed, that file is damaged: remove it", name, err)
 	}
 	return nil
 }
 
 // store puts the description into a folder. The caller holds the folder's lock, and has written no command to it yet.
 func (t types) store(dir string) error {
-	name, encoded := filepath.Join(dir, typesFile), t.encode()
+	name, encoded := filepath.Join(dir, realnode.TypesFile), t.encode()
 	if stored, _ := os.ReadFile(name); string(stored) == encoded {
 		return nil
 	}

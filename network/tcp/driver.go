@@ -169,7 +169,7 @@ func newDriver(config Config) (*Driver, protocols.Disk, error) {
 	}
 	if damage := content.DescribeDamage(); damage != "" {
 		d.log.Warn("the disk is damaged: the node needs the other nodes to repair it", "damage", damage, "records", len(content.Damaged),
-			"hint", "if no node is serving, quorumlab cluster backup --help and quorumlab cluster salvage --help explain how to save the readable data")
+			"hint", "if no node is serving, see network/server/runbooks/damaged-log.md")
 	}
 	if config.OnRecovered != nil {
 		config.OnRecovered()

@@ -70,6 +70,11 @@ func ReadHistory(dir string, options Options) (generations []Generation, identit
 	if folder, isSeparate, _ := s.readLogLocation(); isSeparate && options.LogDir == "" {
 		s.options.LogDir = folder
 	}
+	if options.LogDir != "" {
+		if err := s.checkTokens(); err != nil {
+			return nil, "", s.wrapError(err)
+		}
+	}
 	content, _ := s.readFile(syncMarkerName)
 	marker, isMarkerValid := decodeSyncMarker(content)
 	if !isMarkerValid {

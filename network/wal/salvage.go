@@ -25,6 +25,9 @@ type Reading struct {
 // ErrNoFolder is wrapped by the error for a folder that has never been that of a store.
 var ErrNoFolder = errors.New("this is not the data folder of a server: it has no file " + labelName)
 
+// ErrNoData is wrapped by the error for a folder in which nothing is readable, as in a new one.
+var ErrNoData = errors.New("the log holds no readable data")
+
 // ReadIdentity returns the Options.Identity of the store in dir. It changes nothing.
 func ReadIdentity(dir string) (string, error) {
 	s := New(dir, Options{FS: readOnlyOS{}})
@@ -75,7 +78,7 @@ func Salvage(dir string, options Options) ([]Reading, error) {
 		return nil, err
 	}
 	if names, _ := s.fs.List(s.dir); !hasLog && !hasSnapshots(names) {
-		return nil, s.wrapError(errors.New("there is no log"))
+		return nil, s.wrapError(ErrNoData)
 	}
 	if isLogMissing { // No folder is created where a disk should have been mounted.
 		s.options.LogDir = ""
@@ -105,6 +108,9 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 	}
 	content, _ := s.readFile(syncMarkerName) // Without a marker, the end of the log is unknown.
 	marker, isMarkerValid := decodeSyncMarker(content)
+	if !isMarkerValid {
+		s.reportDamage(syncMarkerName, "is damaged or missing, so the end of the log may be lost")
+	}
 	if err := s.salvageSegments(state, names, "", marker.sequence); err != nil {
 		return nil, err
 	}
@@ -169,7 +175,7 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 		disk.SnapshotDamaged = true
 		return []Reading{{Disk: disk}}, nil
 	}
-	return nil, errors.New("the log holds no readable data")
+	return nil, ErrNoData
 }
 
 // skipTo accounts for the frames that are missing before f, if there are any.

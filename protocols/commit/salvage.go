@@ -19,6 +19,9 @@ type Shard interface {
 	Contents() Contents
 	// LoggedOutcomes returns the outcome of each transaction for which the readable records of a disk have one.
 	LoggedOutcomes(disk protocols.Disk) map[uint64]string
+	// IsBehind reports whether this node's disk lacks its part of the last transaction that it shares with the given disk of
+	// a peer, and that is committed there. It must then be an older copy.
+	IsBehind(own, peer protocols.Disk) bool
 }
 
 // Contents is what one Shard holds.
@@ -93,7 +96,9 @@ func Salvage(survivors []Survivor, guess func(transaction uint64) string) Salvag
 		id := part.Transaction
 		decision := outcomes[id]
 		if decision == "" {
-			decision = cmp.Or(guesses[id], guess(id))
+			if decision = guesses[id]; decision == "" {
+				decision = guess(id)
+			}
 			result.HasGuesses = result.HasGuesses || decision != ""
 		}
 		switch decision {

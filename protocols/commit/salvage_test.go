@@ -148,7 +148,7 @@ func TestSalvageAgreesWithTheClients(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.parameters["ranges"] = "h,p"
-			doubts := 0
+			doubts, olderCopies := 0, 0
 			for seed := range uint64(400) {
 				test.parameters["snapshot_every"] = []string{"0", "7"}[seed%2]
 				parameters, err := protocols.ParameterValues(test.protocol, test.parameters)
@@ -164,6 +164,13 @@ func TestSalvageAgreesWithTheClients(t *testing.T) {
 				}}
 				random := rand.New(rand.NewPCG(seed, 0))
 				r.run(random)
+				for _, id := range nodeIDs {
+					if r.nodes[id].IsBehind(r.disks[id], r.disks[id%3+1]) {
+						t.Fatalf("seed %d: the disk of node %d counts as an older copy", seed, id)
+					} else if r.nodes[id].IsBehind(protocols.Disk{}, r.disks[id%3+1]) {
+						olderCopies++
+					}
+				}
 				for i, ids := range [][]protocols.NodeID{{1, 2, 3}, {1, 2, 3}, {2, 3}, {2, 3}, {3}} {
 					s := commit.Salvage(r.survivors(ids, i%2 == 1, random), func(uint64) string { return "" })
 					if err := r.check(ids, s); err != nil || i == 0 && len(s.InDoubt) > 0 || s.HasGuesses {
@@ -174,8 +181,8 @@ func TestSalvageAgreesWithTheClients(t *testing.T) {
 					}
 				}
 			}
-			if doubts == 0 {
-				t.Error("no transaction was ever in doubt")
+			if doubts == 0 || olderCopies == 0 {
+				t.Errorf("%d transactions were in doubt, and %d empty disks counted as older copies", doubts, olderCopies)
 			}
 		})
 	}

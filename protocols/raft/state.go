@@ -1,6 +1,9 @@
 package raft
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -229,14 +232,34 @@ func (n *Node) CurrentLeader() protocols.NodeID { return n.Leader }
 // UncommittedEntries returns the values of the log entries after the commit index, with nil for
 // each entry lost to disk damage, and the term of the last entry.
 func (n *Node) UncommittedEntries() (log []protocols.Record, term uint64) {
-	for _, e := range n.Log.entriesAfter(n.CommitIndex) {
-		log = append(log, e.Value)
+	for _, e := range n.unappliedEntries() {
+		log, term = append(log, e.Value), max(term, e.At.Term)
 	}
-	last := n.Log.last()
-	if n.isDamaged() && last.Index < n.Meta.LastBeforeDamage.Index {
-		log = append(log, make([]protocols.Record, n.Meta.LastBeforeDamage.Index-last.Index)...)
+	return log, max(term, n.Log.last().Term)
+}
+
+// EntryIDs implements protocols.MatchingLog.
+func (n *Node) EntryIDs() (ids []protocols.EntryID) {
+	for _, e := range append([]Entry{{At: n.Log.positionAt(n.CommitIndex)}}, n.unappliedEntries()...) {
+		ids = append(ids, protocols.EntryID{Epoch: e.At.Term, Index: e.At.Index})
 	}
-	return log, last.Term
+	return ids
+}
+
+// unappliedEntries returns the entries after the commit index, including the intact ones beyond a damaged record. One that
+// is lost is zero.
+func (n *Node) unappliedEntries() []Entry {
+	entries, last := slices.Clone(n.Log.entriesAfter(n.CommitIndex)), n.Log.last()
+	if !n.isDamaged() || n.Meta.LastBeforeDamage.Index <= last.Index {
+		return entries
+	}
+	tail := make([]Entry, n.Meta.LastBeforeDamage.Index-last.Index)
+	for _, at := range slices.SortedFunc(maps.Keys(n.Storage.Salvaged), func(a, b Position) int { return cmp.Compare(a.Term, b.Term) }) {
+		if last.Index < at.Index && at.Index <= n.Meta.LastBeforeDamage.Index {
+			tail[at.Index-last.Index-1] = n.Storage.Salvaged[at]
+		}
+	}
+	return append(entries, tail...)
 }
 
 // Repaired reports whether the node has fully recovered from any loss of or damage to its disk: its

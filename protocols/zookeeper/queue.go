@@ -250,6 +250,9 @@ func (s *Server) limitRequests(out *protocols.Effects) {
 // out the abandoned ones: while nothing is committed, clients give up and connect again, each time with a new request.
 func (s *Server) presumeBatchesLost() {
 	s.InFlight = nil
+	if window := &s.writes().Window; window.IsFull() { // The next copy is sent even so.
+		window.DropOldest()
+	}
 	s.dropAbandoned()
 }
 

@@ -12,8 +12,9 @@ import (
 //
 // That answer is linearizable, because the tree then has every write that was acknowledged before the request arrived.
 
-// MaxSmallRequestBytes is the tree.Operation.Size up to which a request is replicated without a trial.
-const MaxSmallRequestBytes = 1024
+// MaxSmallRequestBytes is the tree.Operation.Size up to which a request is replicated without a trial. That
+// leaves about 200 bytes for its path and data.
+const MaxSmallRequestBytes = 512
 
 // newPendingRequest returns the record of a request that arrives on the connection now.
 func (c *Connection) newPendingRequest(request protocols.Message) PendingRequest {

@@ -22,7 +22,7 @@ type numbered[C any] struct {
 // newRequest returns a request whose time follows from its number. The gaps grow from milliseconds to minutes, so that short and long timeouts expire.
 func newRequest[C any](number int, command C) protocols.Command {
 	at := time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(number*number*number) * 10 * time.Millisecond)
-	return statemachine.Command[numbered[C]]{Value: numbered[C]{number, codec.Copy(command)}, Time: at.UnixNano()}
+	return statemachine.NewCommand(numbered[C]{number, command}, at.UnixNano())
 }
 
 // String returns the command, for the stepper.

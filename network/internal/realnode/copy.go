@@ -28,8 +28,12 @@ type Copy struct {
 	// IsUnranked is true if Epoch and Revision do not show whether another node's copy has more.
 	IsUnranked bool
 
-	// log is the node, if the copy is from a folder and can be merged with others.
-	log protocols.MergeableLog
+	// log is the node, if the copy is from a folder. records holds its unapplied entries, and ids is their EntryIDs.
+	log     protocols.UncommittedLog
+	records []protocols.Record
+	ids     []protocols.EntryID
+	// isEndUnknown is true if the folder does not show where the log ended.
+	isEndUnknown bool
 }
 
 // Capture returns the copy of a protocols.Replica. It is cheap, and must be called while the node handles no event.
@@ -39,22 +43,34 @@ func Capture(node protocols.Node) Copy {
 	log, hasLog := protocols.As[protocols.UncommittedLog](node)
 	_, mustMerge := protocols.As[protocols.MergeableLog](node)
 	c := Copy{Snapshot: replica.StateMachine().Snapshot(), IsDamaged: isRepairable && !repairable.Repaired(), IsUnranked: !hasLog || mustMerge}
-	if !hasLog {
-		return c
+	if hasLog {
+		c.records, c.Epoch = log.UncommittedEntries()
+		c.listCommands(log)
 	}
-	var records []protocols.Record
-	records, c.Epoch = log.UncommittedEntries()
-	for _, record := range records {
+	return c
+}
+
+// listCommands derives Uncommitted and Missing from c.records. cache knows the requests in the snapshot.
+func (c *Copy) listCommands(cache protocols.ResultCache) {
+	c.Uncommitted, c.Missing = nil, countMissing(c.records)
+	for _, record := range c.records {
 		if record == nil {
-			c.Missing++
 			c.Uncommitted = append(c.Uncommitted, nil)
 		} else if entry, ok := record.(protocols.CommandCarrier); ok {
-			if _, executed, obsolete := log.CachedResult(entry.Origin()); !executed && !obsolete {
+			if _, executed, obsolete := cache.CachedResult(entry.Origin()); !executed && !obsolete {
 				c.Uncommitted = append(c.Uncommitted, entry)
 			}
 		}
 	}
-	return c
+}
+
+func countMissing(records []protocols.Record) (count int) {
+	for _, record := range records {
+		if record == nil {
+			count++
+		}
+	}
+	return count
 }
 
 // CopyTo gives a state machine the snapshot, and applies the readable commands after it, each request once.
@@ -72,51 +88,118 @@ func (c *Copy) CopyTo(machine protocols.StateMachine) {
 // IsFlawed reports whether the copy may lack something that its own node has once stored.
 func (c *Copy) IsFlawed() bool { return c.Missing > 0 || c.IsDamaged || c.IsUnverified }
 
-// isBetterThan compares two copies as an election compares logs: by epoch, and then by length. The epoch of a flawed
-// copy does not show that it has the earlier writes, so it beats an intact one only by being longer too.
-func (c *Copy) isBetterThan(other *Copy) bool {
-	switch {
-	case c.IsFlawed() && !other.IsFlawed():
-		return c.Epoch >= other.Epoch && c.Revision > other.Revision
-	case other.IsFlawed() && !c.IsFlawed():
-		return !other.isBetterThan(c)
+// lastID returns the ID of the last readable entry, or zero if the copy has no IDs.
+func (c *Copy) lastID() (last protocols.EntryID) {
+	for _, id := range c.ids {
+		last = cmp.Or(id, last)
 	}
-	return cmp.Or(cmp.Compare(c.Epoch, other.Epoch), cmp.Compare(c.Revision, other.Revision), cmp.Compare(other.Missing, c.Missing)) > 0
+	return last
 }
 
-// choose returns the index of the best copy. Among equals the first wins.
-func choose(copies []Copy) int {
-	best := map[bool]int{} // Of the flawed copies, and of the others. Only within those is the order transitive.
+// compareCopies orders copies as an election orders logs: by epoch, and then by length. Among equals the more intact is
+// greater, and then the one from a folder, because ending the sessions may have raised the revision of a backup.
+func compareCopies(a, b *Copy) int {
+	length := cmp.Compare(a.Revision, b.Revision)
+	if x, y := a.lastID(), b.lastID(); a.ids != nil && b.ids != nil {
+		length = cmp.Or(cmp.Compare(x.Epoch, y.Epoch), cmp.Compare(x.Index, y.Index))
+	}
+	return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), length, cmp.Compare(b.Missing, a.Missing), cmp.Compare(a.trust(), b.trust()))
+}
+
+func (c *Copy) trust() int {
+	switch {
+	case c.IsFlawed():
+		return 0
+	case c.log == nil:
+		return 1
+	}
+	return 2
+}
+
+// choose returns the index of the greatest copy. Among equals the first wins.
+func choose(copies []Copy) (best int) {
 	for i := range copies {
-		if known, ok := best[copies[i].IsFlawed()]; !ok || copies[i].isBetterThan(&copies[known]) {
-			best[copies[i].IsFlawed()] = i
+		if compareCopies(&copies[i], &copies[best]) > 0 {
+			best = i
 		}
 	}
-	intact, hasIntact := best[false]
-	if flawed, hasFlawed := best[true]; !hasIntact || hasFlawed && copies[flawed].isBetterThan(&copies[intact]) {
-		return flawed
-	}
-	return intact
+	return best
 }
 
-// Best returns the most complete state that copies from the nodes of one cluster have, and the index of the copy on which
-// it rests. Those of a protocols.MergeableLog are merged, which leaves the result's Revision 0.
+// Best returns the most complete state that copies from the nodes of one cluster have, and the index of the most recent.
+// The logs of folders are combined, so the result's Revision must be computed again.
 func Best(copies []Copy) (best Copy, index int, err error) {
-	if len(copies) == 1 || !slices.ContainsFunc(copies, func(c Copy) bool { return c.IsUnranked }) {
-		index = choose(copies)
-		return copies[index], index, nil
+	areFolders := !slices.ContainsFunc(copies, func(c Copy) bool { return c.log == nil })
+	_, areMergeable := copies[0].log.(protocols.MergeableLog)
+	switch {
+	case len(copies) == 1:
+	case areFolders && areMergeable:
+		best, index = merge(copies)
+		return best, index, nil
+	case slices.ContainsFunc(copies, func(c Copy) bool { return c.IsUnranked || c.IsFlawed() && !areFolders }):
+		return best, 0, errors.New("nothing in these copies shows which has the most writes\n" +
+			"  hint: name only the folders of stopped nodes, whose logs can be combined, or else a single copy")
 	}
-	for i := range copies {
-		switch log := copies[i].log; {
-		case log == nil:
-			return best, 0, errors.New("nothing in these copies shows which has the most writes\n" +
-				"  hint: name the folders of stopped nodes, or a single copy; each AP store's folder stands alone")
-		case i > 0 && !copies[index].log.MergeLog(log):
-			log.MergeLog(copies[index].log)
+	index, copies = choose(copies), slices.Clone(copies)
+	for range copies { // A log that has been repaired may repair the next.
+		for i := range copies {
+			for j := range copies {
+				copies[i].repairFrom(&copies[j])
+			}
+		}
+	}
+	best = copies[index]
+	best.IsDamaged = best.IsDamaged || slices.ContainsFunc(copies, func(c Copy) bool { // Another log has gone on, but cannot be read.
+		return len(c.records) > 0 && c.records[len(c.records)-1] == nil && c.ids != nil && c.lastID() == best.lastID()
+	})
+	return best, index, nil
+}
+
+// repairFrom replaces the beginning of a flawed protocols.MatchingLog with that of another, up to an entry that both have,
+// if that leaves less to doubt.
+func (c *Copy) repairFrom(other *Copy) {
+	if !c.IsFlawed() || other.IsUnverified {
+		return
+	}
+	own, their, least := -1, -1, c.Missing
+	if c.IsUnverified {
+		least++
+	}
+	places := map[protocols.EntryID][2]int{} // The position in other.ids, and the number of records missing before it.
+	for j, missing := 0, 0; j < len(other.ids); j++ {
+		if j > 0 && other.records[j-1] == nil {
+			missing++
+		} else {
+			places[other.ids[j]] = [2]int{j, missing}
+		}
+	}
+	for i, missingAfter := 0, c.Missing; i < len(c.ids); i++ {
+		if i > 0 && c.records[i-1] == nil {
+			missingAfter--
+		} else if place, isShared := places[c.ids[i]]; isShared && place[1]+missingAfter < least {
+			own, their, least = i, place[0], place[1]+missingAfter
+		}
+	}
+	if own < 0 {
+		return
+	}
+	c.Snapshot, c.log, c.IsUnverified = other.Snapshot, other.log, false
+	c.records, c.ids = slices.Concat(other.records[:their], c.records[own:]), slices.Concat(other.ids[:their], c.ids[own:])
+	c.listCommands(c.log)
+	c.IsDamaged = c.isEndUnknown || c.Missing > 0
+}
+
+// merge is Best for the folders of a protocols.MergeableLog.
+func merge(copies []Copy) (best Copy, index int) {
+	for i := 1; i < len(copies); i++ {
+		merged, next := copies[index].log.(protocols.MergeableLog), copies[i].log.(protocols.MergeableLog)
+		if !merged.MergeLog(next) {
+			next.MergeLog(merged)
 			index = i
 		}
 	}
 	best = Capture(copies[index].log)
-	best.IsDamaged, best.IsUnverified = copies[index].IsDamaged, copies[index].IsUnverified
-	return best, index, nil
+	best.IsDamaged = slices.ContainsFunc(copies, func(c Copy) bool { return c.IsDamaged }) // It may have lost the only vote in a slot.
+	best.IsUnverified = copies[index].IsUnverified
+	return best, index
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -62,7 +63,7 @@ func ReadFolder(dir, logDir string, findProtocol func(name string) (protocols.Pr
 		return nil, err
 	}
 	if f.Label, _ = f.Readings[0].Label.(bootstrap.Label); !f.Label.Complete {
-		return nil, fmt.Errorf("data folder %s: its node has never been part of a cluster\n  hint: leave this folder out", dir)
+		return nil, fmt.Errorf("data folder %s: its node has never been part of a cluster, so %w", dir, wal.ErrNoData)
 	}
 	for i := range f.Readings {
 		disk := &f.Readings[i].Disk
@@ -71,28 +72,33 @@ func ReadFolder(dir, logDir string, findProtocol func(name string) (protocols.Pr
 	return f, nil
 }
 
-// parseIdentity reverses what DiskOptions does to an Identity.
-func (f *Folder) parseIdentity(stored string, findProtocol func(string) (protocols.Protocol, error)) error {
+// SplitIdentity reverses what DiskOptions does to an Identity. The result's protocol has only its name, and settings
+// holds the fixed ones. All are zero if the text has another form.
+func SplitIdentity(stored string) (identity Identity, settings string) {
 	match := storedIdentity.FindStringSubmatch(stored)
 	if match == nil {
-		return fmt.Errorf("%q does not name a node", stored)
+		return identity, ""
 	}
-	protocol, err := findProtocol(match[3])
+	id, _ := strconv.ParseUint(match[2], 10, 16)
+	return Identity{Protocol: protocols.Protocol{Name: match[3]}, Cluster: match[1], ID: protocols.NodeID(id)}, strings.TrimPrefix(match[4], " ")
+}
+
+func (f *Folder) parseIdentity(stored string, findProtocol func(string) (protocols.Protocol, error)) error {
+	identity, settings := SplitIdentity(stored)
+	protocol, err := findProtocol(identity.Protocol.Name)
 	if err != nil {
 		return err
 	}
-	id, _ := strconv.ParseUint(match[2], 10, 16)
-	f.Identity = Identity{Protocol: protocol, Cluster: match[1], ID: protocols.NodeID(id)}
+	identity.Protocol = protocol
+	f.Identity = identity
 	values, last := map[string]string{}, ""
-	for name, value := range protocol.ServerDefaults {
-		values[name] = value
-	}
+	maps.Copy(values, protocol.ServerDefaults)
 	for _, p := range protocol.Parameters {
 		if p.Fixed { // The text leaves out some defaults.
 			values[p.Name] = p.Default
 		}
 	}
-	for word := range strings.SplitSeq(strings.TrimPrefix(match[4], " "), " ") {
+	for word := range strings.SplitSeq(settings, " ") {
 		name, value, isSetting := strings.Cut(word, "=")
 		if isSetting && (name == "tick" || slices.ContainsFunc(protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == name })) {
 			values[name], last = value, name
@@ -127,7 +133,11 @@ func (f *Folder) Recover(newMachine func() protocols.StateMachine, revisionOf fu
 			continue
 		}
 		c := Capture(node)
-		c.log, _ = protocols.As[protocols.MergeableLog](node)
+		c.log, _ = protocols.As[protocols.UncommittedLog](node)
+		if log, isMatching := c.log.(protocols.MatchingLog); isMatching {
+			c.ids = log.EntryIDs()
+		}
+		c.isEndUnknown = reading.IsEndUnknown
 		c.IsDamaged, c.IsUnverified, c.Revision = c.IsDamaged || reading.IsEndUnknown, reading.IsUnverified, revisionOf(&c)
 		copies = append(copies, c)
 	}

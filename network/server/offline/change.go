@@ -24,8 +24,8 @@ type Change struct {
 	Session int64 `json:"session,omitempty"`
 	// Who holds that session's identities as SCHEME:NAME, among them its IP address, and without the hashes of passwords.
 	Who []string `json:"who,omitempty"`
-	// czxid is the zxid at which a znode that a client has deleted was created.
-	czxid int64
+	// former is the znode that has been deleted, as it was just before. It is zero if a session's end has deleted it.
+	former tree.Znode
 }
 
 // changeKinds holds the names of the changes that are reported. That of a parent's children follows from the others.
@@ -39,13 +39,12 @@ var causes = map[tree.Op]string{
 func (r *replay) executeAndReport(batch tree.BudgetedBatch) {
 	// A client may log in, write and leave within one batch, so the tree has its identities neither before nor after that.
 	identities := map[int64][]tree.Identity{}
-	r.deleted = map[string]origin{}
+	r.deleted = map[string]tree.Znode{}
 	for i := range batch.Entries {
 		e := &batch.Entries[i]
 		for _, o := range append([]tree.Operation{e.Operation}, e.Operation.Parts...) {
-			if o.Op == tree.Delete {
-				z, _ := r.tree.Znode(o.Path)
-				r.deleted[o.Path] = origin{z.Czxid, z.Session != 0}
+			if o.Op == tree.Delete || o.Op == tree.DeleteContainer {
+				r.deleted[o.Path], _ = r.tree.Znode(o.Path)
 			}
 		}
 		id := cmp.Or(e.Session, e.Operation.Session)
@@ -69,7 +68,18 @@ func (r *replay) executeAndReport(batch tree.BudgetedBatch) {
 		case tree.SetACL:
 			r.onChange(newChange(&outcome, r.tree.Time, "acl", operation.Path, identities[outcome.Session]))
 		}
+		r.followWrites(operation, outcome.Zxid)
 		r.report(&outcome, r.tree.Time, causes[operation.Op], identities[outcome.Session])
+	}
+}
+
+// followWrites updates r.deleted for a successful operation that writes to a znode which its own batch goes on to delete.
+func (r *replay) followWrites(operation *tree.Operation, zxid int64) {
+	for _, o := range append([]tree.Operation{*operation}, operation.Parts...) {
+		if z, isDeleted := r.deleted[o.Path]; isDeleted && o.Op == tree.SetData {
+			z.Data, z.NoData, z.Mzxid, z.Version = o.Data, o.NoData, zxid, z.Version+1
+			r.deleted[o.Path] = z
+		}
 	}
 }
 
@@ -83,20 +93,14 @@ func (r *replay) report(outcome *tree.Outcome, millis int64, cause string, ident
 			case tree.Created:
 				z, _ := r.tree.Znode(change.Path)
 				if change.IsEphemeral = z.Session != 0; isDeleted {
-					r.deleted[change.Path] = origin{outcome.Zxid, change.IsEphemeral}
+					r.deleted[change.Path] = tree.Znode{Czxid: outcome.Zxid, Session: z.Session}
 				}
 			case tree.Deleted:
-				change.czxid, change.IsEphemeral = former.czxid, former.isEphemeral
+				change.former, change.IsEphemeral = former, former.Session != 0
 			}
 			r.onChange(change)
 		}
 	}
-}
-
-// An origin says when a znode was created, and whether it is known to be ephemeral.
-type origin struct {
-	czxid       int64
-	isEphemeral bool
 }
 
 func newChange(outcome *tree.Outcome, millis int64, kind, path string, identities []tree.Identity) Change {

@@ -3,7 +3,9 @@ package offline
 import (
 	"cmp"
 	"context"
+	"maps"
 	"math"
+	"path"
 	"slices"
 	"time"
 
@@ -25,10 +27,15 @@ type Deletion struct {
 	MayBeIncomplete bool
 	// oldest is the lowest czxid of the deleted znodes.
 	oldest int64
+	// parents holds the parents of the deleted znodes, each with whether it has lost a newer one.
+	parents map[string]bool
 }
 
-// IsRoutine reports whether the session has mostly deleted what was created meanwhile, as the consumer of a queue does.
-func (d *Deletion) IsRoutine() bool { return d.Newer >= d.Znodes }
+// IsRoutine reports whether the session has mostly deleted what was created meanwhile, and nothing in other places, as the
+// consumer of a queue does.
+func (d *Deletion) IsRoutine() bool {
+	return d.Newer >= d.Znodes && !slices.Contains(slices.Collect(maps.Values(d.parents)), false)
+}
 
 const (
 	// deletionPauseMax is the longest time between two requests of a Deletion.
@@ -84,16 +91,17 @@ func (s *deletionSearch) add(c Change) {
 		s.sessions[c.Session] = session
 	}
 	session.latest = c.Time
-	isNewer := c.czxid > session.since && c.Path != s.root
+	isNewer := c.former.Czxid > session.since && c.Path != s.root
 	d := session.current
 	if isNewer && session.routine != nil {
 		d = session.routine
 	} else if d == nil {
-		d = &Deletion{First: c, oldest: math.MaxInt64}
+		d = &Deletion{First: c, oldest: math.MaxInt64, parents: map[string]bool{}}
 		session.current, s.all = d, append(s.all, d)
 	}
-	d.Last, d.oldest = c, min(d.oldest, c.czxid)
-	if isNewer {
+	d.Last, d.oldest = c, min(d.oldest, c.former.Czxid)
+	parent := path.Dir(c.Path)
+	if d.parents[parent] = d.parents[parent] || isNewer; isNewer {
 		d.Newer++
 	} else {
 		d.Znodes++
@@ -118,7 +126,12 @@ func (s *deletionSearch) candidates() (candidates []*Deletion, isCertain bool) {
 		return rival // A session that has consumed a queue may have begun its mistake with that queue.
 	}
 	candidates = slices.DeleteFunc(s.all, func(d *Deletion) bool {
-		return s.removal != nil && s.removal.First.Time.Sub(d.Last.Time) > attemptsPeriod
+		if s.removal == nil || d == s.removal {
+			return false
+		}
+		// After a larger removal, the application may have created a part of the subtree again.
+		isEarlierLife := d.Last.Path == s.root && d.Znodes <= s.removal.Znodes
+		return isEarlierLife || s.removal.First.Time.Sub(d.Last.Time) > attemptsPeriod
 	})
 	slices.SortStableFunc(candidates, func(a, b *Deletion) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.oldest, b.oldest)) })
 	return candidates, s.removal != nil && !s.removal.MayBeIncomplete && (len(candidates) == 1 || rank(candidates[1]) == routine)

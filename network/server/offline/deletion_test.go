@@ -1,6 +1,9 @@
 package offline
 
 import (
+	"bytes"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,13 +74,19 @@ var mistakes = map[string]struct {
 		h.delete(h.connect(), parents)
 		return first
 	}},
+	"a first attempt that has chased the queue": {2, func(h *history, app, operator int64) int64 {
+		first := h.delete(operator, keys)
+		h.trim(app, operator)
+		h.delete(h.connect(), parents)
+		return first
+	}},
 	"recreated and deleted again": {2, func(h *history, app, operator int64) int64 {
 		first := h.delete(operator, keys+parents)
 		h.create(app, "/app")
 		h.delete(operator, "/app")
 		return first
 	}},
-	"outrun by the queue": {2, func(h *history, app, operator int64) int64 {
+	"outrun by the queue": {0, func(h *history, app, operator int64) int64 {
 		first := h.delete(operator, keys)
 		h.trim(app, operator)
 		h.delete(operator, parents)
@@ -110,5 +119,49 @@ func TestDeletionIsFound(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestStateBeforeHasWhatTheDeletionFound(t *testing.T) {
+	h := newHistory(t)
+	app, operator := h.connect(), h.connect()
+	write := func(path, data string) {
+		h.do(app, tree.Operation{Op: tree.SetData, Path: path, Data: data, Version: -1})
+	}
+	h.create(app, "/app /app/config /app/queue /app/queue/done /app/queue/open "+keys)
+	write("/app/config/a", "original")
+	h.snapshot()
+	h.delete(operator, "/app/config/a /app/config/c /app/queue/open")
+	write("/app/config/b", "latest")
+	h.create(app, "/app/config/a /app/queue/new /app/queue/group /app/queue/group/new /app/queue/short-lived")
+	h.delete(app, "/app/queue/done /app/queue/short-lived")
+	h.delete(operator, "/app/queue/group/new")
+	h.delete(app, "/app/queue/group")
+	h.delete(operator, "/app/config/b /app/config/a /app/queue/new "+parents)
+
+	folder := h.open()
+	candidates, _, err := folder.FindDeletion(t.Context(), "/app")
+	if err != nil {
+		t.Fatal(err)
+	}
+	state, err := folder.StateBefore(t.Context(), candidates[0], "/app")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var backup bytes.Buffer
+	if err = state.WriteBackup(&backup); err == nil {
+		state, err = ReadBackup(&backup)
+	}
+	got := ""
+	for z := range state.Tree.Znodes() {
+		if tree.IsInSubtree(z.Path, "/app") {
+			got += strings.TrimSuffix(z.Path[4:]+"="+z.Data, "=") + " "
+		}
+	}
+	words := strings.Fields(got)
+	slices.Sort(words)
+	const want = "/config /config/a=original /config/b=latest /config/c /queue /queue/group /queue/group/new /queue/new /queue/open"
+	if queue, _ := state.Tree.Znode("/app/queue"); strings.Join(words, " ") != want || queue.Creates != 5 || err != nil {
+		t.Errorf("got %q, with %d creates in the queue; %v", words, queue.Creates, err)
 	}
 }

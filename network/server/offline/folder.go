@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/wal"
@@ -21,6 +22,9 @@ import (
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
+
+// historyProtocol is the only one whose history can be read.
+const historyProtocol = "zookeeper"
 
 // A Folder is the data folder of a server.
 type Folder struct {
@@ -34,7 +38,7 @@ type Folder struct {
 // OpenFolder reads the index of a server's dataDir, or of its subfolder quorumlab. logs is the server's dataLogDir,
 // or "" if the log is where the folder says.
 func OpenFolder(data, logs string) (*Folder, error) {
-	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), zookeeper.Protocol("zookeeper", zab.Protocol()).Types))
+	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), zookeeper.Protocol(historyProtocol, zab.Protocol()).Types))
 	if err != nil {
 		return nil, err
 	}
@@ -46,8 +50,9 @@ func OpenFolder(data, logs string) (*Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	fmt.Sscanf(identity, "%s node %d, %s", &f.header.Cluster, &f.header.Node, &f.header.Protocol) // The next line checks the result.
-	if f.header.Protocol != "zookeeper" {
+	node, _ := realnode.SplitIdentity(identity)
+	f.header.Cluster, f.header.Node, f.header.Protocol = node.Cluster, node.ID, node.Protocol.Name
+	if f.header.Protocol != historyProtocol {
 		return nil, fmt.Errorf("%s is the folder of %q, and only that of the protocol zookeeper has a history, and can be read while its server runs\n"+
 			"  hint: stop the server and name the folder alone, or use quorumlab cluster backup", data, identity)
 	}

@@ -28,7 +28,7 @@ type replay struct {
 	until int64
 	observers
 	// deleted describes the znodes that the current batch asks to delete.
-	deleted map[string]origin
+	deleted map[string]tree.Znode
 }
 
 // observers holds the functions that a replay calls, each of which may be nil.

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"quorumlab/network/internal/realnode"
@@ -66,9 +65,9 @@ func chooseMachine(folder *realnode.Folder) (func() protocols.StateMachine, erro
 
 // HasHistory reports whether a server's dataDir is one that OpenFolder reads.
 func HasHistory(data string) bool {
-	identity, _ := wal.ReadIdentity(ownSubfolder(data))
-	_, format, _ := strings.Cut(identity, ", ")
-	return strings.HasPrefix(format+" ", "zookeeper ")
+	stored, _ := wal.ReadIdentity(ownSubfolder(data))
+	identity, _ := realnode.SplitIdentity(stored)
+	return identity.Protocol.Name == historyProtocol
 }
 
 // withCopy returns s with the data of c.
@@ -103,7 +102,7 @@ func Combine(states []State, guess func(transaction uint64) string) (State, erro
 	for i, s := range states {
 		h := s.Header
 		if h.Cluster != first.Cluster || h.Protocol != first.Protocol || h.Identity != first.Identity && h.Identity != "" && first.Identity != "" {
-			return State{}, fmt.Errorf("sources 1 and %d are of different clusters\n  hint: quorumlab data verify shows where each is from", i+1)
+			return State{}, fmt.Errorf("the sources are of different clusters: %s %s, and %s %s", first.Cluster, first.Identity, h.Cluster, h.Identity)
 		}
 		if copies[i] = s.copy; s.folder == nil {
 			copies[i] = realnode.Copy{
@@ -115,7 +114,7 @@ func Combine(states []State, guess func(transaction uint64) string) (State, erro
 		return combineShards(states, guess)
 	}
 	best, index, err := realnode.Best(copies)
-	if err != nil || len(states) == 1 || !best.IsUnranked {
+	if err != nil || len(states) == 1 || states[index].folder == nil {
 		return states[index], err
 	}
 	return states[index].withCopy(best), nil
@@ -171,7 +170,9 @@ func newSurvivor(folder *realnode.Folder, all []State, header *adminapi.BackupHe
 		return commit.Survivor{}, errors.Join(fmt.Errorf("the keys of %s cannot be read", folder.Dir), err)
 	}
 	reading := folder.Readings[0]
-	isOutdated := slices.ContainsFunc(all, func(s State) bool { return s.folder != nil && folder.Label.IsBehind(&s.folder.Label, reading.Writes) })
+	isOutdated := reading.DescribeDamage() == "" && slices.ContainsFunc(all, func(s State) bool {
+		return s.folder != nil && (folder.Label.IsBehind(&s.folder.Label, reading.Writes) || shard.IsBehind(reading.Disk, s.folder.Readings[0].Disk))
+	})
 	isDamaged := reading.IsEndUnknown || reading.Serial != 0 || isOutdated
 	header.Missing += len(reading.Damaged)
 	header.Damaged, header.Unverified = header.Damaged || isDamaged, header.Unverified || reading.IsUnverified

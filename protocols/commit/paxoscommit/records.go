@@ -15,6 +15,9 @@ type Joined struct {
 	Managers []protocols.NodeID
 }
 
+// LoggedWriters implements resource.WritersRecord.
+func (r Joined) LoggedWriters() (resource.ID, []protocols.NodeID) { return r.Transaction, r.Managers }
+
 // BallotStarted is the log record that a participant writes before it leads a ballot for a
 // transaction. The record keeps the node from leading the same ballot again after a restart.
 type BallotStarted struct {

@@ -1,6 +1,8 @@
 package threepc
 
 import (
+	"slices"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 )
@@ -16,6 +18,11 @@ type Joined struct {
 	// NoWrites is true if the node changes no keys, and so writes no prepared record. This record
 	// is then its YES vote.
 	NoWrites bool
+}
+
+// LoggedWriters implements resource.WritersRecord. It leaves out the coordinator, which is in the cohort even if it writes nothing.
+func (r Joined) LoggedWriters() (resource.ID, []protocols.NodeID) {
+	return r.Transaction, slices.DeleteFunc(slices.Clone(r.Cohort), func(id protocols.NodeID) bool { return id == r.Transaction.Coordinator() })
 }
 
 // StateChange is the log record with which a participant in three-phase commit saves its progress

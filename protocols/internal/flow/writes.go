@@ -45,9 +45,14 @@ func (w *Window) MakeRoom(now, timeout time.Duration) bool {
 		return false
 	}
 	w.RoundTrip = min(waited, 2*timeout) // The link may have become thinner, so the next one waits twice as long.
+	w.DropOldest()
+	return true
+}
+
+// DropOldest forgets the oldest message, which must exist, because it is presumed lost.
+func (w *Window) DropOldest() {
 	w.Bytes -= w.InFlight[0].Bytes
 	w.InFlight = w.InFlight[1:]
-	return true
 }
 
 // Overload tells a burst of requests, which wait for room in a window, from a lasting overload, in which they are soon

@@ -28,6 +28,9 @@ func Replicate[M Interface[C, R, S], C, R, S any](protocol protocols.Protocol, n
 		return protocol, fmt.Errorf("the commands, results and snapshots of %v must be plain data: %w\n  hint: use exported fields that hold "+
 			"booleans, integers, strings, slices, maps and structs; a time or an amount can be an integer", reflect.TypeFor[M](), err)
 	}
+	if hidesNow(reflect.TypeFor[C](), false, map[reflect.Type]bool{}) {
+		return protocol, fmt.Errorf("the command %v has a Now in a slice, an array or a map, where it would stay zero\n  hint: move it to the command's own struct", reflect.TypeFor[C]())
+	}
 	protocol.NewMachine = func(map[string]string) protocols.StateMachine { return &Machine[C, R, S]{State: newMachine()} }
 	protocol.Types = protocol.Types.With(protocols.Types{
 		"statemachine.Machine":  (*Machine[C, R, S])(nil),

@@ -3,6 +3,7 @@ package statemachine
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -56,7 +57,7 @@ func (c *clock) Restore(s clock)  { *c = s }
 func TestTimeNeverGoesBackAndSurvivesATransfer(t *testing.T) {
 	m := &Machine[tick, int64, clock]{State: &clock{Text: "longer than a part"}, Nonce: 1}
 	for _, c := range [][2]int64{{5, 5}, {3, 5}, {0, 5}, {9, 9}} {
-		if got := m.Apply(Command[tick]{Time: c[0]}); got != (Result[int64]{c[1]}) {
+		if got := m.Apply(NewCommand(tick{}, c[0])); got != (Result[int64]{c[1]}) {
 			t.Errorf("a command with the time %d gets %v", c[0], got)
 		}
 	}
@@ -71,8 +72,29 @@ func TestTimeNeverGoesBackAndSurvivesATransfer(t *testing.T) {
 		joined, _ := m.JoinSnapshot(parts)
 		other := &Machine[tick, int64, clock]{State: &clock{}}
 		other.Restore(joined)
-		if got := other.Apply(Command[tick]{Time: 1}); got != (Result[int64]{9}) {
+		if got := other.Apply(Command[tick]{Value: NewCommand(tick{}, 0).Value, Time: 1}); got != (Result[int64]{9}) {
 			t.Errorf("after a transfer in parts of %d bytes, a command gets %v", size, got)
+		}
+	}
+}
+
+func TestAppendedNowStaysZeroUntilItIsUsed(t *testing.T) {
+	type later struct {
+		At Now `replica:"later"`
+	}
+	old, _ := Command[tick]{Time: 5}.Argument(0)
+	early, _ := NewCommand(later{}, 5).Argument(0)
+	used, _ := Command[later]{later{NewCommand(tick{}, 5).Value.Inner.Now}, 5}.Argument(0) // Its submitter has no tag.
+	if old.Inner.UnixNano != 0 || early.At.UnixNano != 0 || used.At.UnixNano != 5 {
+		t.Errorf("the times are %v, %v and %v", old, early, used)
+	}
+}
+
+func TestNowInASliceIsRefused(t *testing.T) {
+	type nested struct{ Children []nested }
+	for typ, want := range map[reflect.Type]bool{reflect.TypeFor[tick](): false, reflect.TypeFor[nested](): false, reflect.TypeFor[struct{ A, B []tick }](): true} {
+		if hidesNow(typ, false, map[reflect.Type]bool{}) != want {
+			t.Errorf("%v: want %v", typ, want)
 		}
 	}
 }

@@ -21,8 +21,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// maxBytes is the bound on the memory of one request of a megabyte, at a server with a million znodes.
-const maxBytes = 64 << 20
+// maxBytes is the bound on the memory that one request of a megabyte allocates, at a server with a million znodes. That
+// is 64 MiB for each execution: the server that receives it tries it first, and has dropped the result before the second.
+const maxBytes = 2 * 64 << 20
 
 var searchTrials = flag.Int("search-trials", 0, "make so many random trials, and let processor time guide them too")
 

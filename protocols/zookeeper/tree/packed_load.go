@@ -68,6 +68,9 @@ type Draft struct{ tree *Tree }
 // NewDraft returns a draft with the built-in znodes.
 func NewDraft() Draft { return Draft{New()} }
 
+// DraftOf returns a draft through which the znodes of t are changed. It does not keep t.Bytes up to date.
+func DraftOf(t *Tree) Draft { return Draft{t} }
+
 // Size returns the size of the znodes.
 func (d Draft) Size() (size Size) {
 	for z := range d.tree.Znodes() {

@@ -184,7 +184,11 @@ func (t *Tree) Try(limits BudgetedBatch, session int64, o Operation) (outcome Ou
 	}
 	c := t.begin(&limits, nil)
 	c.session, c.identities = session, open.Identities
-	c.allowance = min(c.budget, c.budget.usualWork(&o))
+	entries := len(o.ACL) // They are validated before any permission is.
+	for i := range o.Parts {
+		entries += len(o.Parts[i].ACL)
+	}
+	c.allowance = min(c.budget, c.budget.usualWork(&o)+Work(entries)*requestedEntryWork)
 	outcome.Zxid = t.Zxid
 	if o.Op == Authenticate { // It is not staged.
 		_, code := AddIdentities(open.Identities, o.Identities)

@@ -95,6 +95,30 @@ func LoggedOutcomes(disk protocols.Disk) map[uint64]string {
 	return outcomes
 }
 
+// A WritersRecord is a log record that names nodes which must prepare a transaction before it commits.
+type WritersRecord interface {
+	// LoggedWriters returns the transaction and those nodes.
+	LoggedWriters() (ID, []protocols.NodeID)
+}
+
+// LoggedWriters implements WritersRecord. Only two-phase commit names them here.
+func (r Prepared) LoggedWriters() (ID, []protocols.NodeID) {
+	return r.Branch.Transaction, r.Branch.Writers
+}
+
+// IsBehind implements commit.Shard for the given node.
+func IsBehind(node protocols.NodeID, own, peer protocols.Disk) bool {
+	outcomes := LoggedOutcomes(peer)
+	for _, record := range slices.Backward(peer.Log) {
+		if r, namesWriters := record.(WritersRecord); namesWriters {
+			if id, writers := r.LoggedWriters(); slices.Contains(writers, node) && outcomes[uint64(id)] == protocols.Commit {
+				return !IsPrepared(own, id)
+			}
+		}
+	}
+	return false
+}
+
 func addOutcomes(outcomes map[uint64]string, decisions map[ID]Decision) {
 	for _, id := range slices.Sorted(maps.Keys(decisions)) {
 		if decisions[id].IsFinal() {

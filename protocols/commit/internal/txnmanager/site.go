@@ -159,6 +159,9 @@ func (*Site) LoggedOutcomes(disk protocols.Disk) map[uint64]string {
 	return resource.LoggedOutcomes(disk)
 }
 
+// IsBehind implements commit.Shard.
+func (s *Site) IsBehind(own, peer protocols.Disk) bool { return resource.IsBehind(s.Self, own, peer) }
+
 // Step is the event handler that all commit protocols share. It handles the given event, and calls
 // p for the parts that depend on the protocol. It then delivers the messages that the node has sent
 // to itself, begins the transactions whose turn has come, and takes a snapshot if one is due.

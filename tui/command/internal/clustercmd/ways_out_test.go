@@ -65,8 +65,12 @@ func checkWaysOut(t *testing.T, ways waysOut, kind string) {
 	}
 	salvaged, _ := os.ReadFile(filepath.Join(dir, "salvaged"))
 	wantValues(t, string(salvaged), values[:2]...)
+	if kind != "primarybackup" { // Its log ends at the damage.
+		wantValues(t, string(salvaged), values[3])
+	}
 	if isRanked && !isSharded {
-		ways.backUp(folders, filepath.Join(dir, "best"))
+		damage(t, folders[1], values[0]) // Each of the two logs has what the other has lost.
+		ways.backUp(left, filepath.Join(dir, "best"))
 		best, _ := os.ReadFile(filepath.Join(dir, "best"))
 		wantValues(t, string(best), values...)
 	}

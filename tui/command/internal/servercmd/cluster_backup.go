@@ -167,7 +167,7 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 	}
 	lost := ensemble.FormatNodes(b.LostShards)
 	add(b.PartlyRestored, "it may lack much of the data: node %d had only a part of a restore or a migration", b.Node)
-	add(b.Damaged && !b.PartlyRestored, "it may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
+	add(b.Damaged && !b.PartlyRestored, "it may lack much of the data: the disk of node %d was replaced or damaged, or is an older copy", b.Node)
 	add(b.Missing > 0, "it lacks at least %s of the log of node %d", cli.Plural(b.Missing, "unreadable record"), b.Node)
 	add(b.LeftOut > 0, "it lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write"))
 	add(b.Unverified, "it may have wrong values, because a snapshot has no checksum or does not match it")

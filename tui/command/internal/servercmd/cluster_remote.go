@@ -82,7 +82,7 @@ func (a *App) printRemoteStatus(ctx context.Context, c ensemble.Ensemble, conn c
 	reason := "none of these servers is ready to serve clients"
 	if _, leader := status.MembersAndLeader(); leader == nil {
 		reason += ", and none leads\n  hint: a quorum needs a majority of the members to run and to reach each other, with the disks that had a vote; " +
-			"if most disks are lost, see network/server/runbooks/lost-majority.md"
+			"if disks are lost, see network/server/runbooks/lost-majority.md, or for a commit protocol commit.md"
 	}
 	return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(reason)}
 }

@@ -26,8 +26,8 @@ import (
 // sourceHelp is the paragraph of help that says what the subcommands of `data` read.
 const sourceHelp = "A SOURCE is a stopped server's data folder, a backup, or - for a backup on the standard input. A server for\n" +
 	"ZooKeeper's clients may be running, and its dataDir may be followed by a point in its history: @0x5a1 for a zxid,\n" +
-	"@2026-12-31T08:15:00Z for a time, or @before:0x5a1 for the moment before either. @before:/app is the moment before\n" +
-	"a client last began to delete /app with its children. A folder is one server's view: that server may lag,\n" +
+	"@2026-12-31T08:15:00Z for a time, or @before:0x5a1 for the moment before either. @before:/app has all that a client\n" +
+	"has removed when it last deleted /app with its children. A folder is one server's view: that server may lag,\n" +
 	"and its last writes may not have been committed, nor those before a gap in its history."
 
 // gapWarning is shown where a folder's history is incomplete.
@@ -63,7 +63,7 @@ func isFolder(name string) bool {
 
 // readState returns the state that an argument SOURCE names.
 func (f *dataFlags) readState(ctx context.Context, source string) (offline.State, error) {
-	name, point, err := f.parseSource(ctx, source)
+	name, point, err := parseSource(source)
 	if err != nil {
 		return offline.State{}, err
 	}
@@ -79,7 +79,13 @@ func (f *dataFlags) readState(ctx context.Context, source string) (offline.State
 	if err != nil {
 		return offline.State{}, err
 	}
-	state, err := folder.StateAt(point)
+	var state offline.State
+	if root, isPath := strings.CutPrefix(source, name+"@before:/"); isPath {
+		state, err = f.stateBeforeDeletion(ctx, folder, name, "/"+root)
+	} else {
+		state, err = folder.StateAt(point)
+		err = cli.WithFileName(name, err)
+	}
 	for _, damage := range folder.Damage {
 		f.Hint("%s", damage)
 	}
@@ -87,9 +93,9 @@ func (f *dataFlags) readState(ctx context.Context, source string) (offline.State
 		f.Hint("%s", gapWarning)
 	}
 	if errors.Is(err, offline.ErrDamaged) {
-		return state, Failure(cli.WithFileName(name, err))
+		return state, Failure(err)
 	}
-	return state, cli.WithFileName(name, err)
+	return state, err
 }
 
 // readStopped returns all that is readable in the folder of a stopped server, and names the damaged files.
@@ -109,6 +115,9 @@ func (f *dataFlags) readStopped(name string) (offline.State, error) {
 // readWhole is readState for a command that shows the state. It says what that is known to lack.
 func (f *dataFlags) readWhole(ctx context.Context, source string) (offline.State, error) {
 	state, err := f.readState(ctx, source)
+	if !state.IsBackup {
+		state.Header.LostShards = nil // A folder is one shard.
+	}
 	if warning := incompleteWarning(state.Header); err == nil && warning != "" {
 		f.Hint("%s: %s", source, warning)
 	}
@@ -210,7 +219,7 @@ func (f *dataFlags) verify(ctx context.Context, source string) error {
 	if err != nil {
 		return err
 	}
-	if len(state.Damage) > 0 {
+	if len(state.Damage) > 0 || !state.IsBackup && isDamaged(&state.Header) {
 		fmt.Fprintln(f.Out, describeState(&state))
 		return Failure(errors.New("the folder is damaged\n  hint: " + wal.Advice))
 	}

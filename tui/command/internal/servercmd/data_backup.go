@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +15,7 @@ import (
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/offline"
 	"quorumlab/network/server/zkfolder"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/tui/command/internal/cli"
@@ -20,7 +23,7 @@ import (
 
 // choiceHelp is the paragraph of help that says what becomes of several sources.
 const choiceHelp = "Name the folder or a backup of every server that is left. Of replicas, the one with the highest epoch and then\n" +
-	"the highest revision is taken. The logs of Paxos are merged, so name its folders."
+	"the highest revision is taken. Folders are better than backups: one log can supply what another has lost."
 
 // sourcesAndTarget returns a validator for at least one source and the name of what is written.
 func sourcesAndTarget(target string) cobra.PositionalArgs {
@@ -37,18 +40,27 @@ func (f *dataFlags) readBest(ctx context.Context, sources []string, guess func(t
 	if f.logs != "" && len(sources) > 1 {
 		return offline.State{}, cli.UsageError("copy the files of each dataLogDir into the copy of its data folder", "--logs can serve only one source")
 	}
-	states := make([]offline.State, len(sources))
+	var states []offline.State
 	for i, source := range sources {
-		var err error
-		if states[i], err = f.readState(ctx, source); err != nil {
+		state, err := f.readState(ctx, source)
+		if isLastHope := len(states) == 0 && i == len(sources)-1; errors.Is(err, wal.ErrNoData) && !isLastHope {
+			f.Hint("%s: it holds no readable data, and is left out", source)
+			continue
+		} else if err != nil {
 			return offline.State{}, err
 		}
-		if len(sources) > 1 {
-			f.Hint("%s: %s", source, describeState(&states[i]))
+		if states = append(states, state); len(sources) > 1 {
+			f.Hint("%s: %s", source, describeState(&state))
 		}
 	}
 	state, err := offline.Combine(states, guess)
 	return state, Failure(err)
+}
+
+// hasPoint reports whether a source names a moment of a folder's history.
+func hasPoint(source string) bool {
+	_, err := os.Stat(source)
+	return err != nil && source != standardStream
 }
 
 // guesses is the value of the flag --guess. The key 0 stands for all transactions that are not named.
@@ -122,7 +134,7 @@ func (f *dataFlags) backUp(ctx context.Context, sources []string, name string, g
 	if len(state.InDoubt) > 0 {
 		printInDoubt(f.Err, &state)
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New("no backup was written, because no folder shows the outcome of these writes, which may have been acknowledged\n" +
-			"  hint: name the folders of all nodes to quorumlab data backup; if the others are lost, add --guess as network/server/runbooks/commit.md says")}
+			"  hint: if quorumlab data backup has had all folders that are left, add --guess as network/server/runbooks/commit.md says")}
 	}
 	if state.IsBeforeGap && !allowsUncommitted {
 		return Failure(errors.New("that moment is before the gap or the damage, so no backup was written\n  hint: if no other folder has it, add --allow-uncommitted"))
@@ -188,7 +200,10 @@ func newDataExport(f *dataFlags) *cobra.Command {
 			if !state.IsBackup && (state.IsBeforeGap || incompleteWarning(state.Header) != "") {
 				return Failure(errors.New("that state may be wrong or incomplete\n  hint: if there is no better one, save it with quorumlab data backup, and export that"))
 			}
-			if newer := state.FindNewerZooKeeperFiles(); newer != "" && isFolder(args[0]) {
+			if warning := incompleteWarning(state.Header); warning != "" {
+				f.Hint("the backup is incomplete: %s", warning)
+			}
+			if newer := state.FindNewerZooKeeperFiles(); newer != "" && !slices.ContainsFunc(args[:len(args)-1], hasPoint) {
 				return Failure(fmt.Errorf("ZooKeeper's own files in %s are newer than this server's\n"+
 					"  hint: if ZooKeeper was started on an export, they are the current data, and it needs no other. If it was started by mistake, "+
 					"they lack this server's writes, so move the folders version-2 aside; see network/server/runbooks/server-down.md", newer))

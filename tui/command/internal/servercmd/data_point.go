@@ -11,8 +11,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// parseSource splits an argument SOURCE into a name and a point. Names and the paths of znodes may have an @ too.
-func (f *dataFlags) parseSource(ctx context.Context, source string) (name string, point offline.Point, err error) {
+// parseSource splits an argument SOURCE into a name and a point, which is zero for @before:/PATH. Names and the paths of znodes may have an @ too.
+func parseSource(source string) (name string, point offline.Point, err error) {
 	var names []string
 	if _, err := os.Stat(source); err == nil || !strings.Contains(source, "@") {
 		names = append(names, source)
@@ -33,38 +33,31 @@ func (f *dataFlags) parseSource(ctx context.Context, source string) (name string
 	} else if len(names) > 1 {
 		return "", point, cli.UsageError("rename one of them", "%s is ambiguous, because both %s and %s exist", source, names[0], names[1])
 	}
-	if path, isPath := strings.CutPrefix(source, names[0]+"@before:/"); isPath {
-		point, err = f.findDeletion(ctx, names[0], "/"+path)
-	}
-	return names[0], point, err
+	return names[0], point, nil
 }
 
-// findDeletion returns the point before the last deletion of the subtree at root, in the named folder. If that is not
-// certain, the error lists the candidates.
-func (f *dataFlags) findDeletion(ctx context.Context, name, root string) (point offline.Point, err error) {
+// stateBeforeDeletion returns the state before the last deletion of the subtree at root, in the folder with the given name.
+// If it is not certain which that is, the error lists the candidates.
+func (f *dataFlags) stateBeforeDeletion(ctx context.Context, folder *offline.Folder, name, root string) (none offline.State, _ error) {
 	if !tree.ValidPath(root) {
-		return point, cli.UsageError("for example /app/config", "%q is not the path of a znode", root)
-	}
-	folder, err := offline.OpenFolder(name, f.logs)
-	if err != nil {
-		return point, err
+		return none, cli.UsageError("for example /app/config", "%q is not the path of a znode", root)
 	}
 	candidates, isCertain, err := folder.FindDeletion(ctx, root)
 	if err != nil {
-		return point, err
+		return none, err
 	}
 	if isCertain {
 		f.Hint("the deletion of %s is:%s", root, describeDeletions(candidates[:1]))
 		if len(candidates) > 1 {
 			f.Hint("these look like the work on a queue, and are taken as intended:%s", describeDeletions(candidates[1:]))
 		}
-		return offline.Point{Zxid: candidates[0].First.Zxid - 1}, nil
+		return folder.StateBefore(ctx, candidates[0], root)
 	}
 	problem := "it is not certain which deletion is meant:"
 	if len(candidates) == 0 {
 		problem = fmt.Sprintf("no client has deleted %s within the history of %s", root, name)
 	}
-	return point, Failure(fmt.Errorf("%s%s\n  hint: write %s@before:ZXID with the zxid of the first wrong change; quorumlab data log lists all changes",
+	return none, Failure(fmt.Errorf("%s%s\n  hint: write %s@before:ZXID with the zxid of the first wrong change; quorumlab data log lists all changes",
 		problem, describeDeletions(candidates), name))
 }
 

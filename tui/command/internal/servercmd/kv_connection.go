@@ -220,7 +220,7 @@ func (f *Client) ExplainRejection(err error) error {
 	case code == tree.NoChildrenForEphemerals:
 		return cli.UsageError("", "the parent znode is ephemeral, and cannot have children")
 	case code == tree.QuotaExceeded:
-		return cli.UsageError("", "a quota forbids this")
+		return cli.UsageError("see network/server/runbooks/tree-quota.md, unless the path has a quota of its own", "a quota forbids this")
 	case code == tree.InvalidACL:
 		return cli.UsageError("check --acl; the scheme auth needs a login or a client certificate", "the server rejected the ACL for new znodes")
 	case code == tree.NoAuth && f.Access.SASL:

@@ -73,9 +73,9 @@ for n in 2 3; do
 done
 await fires ServerDown warning server-down.md
 await fires ZooKeeperNoLeader critical no-leader.md
-on 1 lost-majority.1 lost-majority.2
-on '1 2 3' lost-majority.3
-on 1 lost-majority.4
+on 1 lost-majority.1 lost-majority.2 lost-majority.3
+on '1 2 3' lost-majority.4
+on 1 lost-majority.5
 progresses
 kill "$worker"
 application verify <acknowledged
