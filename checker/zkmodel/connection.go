@@ -186,9 +186,10 @@ func (c *Checker) localResult(s *server, conn *connection, r *request, zxid int6
 		result.Code = tree.NotReadOnly
 	case o.Op == tree.Reconfigure:
 		result.Code = c.reconfigRefusal(s, conn, r, got.Code)
-	default: // A write that changes nothing needs no log, but it must see all writes that came before it.
+	default: // A large write that changes nothing needs no log, but it must see all writes that came before it.
 		var changesNothing bool
-		if result, changesNothing = c.tryWrite(client, o, zxid, got); !changesNothing || zxid < r.committedZxid {
+		result, changesNothing = c.tryWrite(client, o, zxid, got)
+		if !changesNothing || zxid < r.committedZxid || o.Size() <= zookeeper.MaxSmallRequestBytes {
 			c.violate(i18n.New("zkmodel.not-committed", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", describeRequest(&r.Request)))
 		}
 	}

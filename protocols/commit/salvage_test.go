@@ -17,6 +17,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
+var _ commit.BalancePreserving = kv.Transaction{}
+
 var nodeIDs = []protocols.NodeID{1, 2, 3}
 
 // prefixes begin the keys of the nodes. A transaction writes a key of its own at each participant, and adds 1 to the

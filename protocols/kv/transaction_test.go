@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"quorumlab/protocols/commit"
 )
 
 // TestTransactionsAreAllOrNothing: a transaction leaves what its commands, one
@@ -91,7 +89,7 @@ func TestTransfer(t *testing.T) {
 
 func TestConserves(t *testing.T) {
 	for _, test := range []struct {
-		command commit.BalancePreserving
+		command interface{ PreservesBalance() bool }
 		want    bool
 	}{
 		{Transfer("a", "b", 5), true},

@@ -56,8 +56,8 @@ runs:
     initial: {}
     workload: {script: [], random: []}
     timeline:
-      - {at: 5.064209s, partition: {cut: ["n1 -> n2", "n1 -> n3", "n2 -> n1", "n2 -> n3", "n3 -> n1", "n3 -> n2"]}, for: 17m14.935791s}
-    until: 8m33.228s
+      - {at: 5.064209s, partition: {cut: ["n1 -> n2", "n1 -> n3", "n2 -> n1", "n2 -> n3", "n3 -> n1", "n3 -> n2"]}, for: 8m30s}
+    until: 14m
     max-steps: 5140000
     deadline: 2s
     check: {}

@@ -206,8 +206,10 @@ func (m *Machine[C, R, S]) Restore(record protocols.Record) {
 // SplitSnapshot implements kv.SnapshotSplitter.
 func (m *Machine[C, R, S]) SplitSnapshot(record protocols.Record, size int) (records []protocols.Record) {
 	s := record.(snapshot[S])
-	records = append(records, codec.Part[snapshot[S]]{Value: snapshot[S]{Time: s.Time}}) // Otherwise it could be alone in the last part.
-	s.Time = 0
+	if s.Time != 0 { // It must not be alone in the last part.
+		records = append(records, codec.Part[snapshot[S]]{Value: snapshot[S]{Time: s.Time}})
+		s.Time = 0
+	}
 	if m.Nonce == 0 { // A simulated node must give the same parts in each run.
 		for _, part := range codec.Split(s, size) {
 			records = append(records, part)
