@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -25,8 +26,10 @@ type Reading struct {
 // ErrNoFolder is wrapped by the error for a folder that has never been that of a store.
 var ErrNoFolder = errors.New("this is not the data folder of a server: it has no file " + labelName)
 
-// ErrNoData is wrapped by the error for a folder in which nothing is readable, as in a new one.
-var ErrNoData = errors.New("the log holds no readable data")
+// ErrNoData is wrapped by the error for a folder that has never had any data.
+var ErrNoData = errors.New("it holds no data")
+
+var errLogLost = errors.New("the log is missing, or nothing in it is readable\n  hint: if the log is lost for good, leave this folder out")
 
 // ReadIdentity returns the Options.Identity of the store in dir. It changes nothing.
 func ReadIdentity(dir string) (string, error) {
@@ -78,7 +81,7 @@ func Salvage(dir string, options Options) ([]Reading, error) {
 		return nil, err
 	}
 	if names, _ := s.fs.List(s.dir); !hasLog && !hasSnapshots(names) {
-		return nil, s.wrapError(ErrNoData)
+		return nil, cmp.Or(err, s.wrapError(errLogLost))
 	}
 	if isLogMissing { // No folder is created where a disk should have been mounted.
 		s.options.LogDir = ""
@@ -119,6 +122,9 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 		state.skipTo(frame{sequence: marker.sequence + 1, bounds: marker.bounds})
 	}
 	readings, err := s.listReadings(state, names)
+	if errors.Is(err, errLogLost) && isMarkerValid && marker.next <= 1 {
+		return nil, ErrNoData
+	}
 	for i := range readings {
 		readings[i].Label, readings[i].Salvaged, readings[i].Writes = label, true, state.writes
 		readings[i].IsEndUnknown = readings[i].IsEndUnknown || !isMarkerValid || state.hasLostMeta
@@ -175,7 +181,7 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 		disk.SnapshotDamaged = true
 		return []Reading{{Disk: disk}}, nil
 	}
-	return nil, ErrNoData
+	return nil, errLogLost
 }
 
 // skipTo accounts for the frames that are missing before f, if there are any.

@@ -149,10 +149,29 @@ func Best(copies []Copy) (best Copy, index int, err error) {
 		}
 	}
 	best = copies[index]
-	best.IsDamaged = best.IsDamaged || slices.ContainsFunc(copies, func(c Copy) bool { // Another log has gone on, but cannot be read.
-		return len(c.records) > 0 && c.records[len(c.records)-1] == nil && c.ids != nil && c.lastID() == best.lastID()
-	})
+	best.IsDamaged = best.IsDamaged || slices.ContainsFunc(copies, func(c Copy) bool { return c.mayReachBeyond(best.lastID()) })
 	return best, index, nil
+}
+
+// mayReachBeyond reports whether the copy's log ends with unreadable records, some of which may follow the given entry.
+func (c *Copy) mayReachBeyond(id protocols.EntryID) bool {
+	unreadable, last := uint64(0), c.lastID()
+	for i := len(c.records) - 1; i >= 0 && c.records[i] == nil; i-- {
+		unreadable++
+	}
+	return unreadable > 0 && (last.Epoch != id.Epoch || last.Index+unreadable > id.Index)
+}
+
+// possibleIDs returns c.ids, with the ID that each unreadable record has if it is of the next readable one's epoch. If any
+// log has an entry with that ID, this one had it too, since one leader has created both.
+func (c *Copy) possibleIDs() []protocols.EntryID {
+	ids := slices.Clone(c.ids)
+	for i := len(ids) - 2; i > 0; i-- {
+		if next := ids[i+1]; c.records[i-1] == nil && next.Index > 1 {
+			ids[i] = protocols.EntryID{Epoch: next.Epoch, Index: next.Index - 1}
+		}
+	}
+	return ids
 }
 
 // repairFrom replaces the beginning of a flawed protocols.MatchingLog with that of another, up to an entry that both have,
@@ -173,10 +192,13 @@ func (c *Copy) repairFrom(other *Copy) {
 			places[other.ids[j]] = [2]int{j, missing}
 		}
 	}
-	for i, missingAfter := 0, c.Missing; i < len(c.ids); i++ {
-		if i > 0 && c.records[i-1] == nil {
+	missingAfter := c.Missing
+	for i, id := range c.possibleIDs() {
+		isUnreadable := i > 0 && c.records[i-1] == nil
+		if isUnreadable {
 			missingAfter--
-		} else if place, isShared := places[c.ids[i]]; isShared && place[1]+missingAfter < least {
+		}
+		if place, isShared := places[id]; isShared && !(isUnreadable && id.Index == 0) && place[1]+missingAfter < least {
 			own, their, least = i, place[0], place[1]+missingAfter
 		}
 	}
@@ -184,7 +206,7 @@ func (c *Copy) repairFrom(other *Copy) {
 		return
 	}
 	c.Snapshot, c.log, c.IsUnverified = other.Snapshot, other.log, false
-	c.records, c.ids = slices.Concat(other.records[:their], c.records[own:]), slices.Concat(other.ids[:their], c.ids[own:])
+	c.records, c.ids = slices.Concat(other.records[:their], c.records[own:]), slices.Concat(other.ids[:their+1], c.ids[own+1:])
 	c.listCommands(c.log)
 	c.IsDamaged = c.isEndUnknown || c.Missing > 0
 }

@@ -55,6 +55,8 @@ func TestOneLogSuppliesWhatAnotherHasLost(t *testing.T) {
 		"1 [2 3 4 5 6 7]":   {folderCopy(1, 1, 0, 3, 4, 5, 6, 7), folderCopy(1, 1, 2, 3, 0, 5)},
 		"1 [2 3 4 5 6]":     {folderCopy(1, 1, 0, 3, 0, 5, 6), folderCopy(1, 1, 0, 3, 4, 5), folderCopy(1, 1, 2, 3)},
 		"1 [2 3]":           {folderCopy(2, 1, 0, 3), folderCopy(1, 1, 2, 3, 4, 5)}, // The second is a deposed leader.
+		"1 [2 <nil> 4]":     {folderCopy(1, 1, 0, 0, 4), folderCopy(1, 1, 2)},
+		"1 [2 3 4]":         {folderCopy(1, 1, 0, 3, 4), folderCopy(1, 1, 2, 0, 4)},
 		"1 [2 <nil> 4 5 6]": {folderCopy(1, 1, 2, 0, 4, 5, 6), folderCopy(1, 1, 2)},
 	} {
 		for range 2 {
@@ -63,6 +65,14 @@ func TestOneLogSuppliesWhatAnotherHasLost(t *testing.T) {
 				t.Errorf("got %s, want %s; %v", got, want, err)
 			}
 			slices.Reverse(copies)
+		}
+	}
+}
+
+func TestUnreadableEndOfAnotherLogIsReported(t *testing.T) {
+	for want, other := range map[bool]Copy{true: folderCopy(1, 1, 2, 0, 0, 0), false: folderCopy(1, 1, 2, 0)} {
+		if best, _, err := Best([]Copy{folderCopy(1, 1, 2, 3), other}); best.IsFlawed() != want || err != nil {
+			t.Errorf("beside %v, the result is flawed: %v; %v", other.records, best.IsFlawed(), err)
 		}
 	}
 }

@@ -68,19 +68,32 @@ func (r *replay) executeAndReport(batch tree.BudgetedBatch) {
 		case tree.SetACL:
 			r.onChange(newChange(&outcome, r.tree.Time, "acl", operation.Path, identities[outcome.Session]))
 		}
-		r.followWrites(operation, outcome.Zxid)
 		r.report(&outcome, r.tree.Time, causes[operation.Op], identities[outcome.Session])
+		r.followWrites(operation, &outcome)
 	}
 }
 
-// followWrites updates r.deleted for a successful operation that writes to a znode which its own batch goes on to delete.
-func (r *replay) followWrites(operation *tree.Operation, zxid int64) {
-	for _, o := range append([]tree.Operation{*operation}, operation.Parts...) {
+// followWrites updates r.deleted for a successful operation on a znode which its own batch goes on to delete.
+func (r *replay) followWrites(operation *tree.Operation, outcome *tree.Outcome) {
+	results := append([]tree.Result{outcome.Result}, outcome.Result.Parts...)
+	for i, o := range append([]tree.Operation{*operation}, operation.Parts...) {
+		zxid, millis := outcome.Zxid, r.tree.Time
 		if z, isDeleted := r.deleted[o.Path]; isDeleted && o.Op == tree.SetData {
-			z.Data, z.NoData, z.Mzxid, z.Version = o.Data, o.NoData, zxid, z.Version+1
+			z.Data, z.NoData, z.Mzxid, z.Mtime, z.Version = o.Data, o.NoData, zxid, millis, z.Version+1
 			r.deleted[o.Path] = z
+		} else if created := results[min(i, len(results)-1)].Path; hasKey(r.deleted, created) && len(o.ACL) > 0 && o.Op != tree.SetACL {
+			z = tree.Znode{Path: created, Data: o.Data, NoData: o.NoData, ACL: o.ACL, Czxid: zxid, Mzxid: zxid, Pzxid: zxid, Ctime: millis, Mtime: millis}
+			if o.Flags == tree.Ephemeral || o.Flags == tree.EphemeralSequential {
+				z.Session = outcome.Session
+			}
+			r.deleted[created] = z
 		}
 	}
+}
+
+func hasKey(znodes map[string]tree.Znode, path string) bool {
+	_, has := znodes[path]
+	return has
 }
 
 // report passes the changes of an outcome to r.onChange, if that is set. millis is their Unix time.
@@ -89,12 +102,10 @@ func (r *replay) report(outcome *tree.Outcome, millis int64, cause string, ident
 		if kind := changeKinds[applied.Kind]; kind != "" && r.onChange != nil {
 			change := newChange(outcome, millis, kind, applied.Path, identities)
 			change.Cause = cause
-			switch former, isDeleted := r.deleted[change.Path]; applied.Kind {
+			switch former := r.deleted[change.Path]; applied.Kind {
 			case tree.Created:
 				z, _ := r.tree.Znode(change.Path)
-				if change.IsEphemeral = z.Session != 0; isDeleted {
-					r.deleted[change.Path] = tree.Znode{Czxid: outcome.Zxid, Session: z.Session}
-				}
+				change.IsEphemeral = z.Session != 0
 			case tree.Deleted:
 				change.former, change.IsEphemeral = former, former.Session != 0
 			}

@@ -128,15 +128,16 @@ func TestStateBeforeHasWhatTheDeletionFound(t *testing.T) {
 	write := func(path, data string) {
 		h.do(app, tree.Operation{Op: tree.SetData, Path: path, Data: data, Version: -1})
 	}
-	h.create(app, "/app /app/config /app/queue /app/queue/done /app/queue/open "+keys)
+	h.create(app, "/app /app/config /app/queue /app/queue/done /app/queue/open /app/queue/x /app/queue/y /app/queue/z "+keys)
 	write("/app/config/a", "original")
 	h.snapshot()
-	h.delete(operator, "/app/config/a /app/config/c /app/queue/open")
+	h.delete(operator, "/app/config/a /app/config/c /app/queue/open /app/queue/x /app/queue/y /app/queue/z")
 	write("/app/config/b", "latest")
 	h.create(app, "/app/config/a /app/queue/new /app/queue/group /app/queue/group/new /app/queue/short-lived")
 	h.delete(app, "/app/queue/done /app/queue/short-lived")
 	h.delete(operator, "/app/queue/group/new")
 	h.delete(app, "/app/queue/group")
+	h.do(operator, slices.Concat(operations(tree.Create, "/app/config/c /app/config/d"), operations(tree.Delete, "/app/config/c /app/config/d"))...)
 	h.delete(operator, "/app/config/b /app/config/a /app/queue/new "+parents)
 
 	folder := h.open()
@@ -160,8 +161,8 @@ func TestStateBeforeHasWhatTheDeletionFound(t *testing.T) {
 	}
 	words := strings.Fields(got)
 	slices.Sort(words)
-	const want = "/config /config/a=original /config/b=latest /config/c /queue /queue/group /queue/group/new /queue/new /queue/open"
-	if queue, _ := state.Tree.Znode("/app/queue"); strings.Join(words, " ") != want || queue.Creates != 5 || err != nil {
+	const want = "/config /config/a=original /config/b=latest /config/c /config/d /queue /queue/group /queue/group/new /queue/new /queue/open /queue/x /queue/y /queue/z"
+	if queue, _ := state.Tree.Znode("/app/queue"); strings.Join(words, " ") != want || queue.Creates != 8 || err != nil {
 		t.Errorf("got %q, with %d creates in the queue; %v", words, queue.Creates, err)
 	}
 }

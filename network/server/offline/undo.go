@@ -14,7 +14,8 @@ import (
 // misses what they delete first.
 func (f *Folder) StateBefore(ctx context.Context, d *Deletion, root string) (State, error) {
 	meanwhile := concurrentChanges{
-		session: d.First.Session, isTouched: map[string]bool{}, found: map[string]tree.Znode{}, taken: map[string]tree.Znode{},
+		session: d.First.Session, isTouched: map[string]bool{}, isReplaced: map[string]bool{},
+		found: map[string]tree.Znode{}, taken: map[string]tree.Znode{},
 	}
 	if _, err := f.Replay(ctx, func(c Change) {
 		if d.First.Zxid <= c.Zxid && c.Zxid <= d.Last.Zxid && !c.IsEphemeral && tree.IsInSubtree(c.Path, root) {
@@ -35,8 +36,8 @@ func (f *Folder) StateBefore(ctx context.Context, d *Deletion, root string) (Sta
 // concurrentChanges is what other sessions have done to a subtree while one session was deleting it.
 type concurrentChanges struct {
 	session int64
-	// isTouched holds the paths that were written, or got a child.
-	isTouched map[string]bool
+	// isTouched holds the paths that were written or got a child, and isReplaced those that the session itself has created.
+	isTouched, isReplaced map[string]bool
 	// found holds those znodes as the session first deleted them, and taken the znodes that others first deleted.
 	found, taken map[string]tree.Znode
 }
@@ -49,6 +50,10 @@ func (m *concurrentChanges) add(c *Change) {
 		m.isTouched[c.Path] = true
 		if c.Kind == changeKinds[tree.Created] {
 			m.isTouched[path.Dir(c.Path)] = true
+		}
+		if c.Kind == changeKinds[tree.Created] && c.Session == m.session { // It has replaced the znode on purpose.
+			m.isReplaced[c.Path] = true
+			delete(m.found, c.Path)
 		}
 	case isFound || c.former.Path == "":
 	case c.Session != m.session && !isTaken:
@@ -76,7 +81,7 @@ func (m *concurrentChanges) applyTo(t *tree.Tree) error {
 	for _, name := range slices.Sorted(maps.Keys(m.found)) {
 		// If the session has deleted the znode twice, the application has created a poor substitute in between.
 		before, existed := t.Stat(name)
-		if z := m.found[name]; !existed || z.Czxid == before.Czxid || m.taken[name].Czxid == before.Czxid {
+		if z := m.found[name]; !existed || m.isReplaced[name] || z.Czxid == before.Czxid || m.taken[name].Czxid == before.Czxid {
 			if err := put(z); err != nil {
 				return err
 			}

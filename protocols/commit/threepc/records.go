@@ -20,10 +20,11 @@ type Joined struct {
 	NoWrites bool
 }
 
-// LoggedWriters implements resource.WritersRecord. It leaves out the coordinator, which is in the cohort even if it writes nothing.
-func (r Joined) LoggedWriters() (resource.ID, []protocols.NodeID) {
-	return r.Transaction, slices.DeleteFunc(slices.Clone(r.Cohort), func(id protocols.NodeID) bool { return id == r.Transaction.Coordinator() })
-}
+// LoggedWriters implements resource.WritersRecord.
+func (r Joined) LoggedWriters() (resource.ID, []protocols.NodeID) { return r.Transaction, r.Cohort }
+
+// HasVoteOn implements resource.VoteRecord.
+func (r Joined) HasVoteOn(id resource.ID) bool { return r.Transaction == id }
 
 // StateChange is the log record with which a participant in three-phase commit saves its progress
 // on a transaction. It is written when the participant precommits, preaborts, or agrees to take
@@ -59,6 +60,11 @@ type Checkpoint struct {
 	// Open holds the transactions that the node coordinates and whose decision not all participants
 	// have acknowledged.
 	Open []OpenTransaction
+}
+
+// HasVoteOn implements resource.VoteRecord.
+func (c Checkpoint) HasVoteOn(id resource.ID) bool {
+	return slices.ContainsFunc(c.Processes, func(p Process) bool { return p.Transaction == id })
 }
 
 // OpenTransaction describes a transaction whose coordinator may still have to announce the

@@ -40,7 +40,7 @@ func (c Command[C]) Argument(previous int64) (argument C, now int64) {
 	return argument, now
 }
 
-// visitNow calls visit with the field UnixNano of each Now in v, and the tag of that Now.
+// visitNow calls visit with the field UnixNano of each Now in v, and the tags of the fields that lead to it.
 func visitNow(v reflect.Value, tag reflect.StructTag, visit func(reflect.Value, reflect.StructTag)) {
 	switch {
 	case v.Kind() != reflect.Struct:
@@ -49,7 +49,7 @@ func visitNow(v reflect.Value, tag reflect.StructTag, visit func(reflect.Value, 
 	default:
 		for i := range v.NumField() {
 			if field := v.Field(i); field.Kind() == reflect.Struct {
-				visitNow(field, v.Type().Field(i).Tag, visit)
+				visitNow(field, tag+" "+v.Type().Field(i).Tag, visit)
 			}
 		}
 	}

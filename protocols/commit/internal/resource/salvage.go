@@ -95,7 +95,7 @@ func LoggedOutcomes(disk protocols.Disk) map[uint64]string {
 	return outcomes
 }
 
-// A WritersRecord is a log record that names nodes which must prepare a transaction before it commits.
+// A WritersRecord is a log record that names nodes which must log a vote on a transaction before it commits.
 type WritersRecord interface {
 	// LoggedWriters returns the transaction and those nodes.
 	LoggedWriters() (ID, []protocols.NodeID)
@@ -106,13 +106,23 @@ func (r Prepared) LoggedWriters() (ID, []protocols.NodeID) {
 	return r.Branch.Transaction, r.Branch.Writers
 }
 
+// A VoteRecord is a log record or a checkpoint that holds the votes of a node without a prepared branch.
+type VoteRecord interface {
+	// HasVoteOn reports whether it holds one on the transaction.
+	HasVoteOn(ID) bool
+}
+
 // IsBehind implements commit.Shard for the given node.
 func IsBehind(node protocols.NodeID, own, peer protocols.Disk) bool {
 	outcomes := LoggedOutcomes(peer)
 	for _, record := range slices.Backward(peer.Log) {
 		if r, namesWriters := record.(WritersRecord); namesWriters {
 			if id, writers := r.LoggedWriters(); slices.Contains(writers, node) && outcomes[uint64(id)] == protocols.Commit {
-				return !IsPrepared(own, id)
+				snapshot, _ := own.Snapshot.(Snapshot)
+				return !IsPrepared(own, id) && !slices.ContainsFunc(append([]protocols.Record{snapshot.OwnCheckpoint()}, own.Log...), func(r protocols.Record) bool {
+					vote, mayHoldVote := r.(VoteRecord)
+					return mayHoldVote && vote.HasVoteOn(id)
+				})
 			}
 		}
 	}

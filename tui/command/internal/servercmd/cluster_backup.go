@@ -67,9 +67,15 @@ func newClusterBackup(a *App) *cobra.Command {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("there is no backup: %w", err)}
 		}
 		defer body.Close()
+		if local != 0 {
+			a.Hint(unconfirmedWarning)
+		}
 		return a.saveBackup(body, args[0])
 	})
 }
+
+// unconfirmedWarning is shown for a backup of what some replicas have.
+const unconfirmedWarning = "no majority confirms this backup: it lacks the writes that only other nodes had, and may have some that were never acknowledged"
 
 // standardStream stands for the standard input or output, in place of the name of a backup.
 const standardStream = "-"
@@ -108,9 +114,6 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 		a.Hint("%s: %s", name, cli.Plural(count, "key"))
 	} else {
 		a.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
-	}
-	if header.Local && len(header.LostShards) == 0 && header.Epoch+header.Revision > 0 {
-		a.Hint("no majority has confirmed it: it lacks the writes that only other nodes had, and may have some that were never acknowledged")
 	}
 	if warning := incompleteWarning(header); warning != "" {
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is written, but %s\n  hint: keep the folders of all nodes, and use any that has more", name, warning)}

@@ -44,7 +44,7 @@ func (f *dataFlags) readBest(ctx context.Context, sources []string, guess func(t
 	for i, source := range sources {
 		state, err := f.readState(ctx, source)
 		if isLastHope := len(states) == 0 && i == len(sources)-1; errors.Is(err, wal.ErrNoData) && !isLastHope {
-			f.Hint("%s: it holds no readable data, and is left out", source)
+			f.Hint("%s: it has never had data, and is left out", source)
 			continue
 		} else if err != nil {
 			return offline.State{}, err
@@ -138,6 +138,9 @@ func (f *dataFlags) backUp(ctx context.Context, sources []string, name string, g
 	}
 	if state.IsBeforeGap && !allowsUncommitted {
 		return Failure(errors.New("that moment is before the gap or the damage, so no backup was written\n  hint: if no other folder has it, add --allow-uncommitted"))
+	}
+	if state.Header.Local && state.Header.Epoch > 0 && !slices.ContainsFunc(sources, hasPoint) {
+		f.Hint(unconfirmedWarning)
 	}
 	backup, w := io.Pipe()
 	defer backup.Close()
