@@ -238,14 +238,6 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, term uint64) {
 	return log, max(term, n.Log.last().Term)
 }
 
-// EntryIDs implements protocols.MatchingLog.
-func (n *Node) EntryIDs() (ids []protocols.EntryID) {
-	for _, e := range append([]Entry{{At: n.Log.positionAt(n.CommitIndex)}}, n.unappliedEntries()...) {
-		ids = append(ids, protocols.EntryID{Epoch: e.At.Term, Index: e.At.Index})
-	}
-	return ids
-}
-
 // unappliedEntries returns the entries after the commit index, including the intact ones beyond a damaged record. One that
 // is lost is zero.
 func (n *Node) unappliedEntries() []Entry {

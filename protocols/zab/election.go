@@ -224,8 +224,8 @@ func (n *Node) sendVote(position int, out *protocols.Effects) {
 }
 
 // setNotificationTimer starts the timer that resends the vote. The timeout is randomized so that
-// nodes that started together drift apart. ZooKeeper doubles it, up to 60 s, so that a node may stay
-// silent for longer than the leader that it has elected waits for it.
+// nodes that started together drift apart. Unlike ZooKeeper's, it does not double: a node could then
+// stay silent for longer than the leader that it has elected waits for it.
 func (n *Node) setNotificationTimer(out *protocols.Effects) {
 	wait := n.Options.Tick
 	out.SetTimer(protocols.Timer{Name: timerNotification}, wait, wait+wait/4)

@@ -126,16 +126,6 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	return append(log, n.DamagedTail.Records...), uint64(n.CurrentEpoch)
 }
 
-// EntryIDs implements protocols.MatchingLog.
-func (n *Node) EntryIDs() (ids []protocols.EntryID) {
-	log, _ := n.UncommittedEntries()
-	for _, record := range append([]protocols.Record{Transaction{Zxid: n.History.Committed()}}, log...) {
-		transaction, _ := record.(Transaction)
-		ids = append(ids, protocols.EntryID{Epoch: uint64(transaction.Zxid.Epoch()), Index: uint64(transaction.Zxid.Counter())})
-	}
-	return ids
-}
-
 // CurrentLeader returns the established leader that this node follows or is, or 0 if there is none.
 func (n *Node) CurrentLeader() protocols.NodeID {
 	switch {
