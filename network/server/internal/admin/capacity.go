@@ -46,19 +46,19 @@ func (m *treeMeter) add(z *tree.Znode, mayReplace bool) {
 
 // mayFit returns false once check is sure to fail. The rest of the backup is then only measured.
 func (m *treeMeter) mayFit() bool {
-	problem, _ := m.judge(m.restored.Bytes)
+	problem, _ := m.checkSize(m.restored.Bytes)
 	return problem == ""
 }
 
 // check returns an error if a znode is too large, or if the tree would grow beyond its quota.
 func (m *treeMeter) check() error {
-	if problem, hint := m.judge(m.before.Bytes - m.replacedBytes + m.restored.Bytes); problem != "" {
+	if problem, hint := m.checkSize(m.before.Bytes - m.replacedBytes + m.restored.Bytes); problem != "" {
 		return adminapi.NewError(protocols.Conflict, "the backup does not fit: "+problem, hint)
 	}
 	return nil
 }
 
-func (m *treeMeter) judge(treeBytes int64) (problem, hint string) {
+func (m *treeMeter) checkSize(treeBytes int64) (problem, hint string) {
 	size := m.restored
 	if size.Bytes = treeBytes; treeBytes <= m.before.Bytes { // Like a client's write, it may leave a full tree full.
 		size.Bytes = 0
