@@ -130,8 +130,8 @@ func (s *deletionSearch) candidates() (candidates []*Deletion, isCertain bool) {
 			return false
 		}
 		// After a larger removal, the application may have created a part of the subtree again.
-		isEarlierLife := d.Last.Path == s.root && d.Znodes <= s.removal.Znodes
-		return isEarlierLife || s.removal.First.Time.Sub(d.Last.Time) > attemptsPeriod
+		isEarlierIncarnation := d.Last.Path == s.root && d.Znodes <= s.removal.Znodes
+		return isEarlierIncarnation || s.removal.First.Time.Sub(d.Last.Time) > attemptsPeriod
 	})
 	slices.SortStableFunc(candidates, func(a, b *Deletion) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.oldest, b.oldest)) })
 	return candidates, s.removal != nil && !s.removal.MayBeIncomplete && (len(candidates) == 1 || rank(candidates[1]) == routine)
