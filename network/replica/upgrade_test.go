@@ -209,6 +209,8 @@ func upgradeLate[M replica.StateMachine[C, int, S], C, S any](t *testing.T, c *c
 	for range 20 {
 		c.must(errorOf(upgraded.Submit(c.ctx, command)))
 	}
+	c.must(upgraded.Close()) // The messages that wait for the old replica would spare it the snapshot.
+	open(1)
 	old = openLedger[pay](c, 2)
 	c.await(old.Done())
 	expectError(t, old.Err(), field)
