@@ -81,7 +81,8 @@ func CheckHistory(ctx context.Context, ops history.History) (Verdict, error) {
 
 // verdictOf converts the result of a history checker to a verdict on the named property.
 func verdictOf(name string, result history.Result) Verdict {
-	return Verdict{Property: name, Status: result.Status, Detail: result.Explanation, Exercised: uint64(result.Exercised), Operation: result.OffendingID}
+	detail := i18n.Sentences(result.Explanation, result.Counterexample.DescribeRepeats())
+	return Verdict{Property: name, Status: result.Status, Detail: detail, Exercised: uint64(result.Exercised), Operation: result.OffendingID}
 }
 
 // searchOptions returns the options for the consistency checkers, which limit how many steps they
@@ -147,7 +148,8 @@ func (c *runChecker) checkIsolation(ctx context.Context, transactions history.Hi
 			if len(c.expect.Allow)+len(c.expect.Forbid) > 0 && c.expect.Properties[name] != expect.Any {
 				level = c.checkAdjustedLevel(ctx, transactions, model, name)
 			}
-			v := Verdict{Property: name, Status: level.Status, Detail: level.Explanation, Exercised: uint64(result.Exercised)}
+			detail := i18n.Sentences(level.Explanation, level.Counterexample.DescribeRepeats())
+			v := Verdict{Property: name, Status: level.Status, Detail: detail, Exercised: uint64(result.Exercised)}
 			v.Step, v.Operation = c.lastToReturn(level.Counterexample)
 			c.add(v)
 		}

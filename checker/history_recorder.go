@@ -66,7 +66,8 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	i := r.indexByID[c.Operation]
 	op := &r.history[i]
 	if !c.Returned { // The client retries.
-		op.Node = w.Setup().Name(c.Node)
+		op.Tried, op.Node = append(op.Tried, op.Node), w.Setup().Name(c.Node)
+		r.steps[i].Retries = append(r.steps[i].Retries, Retry{Step: step.Number, At: step.Time})
 		return
 	}
 	op.Node = w.Setup().Name(c.Node)

@@ -141,6 +141,16 @@ type StepRange struct {
 	// Return is the number of the simulator step in which the client's operation ended, or 0 if it
 	// never did.
 	Return uint64
+	// Retries says when the client sent the request again, once for each node in the operation's field Tried.
+	Retries []Retry
+}
+
+// Retry is the moment at which a client repeated a request.
+type Retry struct {
+	// Step is the number of the simulator step.
+	Step uint64
+	// At is the time since the start of the run.
+	At time.Duration
 }
 
 // Note is an event that a node reported, such as winning an election, together with the time and

@@ -301,8 +301,29 @@ func (o *Operation) describeError() i18n.Message {
 // label returns one short line with op's client, node, request and response, such as
 // "A at N1: read x → 1".
 func label(op *Operation) i18n.Message {
-	return i18n.New("history.label", "Client", clientName(op), "Node", op.Node,
+	return i18n.New("history.label", "Client", clientName(op), "Node", op.DescribeNodes(),
 		"Request", op.DescribeRequest(), "Response", op.DescribeResponse())
+}
+
+// DescribeNodes names the node of each attempt, as in "n1, then n2".
+func (o *Operation) DescribeNodes() i18n.Message {
+	if len(o.Tried) == 0 {
+		return i18n.Plain(o.Node)
+	}
+	return i18n.New("history.attempts", "Tried", i18n.List(o.Tried...), "Node", o.Node)
+}
+
+// DescribeRepeats returns a sentence for each of the first few updates that were sent more than once, and so may have
+// taken effect more than once.
+func (h History) DescribeRepeats() i18n.Message {
+	const sentencesMax = 3
+	var repeats []i18n.Message
+	for i := range h {
+		if op := &h[i]; len(op.Tried) > 0 && op.Kind != Read && len(repeats) < sentencesMax {
+			repeats = append(repeats, i18n.New("history.repeated", "Client", clientName(op), "Request", op.DescribeRequest(), "Nodes", op.DescribeNodes()))
+		}
+	}
+	return i18n.Sentences(repeats...)
 }
 
 // describeEvent returns a clause that says what op did and when, such as "B got 1 for x at 7.0 s".

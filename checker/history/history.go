@@ -96,8 +96,10 @@ type Operation struct {
 	Session uint64
 	// Client is the client's name in explanations, or "" to use the session number.
 	Client string
-	// Node is the name of the node that received the request, or "" if it is unknown.
+	// Node is the name of the node to which the request was last sent, or "" if it is unknown.
 	Node string
+	// Tried names the nodes of the earlier attempts, in order. It is nil if the request was sent once.
+	Tried []string
 	// Side is the name of the client's group, usually the side of a network partition that it was
 	// on. It is "" if unknown.
 	Side string

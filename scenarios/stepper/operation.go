@@ -44,6 +44,9 @@ func (b *Branch) Operations(step, limit int) []Operation {
 	for i := max(0, n-limit); i < n; i++ {
 		op, m := &b.result.History[i], b.result.OperationSteps[i]
 		o := Operation{Client: op.Client, Request: op.DescribeRequest(), Invoke: int(m.Invoke)}
+		if retries := sort.Search(len(m.Retries), func(k int) bool { return int(m.Retries[k].Step) > step }); retries > 0 {
+			o.Request = i18n.New("stepper.operation.repeated", "Request", o.Request, "Number", retries+1)
+		}
 		if m.Return != 0 && int(m.Return) <= step {
 			o.Return = int(m.Return)
 			o.Response, o.Failed, o.Unknown = op.DescribeResponse(), op.Outcome == history.Fail, op.Outcome == history.Info

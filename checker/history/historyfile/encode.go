@@ -29,6 +29,8 @@ type eventJSON struct {
 	Process any    `json:"process"`
 	Client  string `json:"client,omitempty"`
 	Node    string `json:"node,omitempty"`
+	// Tried names the nodes of the attempts before the one at Node.
+	Tried []string `json:"tried,omitempty"`
 	// Side names the side of a network partition that the client was on.
 	Side string          `json:"side,omitempty"`
 	Type history.Outcome `json:"type"`
@@ -118,7 +120,7 @@ func encode(w io.Writer, ops history.History, faults []history.Fault, toLine fun
 // toEvent converts an operation to its line in a JSON history file.
 func toEvent(o *history.Operation) eventJSON {
 	event := eventJSON{
-		Process: o.Session, Client: o.Client, Node: o.Node, Side: o.Side, Type: o.Outcome, F: o.Kind, Key: &o.Key,
+		Process: o.Session, Client: o.Client, Node: o.Node, Tried: o.Tried, Side: o.Side, Type: o.Outcome, F: o.Kind, Key: &o.Key,
 		Invoke: o.Invoke, Error: o.Error,
 	}
 	switch o.Kind {

@@ -155,7 +155,7 @@ func affectsVerdict(field string) bool {
 // operation. A field that neither does that nor affects a verdict is reported as unused.
 func isDescriptive(field string) bool {
 	switch field {
-	case "error", "index", "client", "node", "side":
+	case "error", "index", "client", "node", "tried", "side":
 		return true
 	}
 	return false
@@ -240,6 +240,9 @@ func (d *decoder) addInvocation(event form) error {
 		Client: event.field("client").text, Node: event.field("node").text, Side: event.field("side").text,
 		Invoke: d.clock, Return: history.Never, Outcome: history.Info,
 	}, placeOf(event))
+	for _, node := range event.field("tried").items {
+		op.Tried = append(op.Tried, node.text)
+	}
 	number, err := strconv.ParseUint(process.text, 10, 63)
 	switch {
 	case err == nil || process.kind == noForm:

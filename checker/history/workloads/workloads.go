@@ -261,7 +261,7 @@ func (c call) hasType(kind string) bool { return string(c.request["type"]) == `"
 // describe returns a noun phrase for a client's Maelstrom request, with the client, the request,
 // the node and the time.
 func (c call) describe() i18n.Message {
-	return i18n.New("maelstrom.call", "Client", c.Client, "Request", c.DescribeRequest(), "Node", c.Node, "Time", time.Duration(c.Invoke))
+	return i18n.New("maelstrom.call", "Client", c.Client, "Request", c.DescribeRequest(), "Node", c.DescribeNodes(), "Time", time.Duration(c.Invoke))
 }
 
 // successfulCalls returns the clients' Maelstrom requests of the given type that got a successful

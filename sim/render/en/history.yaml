@@ -46,6 +46,8 @@ history.response.list: "{{.Key}} = [{{.Elements}}]"
 history.response.register: "{{.Key}} = {{.Value}}"
 history.request-and-response: "{{.Request}} → {{.Response}}"
 history.label: "{{.Client}}{{if .Node}} at {{.Node}}{{end}}: {{.Request}} → {{.Response}}"
+history.attempts: "{{.Tried}}, then {{.Node}}"
+history.repeated: "The request of {{.Client}} ({{.Request}}) was sent more than once: to {{.Nodes}}."
 history.timed-label: "{{.Label}} {{.When}}"
 
 # Clauses that say what one operation did. They fill the placeholder Event.

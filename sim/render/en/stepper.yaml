@@ -113,6 +113,7 @@ stepper.refusal.nothing-cut: "no link is cut"
 stepper.refusal.no-links: "no link would be cut; put nodes into different groups"
 stepper.refusal.too-few-nodes: "this needs {{.Count}} nodes"
 stepper.refusal.no-leader: "there is no leader"
+stepper.operation.repeated: "{{.Request}} (sent {{.Number}} times)"
 
 # Partitions of common shapes
 stepper.partition.majority: "majority with {{.Node}}"

@@ -46,6 +46,8 @@ history.response.list: "{{.Key}} = [{{.Elements}}]"
 history.response.register: "{{.Key}} = {{.Value}}"
 history.request-and-response: "{{.Request}} → {{.Response}}"
 history.label: "{{.Client}}{{if .Node}}（经 {{.Node}}）{{end}}：{{.Request}} → {{.Response}}"
+history.attempts: "{{.Tried}}，然后 {{.Node}}"
+history.repeated: "{{.Client}} 的请求（{{.Request}}）发送了不止一次：发给 {{.Nodes}}。"
 history.timed-label: "{{.Label}}（{{.When}}）"
 
 # Clauses that say what one operation did. They fill the placeholder Event.

@@ -109,6 +109,7 @@ stepper.refusal.nothing-cut: "没有链路被切断"
 stepper.refusal.no-links: "没有可切断的链路：请把节点分到不同的组"
 stepper.refusal.too-few-nodes: "需要 {{.Count}} 个节点"
 stepper.refusal.no-leader: "没有领导者"
+stepper.operation.repeated: "{{.Request}}（发送 {{.Number}} 次）"
 
 # Partitions of common shapes
 stepper.partition.majority: "包含 {{.Node}} 的多数派"

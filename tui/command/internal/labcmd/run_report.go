@@ -32,7 +32,7 @@ const eventIndent = "                    "
 const maxListedOperations = 24
 
 // minListedWait is how long a client operation must take for the printed timeline of a run to show
-// its request as well as its response.
+// its request as well as its response. Every attempt of a repeated request is shown.
 const minListedWait = 100 * time.Millisecond
 
 // addRunOutputFlags adds --lang and --verbose to a command that prints the events and verdicts of a
@@ -172,9 +172,12 @@ func eventsWithClients(result *runner.Result) []runner.Event {
 		if at := int(op.Session) - 1; at >= 0 && at < len(result.Run.Clients) {
 			client = i18n.Plain(result.Run.Clients[at].Name)
 		}
-		request := op.DescribeRequest()
-		if op.Return == history.Never || time.Duration(op.Return-op.Invoke) >= minListedWait {
-			add(op.Invoke, steps.Invoke, i18n.New("command.event.request", "Client", client, "Node", op.Node, "Request", request))
+		request, nodes := op.DescribeRequest(), append(slices.Clone(op.Tried), op.Node)
+		if op.Return == history.Never || time.Duration(op.Return-op.Invoke) >= minListedWait || len(op.Tried) > 0 {
+			add(op.Invoke, steps.Invoke, i18n.New("command.event.request", "Client", client, "Node", nodes[0], "Request", request))
+		}
+		for k, retry := range steps.Retries {
+			add(int64(retry.At), retry.Step, i18n.New("command.event.retry", "Client", client, "Node", nodes[k+1], "Request", request))
 		}
 		if op.Return != history.Never {
 			add(op.Return, steps.Return,
