@@ -1,12 +1,14 @@
 package history
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/anishathalye/porcupine"
@@ -16,7 +18,8 @@ import (
 )
 
 // Visualize writes a self-contained HTML page with Porcupine's interactive timeline of a
-// linearizability violation on result.Key. Faults, failed operations and irrelevant operations with
+// linearizability violation on result.Key. It opens at the response that cannot be explained, and marks the
+// operations of the counterexample. Faults, failed operations and irrelevant operations with
 // an unknown outcome appear as annotations. render translates the page's labels; render.English is
 // an example. The same arguments always produce the same bytes.
 //
@@ -65,11 +68,58 @@ func visualize(ctx context.Context, w io.Writer, history History, result Result,
 		return err
 	}
 	sortPartials(info)
-	info.AddAnnotations(annotations(ops, searched, rows, faults, render))
+	witness := result.Counterexample.idSet()
+	describe := func(op *Operation) string {
+		switch {
+		case !witness[op.ID]:
+			return render(label(op))
+		case op.ID == result.OffendingID:
+			return "✗ " + render(label(op))
+		}
+		return "● " + render(label(op))
+	}
+	info.AddAnnotations(annotations(ops, searched, rows, faults, describe))
 	// The display model needs no budget, because it only replays the partial linearizations.
 	display := c.displayModel(render)
-	display.DescribeOperation = func(_, output any) string { return render(label(output.(*Operation))) }
-	return porcupine.Visualize(display, info, w)
+	display.DescribeOperation = func(_, output any) string { return describe(output.(*Operation)) }
+	return WritePage(w, display, info, render(i18n.Sentences(result.Explanation, result.Counterexample.DescribeRepeats())))
+}
+
+// witnessHTML is what WritePage adds to Porcupine's page. It runs after the timeline has been drawn.
+const witnessHTML = `<style>
+  #witness { position: fixed; left: 0; right: 0; bottom: 0; max-height: 30vh; overflow: auto; padding: 0 10px; background: #fff; border-top: 1px solid #ccc; }
+  #witness button { margin: 0 6px 8px 0; font: inherit; cursor: pointer; }
+  #canvas { padding-bottom: 30vh; }
+  rect.witness { fill: #ffe08a; }
+  rect.offender { fill: #ffb3a7; }
+</style>
+<script>
+  {
+    const show = (element) => element?.scrollIntoView({inline: 'center', block: 'center'})
+    const marked = [...document.querySelectorAll('#canvas .history-text')].filter((label) => /^[✗●] /.test(label.textContent))
+    const offender = marked.find((label) => label.textContent.startsWith('✗'))
+    for (const label of marked) {
+      label.previousSibling.classList.add(label === offender ? 'offender' : 'witness')
+      const button = document.querySelector('#witness').appendChild(document.createElement('button'))
+      button.textContent = label.textContent
+      button.onclick = () => show(label)
+    }
+    show(offender ?? marked.at(-1) ?? document.querySelector('.linearization-invalid.linearization-point'))
+  }
+</script>
+`
+
+// WritePage writes Porcupine's page with a caption, and makes it open at the violation: at the operation whose
+// description begins with ✗, or else where the longest linearization ends. Those that begin with ✗ or ● get a link.
+func WritePage(w io.Writer, model porcupine.Model, info porcupine.LinearizationInfo, caption string) error {
+	var page bytes.Buffer
+	if err := porcupine.Visualize(model, info, &page); err != nil {
+		return err
+	}
+	body, end, _ := bytes.Cut(page.Bytes(), []byte("</body>")) // The data cannot contain it, because JSON escapes <.
+	caption = strings.NewReplacer("&", "&amp;", "<", "&lt;").Replace(caption)
+	_, err := fmt.Fprintf(w, "%s<div id=\"witness\"><p>%s</p></div>\n%s</body>%s", body, caption, witnessHTML, end)
+	return err
 }
 
 // assignRows returns the row of each operation in the HTML timeline, by operation ID. Each session
@@ -105,7 +155,7 @@ func sortPartials(info porcupine.LinearizationInfo) {
 // bar for each fault, and one for each operation in ops that the linearizability check left out,
 // such as a failed one. The argument `searched` holds the operations that were checked, and `rows`
 // maps an operation's ID to its row in the timeline.
-func annotations(ops, searched History, rows map[int]int, faults []Fault, render func(i18n.Message) string) []porcupine.Annotation {
+func annotations(ops, searched History, rows map[int]int, faults []Fault, describe func(*Operation) string) []porcupine.Annotation {
 	used := searched.idSet()
 	end := ops[0].Invoke
 	for i := range searched {
@@ -122,7 +172,7 @@ func annotations(ops, searched History, rows map[int]int, faults []Fault, render
 		}
 		shown = append(shown, porcupine.Annotation{
 			ClientId: rows[ops[i].ID], Start: ops[i].Invoke, End: until,
-			Description: render(label(&ops[i])), Details: ops[i].Error,
+			Description: describe(&ops[i]), Details: ops[i].Error,
 		})
 	}
 	for _, fault := range faults {

@@ -3,7 +3,9 @@ package command
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -187,4 +189,32 @@ func TestReportPageInABrowser(t *testing.T) {
 	b.shows("#caption", regexp.QuoteMeta(reason))
 	b.keep("report-witness")
 	sound(t, b, "witness")
+}
+
+func TestHistoryPageOpensAtItsWitnessInABrowser(t *testing.T) {
+	const operations, stale = 3000, 2001
+	var events strings.Builder
+	for i := range operations {
+		f, value := []string{"write", "read"}[i%2], i/2
+		if i == stale {
+			value--
+		}
+		fmt.Fprintf(&events, `{"process":%d,"type":"ok","f":%q,"value":%d,"invoke":%d,"return":%d}`+"\n", i%5, f, value, 100*i, 100*i+50)
+	}
+	file, page := filepath.Join(t.TempDir(), "history.jsonl"), filepath.Join(t.TempDir(), "history.html")
+	if err := os.WriteFile(file, []byte(events.String()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	mustExit(t, cli.ExitViolated, "linearize", file, "--html", page)
+	b := newBrowser(t)
+	b.screen(1280, 800, false, "screen")
+	b.open("file://" + page)
+	b.keep("history-witness")
+	const labelInView = `const bar = document.querySelector("rect.offender"), box = bar.getBoundingClientRect();
+		return box.left >= 0 && box.right <= innerWidth ? bar.nextSibling.textContent : ""`
+	if label := ask[string](b, labelInView); !strings.HasSuffix(label, "999") {
+		t.Errorf("the page opens at %q, not at the stale read", label)
+	}
+	b.shows("#witness p", "999")
+	b.shows("#witness button", "write")
 }

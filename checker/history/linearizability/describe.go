@@ -97,5 +97,5 @@ func Visualize[S, I, O any](ctx context.Context, w io.Writer, result Result[S, I
 	}
 	// Drawing replays the partial linearizations, and no step of them may be rejected.
 	s.ctx, s.remaining = context.WithoutCancel(ctx), math.MaxInt
-	return porcupine.Visualize(model, info, w)
+	return history.WritePage(w, model, info, "")
 }

@@ -92,7 +92,7 @@ func newLinearize(l *lab) *cobra.Command {
 	f.StringVarP(&flags.model, "model", "m", "", "the data type to check against: "+strings.Join(modelNames(), ", ")+"; default: a guess")
 	f.StringVar(&flags.initial, "initial", "", "the initial `value` of all keys, or a list KEY=VALUE,...")
 	f.StringVar(&flags.order, "order", orderRealTime, "which `order` to trust: real-time, or session if clocks were skewed")
-	f.StringVar(&flags.html, "html", "", "write a page with the short history, or with the violated key of a long one, to a `file`")
+	f.StringVar(&flags.html, "html", "", "write a page with the short history, or with the violated key of a long one, opened at the violation, to a `file`")
 	cli.CountFlag(cmd, &flags.steps, "steps", history.DefaultMaxSteps, 1, math.MaxInt, "maximum number of search steps per key")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
