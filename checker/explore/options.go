@@ -138,6 +138,8 @@ type Result struct {
 	Elapsed time.Duration `json:"-"`
 	// Walks is the number of random walks. Only Walk and ContinueWithWalks set it.
 	Walks int `json:"walks,omitempty"`
+	// WalkStates is the number of states that the random walks visited, including repeats.
+	WalkStates uint64 `json:"-"`
 	// WalkBound is the reason why the walks of ContinueWithWalks ended. StatesBound means that all were taken.
 	WalkBound Bound `json:"-"`
 	// Actors is the largest number of processes that got a priority in one random walk under

@@ -62,7 +62,7 @@ type WalkOptions struct {
 
 // Walk takes random walks through a model's state space. Walks can find violations but prove
 // nothing, so a property for which no walk finds a counterexample or example is Unknown.
-// Result.Distinct is 0, because no states are stored.
+// A counterexample is shortened, but need not be a shortest one. Result.Distinct is 0, because no states are stored.
 func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 	started := time.Now()
 	w := walker{options: o, model: model, stepper: NewStepper(model), expander: model.Expander()}
@@ -94,7 +94,12 @@ func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 			o.Progress(r.Walks, r.Generated)
 		}
 	}
-	r.Elapsed = time.Since(started)
+	for i, f := range r.Findings {
+		if f.Verdict == verdict.Violated {
+			r.Findings[i].Path = shorten(model, f.Path, i)
+		}
+	}
+	r.WalkStates, r.Elapsed = r.Generated, time.Since(started)
 	return r, nil
 }
 
@@ -109,7 +114,7 @@ func (r *Result) ContinueWithWalks(ctx context.Context, model Model, o WalkOptio
 	if err != nil {
 		return err
 	}
-	r.Walks, r.WalkBound = walks.Walks, walks.Bound
+	r.Walks, r.WalkStates, r.WalkBound = walks.Walks, walks.WalkStates, walks.Bound
 	if walks.Bound == Interrupted {
 		r.Bound = Interrupted
 	}

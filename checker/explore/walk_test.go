@@ -72,3 +72,36 @@ func TestDelay(t *testing.T) {
 		}
 	}
 }
+
+// firstClock is a model of clocks in which a state is wrong if the first clock shows 3, whatever the others do.
+type firstClock struct {
+	explore.Model
+}
+
+type firstClockExpander struct {
+	explore.Expander
+}
+
+func (m firstClock) Expander() explore.Expander { return firstClockExpander{m.Model.Expander()} }
+
+func (firstClockExpander) Matches(state []uint32) uint64 {
+	if state[0] == 3 {
+		return 1
+	}
+	return 0
+}
+
+func TestWalkLeavesOutNeedlessSteps(t *testing.T) {
+	clocks := explore.NewClocks(6, 9)
+	m := firstClock{clocks}
+	for seed := range uint64(10) {
+		r, err := explore.Walk(t.Context(), m, explore.WalkOptions{Scheduler: explore.Uniform, Depth: 1, Walks: 1, MaxSteps: 100, Seed: seed})
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := r.Findings[0].Path
+		if explore.CheckPath(t, clocks, path); len(path.Steps) != 3 || !explore.Demonstrates(m, path, 0) {
+			t.Errorf("seed %d: the counterexample is %v", seed, path.States)
+		}
+	}
+}
