@@ -152,13 +152,13 @@ func countSituations(model explore.Model, names []string) []uint64 {
 	return counts
 }
 
-// search explores r.Model with the kind of search that options selects, and sets r.Search and
-// r.Workers.
+// search explores r.Model with the kind of search that options selects, and sets r.Search,
+// r.Workers and r.Scheduler.
 func (r *CheckResult) search(ctx context.Context, options CheckOptions) (err error) {
 	search, walk := options.Search, options.Walk
 	search.Workers = cmp.Or(search.Workers, runtime.GOMAXPROCS(0))
 	search.Checkpoint = r.checkpointOptions(options)
-	r.Workers = search.Workers
+	r.Workers, r.Scheduler = search.Workers, walk.Scheduler
 	walk.Seed, walk.StopAtViolation, walk.MaxMemory = search.Seed, search.StopAtViolation, search.MaxMemory
 	switch {
 	case walk.Scheduler != "":

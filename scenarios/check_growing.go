@@ -4,19 +4,29 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
+	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
 
-// DefaultGrowingStates is the number of states beyond which CheckGrowing takes a raised bound back, unless the options set another.
+// DefaultGrowingStates is the limit on the states of each search of CheckGrowing, unless the options set another.
 const DefaultGrowingStates = 1_000_000
+
+// DefaultWalks returns the options of the random walks that follow a search of `check` that has reached its limit.
+func DefaultWalks() explore.WalkOptions {
+	return explore.WalkOptions{Walks: 1000, MaxSteps: 200, Depth: 3}
+}
 
 // growingBound is a setting of the model checker that CheckGrowing raises.
 type growingBound struct {
@@ -24,77 +34,217 @@ type growingBound struct {
 	highest int
 	// fault is what the protocol must tolerate, or "".
 	fault sim.FaultClass
+	// links is the only kind of link to which the bound applies, or "".
+	links protocols.LinkKind
+	// isRare is true if most drawn bounds leave it out, so that walks meet few kinds of fault at a time.
+	isRare bool
 }
 
-// growingBounds lists the bounds in the order in which they get their turns.
+// growingBounds lists the bounds in the order in which they get their turns. Lost datagrams need none of
+// their own, because a search and a walk may leave any datagram in flight.
 var growingBounds = []growingBound{
-	{name: "operations", highest: 3},
 	{name: "timers", highest: 4},
-	{name: "crashes", highest: 2, fault: sim.FaultCrash},
-	{name: "clients", highest: 2},
-	{name: "cuts", highest: 1, fault: sim.FaultPartition},
-	{name: "duplicates", highest: 1, fault: sim.FaultLinks},
+	{name: "crashes", highest: 2, fault: sim.FaultCrash, isRare: true},
+	{name: "clients", highest: 3},
+	{name: "operations", highest: 3},
+	{name: "changes", highest: 2, fault: sim.FaultMembership, isRare: true},
+	{name: "idle", highest: 4},
+	{name: "breaks", highest: 1, fault: sim.FaultLinks, links: protocols.Stream, isRare: true},
+	{name: "cuts", highest: 1, fault: sim.FaultPartition, isRare: true},
+	{name: "duplicates", highest: 1, fault: sim.FaultLinks, links: protocols.Datagram, isRare: true},
 }
 
-// CheckGrowing is CheckModel for the model of a protocol that declares no bounds. It raises one bound after another by one,
-// for as long as the search stays within its limit on states. It returns the first result with a violation, or else that of the
-// largest complete search. tooLarge lists the steps that were taken back, such as "timers=3". Those got a partial search,
-// and one without timers. A goal that is still unreachable does not end the search, because an election may need a timer.
-// If the protocol must tolerate crashes, and not even the first bounds leave room for one, the result is unknown.
-func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, options CheckOptions) (result *CheckResult, tooLarge []string, err error) {
+// Growth says what CheckGrowing has covered. Bounds are written as they differ from the smallest, as in "timers=2 crashes=1".
+type Growth struct {
+	// Complete lists the bounds of the complete searches, except those that a later one has raised.
+	Complete []string `json:"complete"`
+	// Undecided lists the bounds of the searches that reached their limit, or in which a goal was out of reach.
+	Undecided []string `json:"undecided"`
+	// Walks is the number of random walks.
+	Walks int `json:"walks"`
+	// States is the cost of the whole check: the distinct states of each search, and the states that the walks visited.
+	States uint64 `json:"states"`
+}
+
+// Describe says in words what was covered.
+func (g *Growth) Describe() i18n.Message {
+	list := func(bounds []string) i18n.Message {
+		return i18n.First(i18n.Clauses(bounds...), i18n.New("command.none"))
+	}
+	return i18n.New("command.check.grown", "Complete", list(g.Complete), "Undecided", list(g.Undecided), "Walks", g.Walks)
+}
+
+// CheckGrowing is CheckModel for the model of a protocol that declares no bounds. It first raises each bound alone, so that none
+// can use up the effort before another has had its turn. It then takes random walks within bounds that are too wide for a search.
+// Last, it raises the bounds together, in turn, for as long as a search stays within its limit on states.
+//
+// It returns the first result with a violation, or else that of the last complete search, with the field Growth set. If the protocol
+// must tolerate crashes, and not even the smallest bounds leave room for one, the result is unknown.
+func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, options CheckOptions) (*CheckResult, error) {
 	options.Search.MaxStates = cmp.Or(options.Search.MaxStates, DefaultGrowingStates)
-	if result, err = l.CheckModel(ctx, definition, options); err != nil {
-		return result, nil, err
+	options.Walk.Walks = min(options.Walk.Walks, 1+int(options.Search.MaxStates/statesPerWalk))
+	protocol, err := l.Catalog.Lookup(definition.Name)
+	if err != nil {
+		return nil, err
 	}
-	smallest := result.Settings
-	for turns := l.boundsToRaise(definition.Name); len(turns) > 0 && result.Search.IsComplete() && result.Counterexample() == nil; turns = turns[1:] {
-		bound := turns[0]
-		value := result.Settings.Int(bound.name) + 1
-		if value > bound.highest {
-			continue
-		}
-		options.Settings = maps.Clone(result.Settings)
-		options.Settings[bound.name] = strconv.Itoa(value)
-		raised, err := l.CheckModel(ctx, definition, options)
-		switch {
-		case err != nil:
-			return raised, tooLarge, err
-		case raised.Status() == verdict.Unknown:
-			tooLarge = append(tooLarge, bound.name+"="+strconv.Itoa(value))
-			if bound.name != "timers" && result.Settings.Int("timers") > 0 {
-				options.Settings["timers"] = "0" // They multiply the states most, and a bug of recovery may need none.
-				if raised, err = l.CheckModel(ctx, definition, options); err != nil || raised.Counterexample() != nil {
-					return raised, tooLarge, err
-				}
-			}
-		default:
-			result = raised
-			turns = append(turns, bound)
-		}
+	g := grower{lab: l, definition: definition, options: options, mayRetry: keepsSessions(protocol)}
+	if g.findSmallest(ctx, protocol); !g.isOver {
+		bounds := boundsToRaise(protocol, g.smallest)
+		fitting := slices.DeleteFunc(slices.Clone(bounds), func(b growingBound) bool { return !g.raise(ctx, g.smallest, b) })
+		g.walk(ctx, bounds)
+		g.raiseTogether(ctx, fitting)
 	}
-	if !slices.Contains(tooLarge, "crashes=1") || result.Counterexample() != nil {
-		return result, tooLarge, nil
+	if g.result == nil {
+		return nil, g.err
 	}
-	options.Settings = maps.Clone(smallest)
-	options.Settings["crashes"] = "1"
-	withCrash, err := l.CheckModel(ctx, definition, options)
-	if err != nil || withCrash.Counterexample() != nil {
-		return withCrash, tooLarge, err
+	if g.result.Growth = &g.Growth; !g.isOver && slices.Contains(g.Undecided, "crashes=1") {
+		g.result.OmittedFaults = append(g.result.OmittedFaults, i18n.New("command.check.crashes-too-large"))
 	}
-	if withCrash.Status() != verdict.Holds {
-		result.OmittedFaults = append(result.OmittedFaults, i18n.New("command.check.crashes-too-large"))
-	}
-	return result, tooLarge, nil
+	return g.result, g.err
 }
 
-// boundsToRaise returns the growingBounds that apply to the named protocol.
-func (l *Lab) boundsToRaise(name string) []growingBound {
-	protocol, _ := l.Catalog.Lookup(name) // Its model has been built.
+// boundsToRaise returns the growingBounds that apply to a protocol whose model has the given settings.
+func boundsToRaise(protocol protocols.Protocol, settings explore.Values) []growingBound {
 	guarantees := runner.DefaultGuarantees(protocol)
 	return slices.DeleteFunc(slices.Clone(growingBounds), func(b growingBound) bool {
-		if b.fault == sim.FaultLinks && protocol.Links == protocols.Stream { // A stream duplicates nothing.
-			return true
-		}
-		return b.fault != "" && guarantees.LimitsFaults() && !slices.Contains(guarantees.ToleratedFaults, string(b.fault))
+		applies := settings[b.name] != "" && cmp.Or(b.links, protocol.Links) == protocol.Links
+		isTolerated := b.fault == "" || !guarantees.LimitsFaults() || slices.Contains(guarantees.ToleratedFaults, string(b.fault))
+		return !applies || !isTolerated
 	})
+}
+
+// keepsSessions reports whether the protocol recognizes a request that it has already executed.
+func keepsSessions(protocol protocols.Protocol) bool {
+	defaults, _ := protocols.ParameterValues(protocol, nil) // Only a given value can be wrong.
+	node, err := protocol.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1, 2, 3}, Tick: time.Second, Parameters: defaults, Machine: kv.Factory(protocol, nil)()})
+	_, hasSessions := protocols.As[protocols.ResultCache](node)
+	return err == nil && hasSessions
+}
+
+// grower holds the state of CheckGrowing.
+type grower struct {
+	Growth
+	lab        *Lab
+	definition *explore.Definition
+	options    CheckOptions
+	// mayRetry is true if a client may repeat a request that a crashed node may have executed.
+	mayRetry bool
+	// smallest holds the settings from which all others grow.
+	smallest explore.Values
+	// result is that of the last complete search, or of the search that has ended the check.
+	result *CheckResult
+	err    error
+	isOver bool
+}
+
+// search runs one search, and counts its cost. It returns nil if the check is over, because of a counterexample or an error.
+func (g *grower) search(ctx context.Context, settings explore.Values, options CheckOptions) *CheckResult {
+	if g.isOver {
+		return nil
+	}
+	if options.Settings = maps.Clone(settings); settings.Int("crashes") > 0 && !g.mayRetry {
+		options.Settings["contacts"] = "own"
+	}
+	result, err := g.lab.CheckModel(ctx, g.definition, options)
+	if result != nil {
+		g.Walks += result.Search.Walks
+		g.States += result.Search.Distinct + result.Search.WalkStates
+	}
+	if err != nil || result.Counterexample() != nil {
+		g.result, g.err, g.isOver = result, err, true
+		return nil
+	}
+	return result
+}
+
+// findSmallest finds the smallest bounds within which the model reaches its goals, such as an answer to a request. A
+// protocol that does not report its leader needs timers for that.
+func (g *grower) findSmallest(ctx context.Context, protocol protocols.Protocol) {
+	start := "rest"
+	if protocol.HasLeader() {
+		start = "leader" // Otherwise the first election would multiply the states of every search.
+	}
+	for timers := 0; timers <= maxTimersToServe; timers++ {
+		result := g.search(ctx, explore.Values{"start": start, "crashes": "0", "timers": strconv.Itoa(timers)}, g.options)
+		if result == nil {
+			return
+		}
+		if g.result, g.smallest = result, result.Settings; result.Status() != verdict.Violated {
+			return
+		}
+	}
+}
+
+// maxTimersToServe is how many timers may have to fire before a protocol answers a request.
+const maxTimersToServe = 4
+
+// raise searches with one bound higher by one than in settings, and reports whether the properties hold there.
+func (g *grower) raise(ctx context.Context, settings explore.Values, bound growingBound) bool {
+	if settings.Int(bound.name) >= bound.highest {
+		return false
+	}
+	raised := maps.Clone(settings)
+	raised[bound.name] = strconv.Itoa(settings.Int(bound.name) + 1)
+	result := g.search(ctx, raised, g.options)
+	if result == nil {
+		return false
+	}
+	if result.Status() != verdict.Holds {
+		g.Undecided = append(g.Undecided, g.describe(raised))
+		return false
+	}
+	g.Complete = slices.DeleteFunc(g.Complete, func(known string) bool { return known == g.describe(settings) || known == g.describe(raised) })
+	g.Complete, g.result = append(g.Complete, g.describe(raised)), result
+	return true
+}
+
+// describe returns the growingBounds in which settings differs from the smallest.
+func (g *grower) describe(settings explore.Values) string {
+	var pairs []string
+	for _, b := range growingBounds {
+		if settings[b.name] != g.smallest[b.name] {
+			pairs = append(pairs, b.name+"="+settings[b.name])
+		}
+	}
+	return strings.Join(pairs, " ")
+}
+
+// raiseTogether raises the bounds in turn. One that makes the search too large is taken back, and gets no further turn.
+func (g *grower) raiseTogether(ctx context.Context, turns []growingBound) {
+	for settings := g.smallest; len(turns) > 0; turns = turns[1:] {
+		if g.raise(ctx, settings, turns[0]) {
+			settings, turns = g.result.Settings, append(turns, turns[0])
+		}
+	}
+}
+
+const (
+	// statesPerWalk relates the walks after one search to the limit on states. They are few, so that many bounds get their turn.
+	statesPerWalk = 10_000
+	// maxDraws limits how often bounds are drawn, in case the walks are very short.
+	maxDraws = 200
+)
+
+// walk draws bounds and a workload, as in swarm testing, and takes random walks within them. It repeats that
+// until it has visited half as many states as one search may, since a state of a walk costs far more.
+func (g *grower) walk(ctx context.Context, bounds []growingBound) {
+	options, random := g.options, rand.NewPCG(g.options.Search.Seed, 0)
+	draw := func(n int) int { return int(network.Below(random, uint64(n))) }
+	options.Walk.Scheduler = explore.Mixed
+	end := g.States + g.options.Search.MaxStates/2
+	for i := 0; i < maxDraws && g.States < end && options.Walk.Walks > 0; i++ {
+		settings := maps.Clone(g.smallest)
+		for _, b := range bounds {
+			if lowest := settings.Int(b.name); lowest < b.highest && (!b.isRare || draw(4) == 0) {
+				settings[b.name] = strconv.Itoa(b.highest - draw(b.highest-lowest))
+			}
+		}
+		if draw(4) == 0 {
+			settings["start"] = "rest" // No search has seen the first election.
+		}
+		if settings["asks"] != "" { // A service has its own requests.
+			settings["asks"] = []string{"turns", "parts", "swaps"}[draw(3)]
+		}
+		g.search(ctx, settings, options)
+	}
 }

@@ -28,7 +28,7 @@ func untunedLab(t *testing.T, tolerated ...string) *scenarios.Lab {
 	return lab
 }
 
-func TestCheckRaisesTheBoundsOfToleratedFaults(t *testing.T) {
+func TestCheckRaisesEachToleratedBound(t *testing.T) {
 	for tolerated, hasCrashes := range map[string]bool{"crash": true, "partition": false} {
 		lab := untunedLab(t, tolerated)
 		models, err := lab.ProtocolModels("")
@@ -36,13 +36,14 @@ func TestCheckRaisesTheBoundsOfToleratedFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		model := &models[slices.IndexFunc(models, func(d explore.Definition) bool { return d.Name == "skeleton" })]
-		result, tooLarge, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 5000}})
+		result, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 5000}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		hasTriedCrashes := result.Settings.Int("crashes") > 0 || slices.Contains(tooLarge, "crashes=1")
-		if result.Status() != verdict.Holds || result.Settings.Int("operations") < 2 || hasTriedCrashes != hasCrashes || tooLarge == nil {
-			t.Errorf("%s: %s with %s; too large: %v", tolerated, result.Status(), result.FormatSettings(), tooLarge)
+		complete := strings.Fields(strings.Join(result.Growth.Complete, " "))
+		has := func(bound string) bool { return slices.Contains(complete, bound) }
+		if result.Status() != verdict.Holds || !has("clients=2") || !has("operations=2") || has("crashes=1") != hasCrashes || has("cuts=1") == hasCrashes {
+			t.Errorf("%s: %s after %+v", tolerated, result.Status(), result.Growth)
 		}
 	}
 }
@@ -53,9 +54,9 @@ func TestGrowingCheckThatCannotAffordACrashIsUnknown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, tooLarge, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 100}})
-	if err != nil || !result.Search.IsComplete() || !slices.Contains(tooLarge, "crashes=1") || result.Status() != verdict.Unknown {
-		t.Errorf("%s with %s; too large: %v; error: %v", result.Status(), result.FormatSettings(), tooLarge, err)
+	result, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 100}})
+	if err != nil || !result.Search.IsComplete() || !slices.Contains(result.Growth.Undecided, "crashes=1") || result.Status() != verdict.Unknown {
+		t.Errorf("%s after %+v; error: %v", result.Status(), result.Growth, err)
 	}
 }
 
@@ -95,7 +96,7 @@ func TestCheckRaisesTheBoundsUntilARequestIsAnswered(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, _, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 500}})
+	result, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 500}})
 	if err != nil || result.Status() != verdict.Holds || result.Settings.Int("timers") == 0 {
 		t.Errorf("%s with %s: %v", result.Status(), result.FormatSettings(), err)
 	}

@@ -43,6 +43,8 @@ type CheckResult struct {
 	MissedSituations []string
 	// OmittedFaults describes the faults of Run that the search did not inject, or those that CheckGrowing could not afford.
 	OmittedFaults []i18n.Message
+	// Growth says what the other searches of CheckGrowing have covered. It is nil for a single search.
+	Growth *Growth
 	// Unchecked lists the expectations of Run that the model checker cannot check, with reasons.
 	Unchecked []spec.Unchecked
 	// Simulated names the properties that were checked by simulating the rest of the scenario from
@@ -51,6 +53,8 @@ type CheckResult struct {
 	// UnknownTimers lists the timers that the user allowed to fire (in the setting "fires") but
 	// that no node set during the search. Their names are probably misspelled.
 	UnknownTimers []string
+	// Scheduler is that of the random walks if they took the place of an exhaustive search, or else "".
+	Scheduler explore.Scheduler
 	// Workers is the number of goroutines that an exhaustive search used.
 	Workers int
 	// Search holds the number of states, and the path to each violation.

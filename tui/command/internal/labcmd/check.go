@@ -100,7 +100,7 @@ func newCheck(l *lab) *cobra.Command {
 			return l.check(cmd.Context(), args[0], flags)
 		},
 	}
-	f := cmd.Flags()
+	f, walks := cmd.Flags(), scenarios.DefaultWalks()
 	f.StringArrayVar(&flags.sets, "set", nil, "set a `parameter=value` of the model, or a path=value of the scenario")
 	f.StringVar(&flags.run, "run", "", "check the scenario's run, or the protocol's small model, with this `name`")
 	f.BoolVar(&flags.deep, "deep", false, "after a protocol's small models, check its larger ones, which may take many minutes and gigabytes")
@@ -116,9 +116,9 @@ func newCheck(l *lab) *cobra.Command {
 	l.AddLanguageFlag(cmd)
 	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken")
 	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(explore.Schedulers(), ", "))
-	cli.CountFlag(cmd, &flags.walk.Walks, "walks", 1000, 0, math.MaxInt, "number of walks, with --walk or after a search that reaches its limit on states or memory")
-	cli.CountFlag(cmd, &flags.walk.MaxSteps, "walk-steps", 200, 1, math.MaxInt, "maximum number of steps in a walk")
-	cli.CountFlag(cmd, &flags.walk.Depth, "walk-depth", 3, 1, math.MaxInt, "depth of the bugs that pct looks for, or number of delays for delay")
+	cli.CountFlag(cmd, &flags.walk.Walks, "walks", walks.Walks, 0, math.MaxInt, "number of walks, with --walk or after a search that reaches its limit on states or memory")
+	cli.CountFlag(cmd, &flags.walk.MaxSteps, "walk-steps", walks.MaxSteps, 1, math.MaxInt, "maximum number of steps in a walk")
+	cli.CountFlag(cmd, &flags.walk.Depth, "walk-depth", walks.Depth, 1, math.MaxInt, "depth of the bugs that pct looks for, or number of delays for delay")
 	f.StringVar(&flags.trace, "trace", "", "write the first counterexample to a `file`, for replay and step")
 	f.StringVar(&flags.checkpoint, "checkpoint", "", "save the search to a `file` regularly, and when it stops at a limit or is interrupted")
 	f.DurationVar(&flags.every, "every", time.Minute, "the time between two saves of --checkpoint")
@@ -170,7 +170,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	if scenario != nil {
 		result, err = l.Check(ctx, scenario, options)
 	} else if l.declaresNoBounds(name) && !flags.describesOneSearch() {
-		result, err = l.checkGrowing(ctx, model, options)
+		result, err = l.CheckGrowing(ctx, model, options)
 	} else {
 		result, err = l.CheckModel(ctx, model, options)
 	}
@@ -185,16 +185,6 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 func (l *lab) declaresNoBounds(name string) bool {
 	protocol, err := l.Catalog.Lookup(name)
 	return err == nil && protocol.Lab.CheckBounds == nil
-}
-
-// checkGrowing searches with growing bounds, and says which were too large.
-func (l *lab) checkGrowing(ctx context.Context, model *explore.Definition, options scenarios.CheckOptions) (*scenarios.CheckResult, error) {
-	result, tooLarge, err := l.CheckGrowing(ctx, model, options)
-	if l.Progress.Clear(); tooLarge != nil {
-		states := labcli.Count("command.count.states", cmp.Or(options.Search.MaxStates, scenarios.DefaultGrowingStates))
-		l.Hint("%s", l.Text(i18n.New("command.check.grown", "States", states, "Bounds", i18n.List(tooLarge...))))
-	}
-	return result, err
 }
 
 // checkSmallModels searches a protocol's small models, and prints a line for each that holds and the full report of any other.

@@ -66,7 +66,7 @@ func (c *checkPrinter) print(report *checkReport) {
 		l.printWithSymbol(verdict.SymbolUnknown, verdict.Unknown.Describe(), i18n.List(cli.Map(unknown, func(v verdict.Verdict) i18n.Message { return c.describeProperty(v.Property) })...))
 	}
 	fmt.Fprintln(l.Out)
-	if c.flags.scheduler != "" {
+	if c.result.Scheduler != "" {
 		c.printWalks(report.Result)
 	} else {
 		c.printSearch(report)
@@ -74,6 +74,9 @@ func (c *checkPrinter) print(report *checkReport) {
 	l.printUnexplored(report.Unexplored)
 	if report.Bounds != nil {
 		l.printParagraph(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
+	}
+	if report.Growth != nil {
+		l.printParagraph(report.Growth.Describe())
 	}
 	l.printUnchecked(report.Unchecked, false)
 	if c.flags.coverage {
@@ -164,13 +167,16 @@ func describeLimit(bound string) i18n.Message { return i18n.Lookup("command.limi
 // assurance they give.
 func (c *checkPrinter) printWalks(r *explore.Result) {
 	l, options := c.lab, &c.flags.walk
-	scheduler := i18n.Plain(c.flags.scheduler)
-	if c.flags.scheduler != string(explore.Uniform) {
+	scheduler := i18n.Plain(string(c.result.Scheduler))
+	if c.result.Scheduler != explore.Uniform {
 		scheduler = i18n.New("command.check.scheduler", "Name", scheduler, "Depth", options.Depth)
 	}
 	l.printParagraph(i18n.New("command.check.walks", "Walks", labcli.Count("command.count.walks", r.Walks),
 		"Steps", labcli.Count("command.count.steps", options.MaxSteps), "Scheduler", scheduler, "Seed", c.flags.Seed))
-	if r.Walks < options.Walks {
+	if r.HasFailure() {
+		l.printParagraph(i18n.New("command.check.found-by-walk"))
+	}
+	if r.Walks < options.Walks && r.Bound != explore.StatesBound {
 		l.printParagraph(i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.Bound))))
 	}
 	if options.Scheduler == explore.PCT { // This is the guarantee of PCT (Burckhardt et al., 2010).
@@ -219,7 +225,7 @@ func (c *checkPrinter) printLaterWalks(r *explore.Result) {
 		"Steps", labcli.Count("command.count.steps", c.flags.walk.MaxSteps), "Seed", c.flags.Seed)
 	if r.HasFailure() {
 		text = i18n.Sentences(text, i18n.New("command.check.found-by-walk"))
-	} else if r.Walks < c.flags.walk.Walks {
+	} else if r.Walks < c.flags.walk.Walks && r.WalkBound != explore.StatesBound {
 		text = i18n.Sentences(text, i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.WalkBound))))
 	}
 	c.lab.printParagraph(text)

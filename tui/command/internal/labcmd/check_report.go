@@ -41,6 +41,8 @@ type checkReport struct {
 	MissedSituations []string `json:"missed_situations,omitempty"`
 	// OmittedFaults describes the faults of the scenario that the search did not inject.
 	OmittedFaults []i18n.Message `json:"omitted_faults,omitempty"`
+	// Growth says what the other searches have covered, if the protocol declares no bounds.
+	Growth *scenarios.Growth `json:"growth,omitempty"`
 	// Unchecked lists the scenario's expectations that the model checker cannot check, with reasons.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 	// Unexplored lists the kinds of event and the message types that never occurred in the search.
@@ -73,15 +75,15 @@ func newCheckReport(result *scenarios.CheckResult, flags checkFlags) *checkRepor
 		Schema: 1, Model: result.Name, Parameters: result.Settings, Bounds: result.Bounds, Result: r,
 		Seconds: r.Elapsed.Seconds(), PerSecond: float64(r.Generated) / max(r.Elapsed.Seconds(), 1e-9),
 		Workers: result.Workers, Mutant: result.Mutant, Symmetry: flags.Symmetry,
-		Search: "breadth", Walk: flags.scheduler, Complete: r.IsComplete(), Seed: flags.Seed,
+		Search: "breadth", Walk: string(result.Scheduler), Complete: r.IsComplete(), Seed: flags.Seed,
 		Properties: append([]scenarios.PropertyResult{}, result.Properties...),
 		Simulated:  result.Simulated, OmittedFaults: result.OmittedFaults, Unchecked: result.Unchecked,
-		MissedSituations: result.MissedSituations,
+		MissedSituations: result.MissedSituations, Growth: result.Growth,
 	}
 	if r.Distinct > 0 { // Random walks store no states.
 		report.BytesPerState = float64(r.Bytes) / float64(r.Distinct)
 	}
-	if flags.scheduler != "" {
+	if result.Scheduler != "" {
 		report.Search = "walk"
 	}
 	report.Unexplored = newCheckGaps(result.Unexplored, result.Settings)
