@@ -16,6 +16,41 @@ import (
 // injectionDelay is the time that a fault may take to reach real processes.
 const injectionDelay = time.Second
 
+// PlannedFault is a fault of the timeline of a real cluster.
+type PlannedFault struct {
+	// Notation is the fault as a scenario writes it.
+	Notation string
+	// At is when it was due.
+	At time.Duration
+	// WasPlayed is false if it was left out.
+	WasPlayed bool
+	// LeaderAwaitedUntil is until when it has waited in vain for a leader to aim at, or 0.
+	LeaderAwaitedUntil time.Duration
+}
+
+// whyFaultsAreMissing says that a real cluster has not had the faults that it was to get, or returns the zero Message.
+// A few may be left out, if real processes cannot have them or there is no leader. None may be left out because
+// the lab has failed to find the leader.
+func (r *Recording) whyFaultsAreMissing() i18n.Message {
+	missed := slices.DeleteFunc(slices.Clone(r.PlannedFaults), func(f PlannedFault) bool { return f.WasPlayed })
+	for _, f := range missed {
+		if r.hasUpdatedWithin(f.At, f.LeaderAwaitedUntil-injectionDelay) {
+			return i18n.New("check.work.not-aimed", "Fault", f.Notation, "From", RoundTime(f.At))
+		}
+	}
+	if total := len(r.PlannedFaults); 2*len(missed) > total {
+		return i18n.New("check.work.missed-faults", "Missed", len(missed), "Total", total, "Fault", missed[0].Notation, "From", RoundTime(missed[0].At))
+	}
+	return i18n.Message{}
+}
+
+// hasUpdatedWithin reports whether an update has succeeded between two planned times, which shows that there was a leader.
+func (r *Recording) hasUpdatedWithin(from, to time.Duration) bool {
+	isWithin := func(at time.Duration) bool { return from+injectionDelay <= at && at < to }
+	return slices.ContainsFunc(r.servedWithin(from, to), workloads.IsUpdate) ||
+		slices.ContainsFunc(r.FuzzerWrites, isWithin) || slices.ContainsFunc(r.lockAcquiredAt, isWithin)
+}
+
 // whyFaultsProveNothing says that the faults of a real cluster have evidently not reached it, or returns the zero Message.
 func (r *Recording) whyFaultsProveNothing() i18n.Message {
 	if late := len(r.DescribeLateFaults()); late > 0 {

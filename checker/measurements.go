@@ -367,7 +367,7 @@ func (c *runChecker) measureThroughput(from, to time.Duration) Throughput {
 // lose.
 func (c *runChecker) checkWork() {
 	c.Work = c.measureWork()
-	if problem := i18n.First(c.run.whyFaultsProveNothing(), c.refusedAfterFaults()); !problem.IsZero() {
+	if problem := i18n.First(c.run.whyFaultsAreMissing(), c.run.whyFaultsProveNothing(), c.refusedAfterFaults()); !problem.IsZero() {
 		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: problem})
 		return
 	} else if c.Work.Needed == 0 {

@@ -266,7 +266,8 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
 		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery, blockedNodes: r.inDoubt.blockedNodes(w),
-		Refinement: r.monitors.verdictsOf(RankSpecification), Invariants: r.monitors.verdictsOf(RankInvariant), Timing: r.monitors.verdictsOf(RankTiming),
+		lockAcquiredAt: r.lock.acquiredAt,
+		Refinement:     r.monitors.verdictsOf(RankSpecification), Invariants: r.monitors.verdictsOf(RankInvariant), Timing: r.monitors.verdictsOf(RankTiming),
 	}
 	if r.truth != nil {
 		recording.GroundTruth = r.truth.finish(recording)
@@ -325,6 +326,8 @@ type lockTracker struct {
 	holders []protocols.NodeID
 	// releasedAt is the last time at which a holder released the lock or crashed.
 	releasedAt time.Duration
+	// acquiredAt holds the time of each acquisition.
+	acquiredAt []time.Duration
 }
 
 // observeNote updates the list of lock holders when a node reports that it has acquired or released
@@ -342,7 +345,7 @@ func (t *lockTracker) set(now time.Duration, node protocols.NodeID, holds bool) 
 		t.holders, t.releasedAt = slices.Delete(t.holders, i, i+1), now
 	}
 	if holds {
-		t.holders = append(t.holders, node)
+		t.holders, t.acquiredAt = append(t.holders, node), append(t.acquiredAt, now)
 	}
 }
 

@@ -76,6 +76,8 @@ type Recording struct {
 	FuzzerWrites []time.Duration
 	// InjectedAt holds, for the planned time of each fault of a real cluster, the time by which it had been injected.
 	InjectedAt map[time.Duration]time.Duration
+	// PlannedFaults holds the faults that a real cluster was to get, in the order of the timeline.
+	PlannedFaults []PlannedFault
 	// ServerMessages counts the messages that external programs and their services sent each other.
 	ServerMessages int
 	// HandshakeMessages counts the messages `init` and `topology` before the run, and their replies.
@@ -89,6 +91,8 @@ type Recording struct {
 
 	// blockedNodes lists the participants of a commit protocol that are running and in doubt at the end.
 	blockedNodes []protocols.NodeID
+	// lockAcquiredAt holds the times at which an application acquired the distributed lock.
+	lockAcquiredAt []time.Duration
 	// haveAllStarted is true if each server has reported protocols.Started.
 	haveAllStarted bool
 }

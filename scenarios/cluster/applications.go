@@ -128,10 +128,10 @@ func (b *backend) injectIntoApplication(f sim.Fault) error {
 		b.config.Table.Record(f) // Only its first start takes effect.
 		return nil
 	case arguments == nil:
-		b.skip(i18n.New("cluster.skipped.client-fault", "Fault", string(f.Kind)))
+		b.refuse(i18n.New("cluster.skipped.client-fault", "Fault", string(f.Kind)))
 		return nil
 	case !isSignal && !restart:
-		b.skip(i18n.New("cluster.skipped.application-fault", "Fault", string(f.Kind)))
+		b.refuse(i18n.New("cluster.skipped.application-fault", "Fault", string(f.Kind)))
 		return nil
 	}
 	up := b.config.Table.World.Nodes[f.Node-1].Up

@@ -65,6 +65,7 @@ func (p *Plan) backendFactory(ctx context.Context, o Options) func(runner.Backen
 		}
 		if server := p.selection.Server; server != nil {
 			b.foreign = &foreignCluster{Server: server, tasks: make(chan func() error), joined: map[protocols.NodeID]bool{}}
+			b.foreign.claims = map[protocols.NodeID]time.Time{}
 			b.foreign.members = slices.DeleteFunc(slices.Clone(config.Run.Cluster.Voters()), b.isApplication)
 			b.foreign.wanted, b.options.Namespaces = slices.Clone(b.foreign.members), true
 		}
@@ -273,7 +274,7 @@ func (b *backend) InjectFault(f sim.Fault) error {
 		}
 	}
 	if err := b.supervisor.CheckPossible(f); err != nil {
-		b.skip(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
+		b.refuse(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
 		return nil
 	}
 	if f.Kind == sim.CrashAtSync { // The fault table is updated once the process has died.
@@ -282,7 +283,7 @@ func (b *backend) InjectFault(f sim.Fault) error {
 	}
 	isRollback := f.Kind == sim.LoseDisk && f.By > 0
 	if isRollback && !b.reachesAllPeers(f.Node) {
-		b.skip(i18n.New("cluster.skipped.rollback"))
+		b.refuse(i18n.New("cluster.skipped.rollback"))
 		return nil
 	}
 	tookEffect := b.config.Table.Record(f)
@@ -355,7 +356,7 @@ func (b *backend) injectIntoProcesses(f sim.Fault) error {
 		b.foreign.replaceMember(f.Node)
 	}
 	if errors.Is(err, supervisor.ErrImpossible) {
-		b.skip(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
+		b.refuse(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
 		return nil
 	}
 	if b.foreign != nil && f.Node != 0 && b.supervisor.Status()[f.Node-1].State == supervisor.Exited && f.Kind != sim.RestartNode {
@@ -612,6 +613,12 @@ func (b *backend) forwardStep(run *nodetrace.Run, step *sim.Step) {
 // from one node to another.
 func (b *backend) Conditions(from, to protocols.NodeID) network.Conditions {
 	return b.config.Table.Conditions(from, to)
+}
+
+// refuse records why the whole of the fault that is being injected is left out.
+func (b *backend) refuse(reason i18n.Message) {
+	b.skip(reason)
+	b.config.OnRefusal()
 }
 
 // skip records why a part of the scenario cannot be played on real processes. Each reason is

@@ -79,6 +79,11 @@ func (c *clients) start(b *backend) error {
 	if b.foreign != nil && b.foreign.Add != "" {
 		c.goroutines.Go(b.maintainForeignMembers)
 	}
+	if b.foreign != nil && b.foreign.Leader != "" {
+		for _, node := range b.config.Run.Cluster.Nodes[:b.serverCount()] {
+			c.goroutines.Go(func() { b.watchLeadership(ctx, node.ID) })
+		}
+	}
 	return errors.Join(b.watchApplications(), b.startFuzzers(ctx))
 }
 

@@ -7,7 +7,8 @@
 // produce the verdicts. Time is wall-clock time, so no two runs are alike: a seed determines which
 // faults are tried, but not the outcome.
 //
-// The parts of a scenario that real processes cannot play are skipped, and reported at the end. A client
+// The parts of a scenario that real processes cannot play are skipped, and reported at the end. The verdict is
+// open if that is so for most faults, or if a fault found no leader although writes succeeded. A client
 // that falls behind skips its overdue random requests, so that it returns to the scenario's pace as soon
 // as it is served again.
 package cluster

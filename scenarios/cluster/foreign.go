@@ -47,6 +47,8 @@ type foreignCluster struct {
 	wanted []protocols.NodeID
 	// leaving holds the nodes that must be removed, in order. They may exit. One that is also wanted is then added again.
 	leaving []protocols.NodeID
+	// claims holds the nodes for which the command leader has last succeeded, each with the time at which that began.
+	claims map[protocols.NodeID]time.Time
 }
 
 // isMember reports whether a node has a process, unless a fault has ended that.
@@ -82,7 +84,7 @@ func (b *backend) foreignNodes() *supervisor.Foreign {
 	return &supervisor.Foreign{Port: b.foreign.Port, Prepare: func(id protocols.NodeID) (string, error) { return b.foreign.Prepare(b.contextOf(id, nil)) }}
 }
 
-// commandTimeout limits one attempt of a server's commands setup, add and remove.
+// commandTimeout limits one attempt of a server's commands setup, leader, add and remove.
 const commandTimeout = 10 * time.Second
 
 // commandLog is the file in a run's folder that gets the output of those commands.
@@ -99,7 +101,7 @@ func (b *backend) runCommand(ctx context.Context, key, text string, c foreign.Co
 		return err
 	}
 	defer log.Close()
-	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout, fmt.Errorf("it must end within %v", commandTimeout))
 	defer cancel()
 	command := exec.CommandContext(ctx, "sh", "-c", script)
 	command.Dir, command.Stdout, command.Stderr, command.SysProcAttr = b.dir, log, log, unixprocess.NewGroup()
@@ -109,7 +111,7 @@ func (b *backend) runCommand(ctx context.Context, key, text string, c foreign.Co
 		command.Cancel() // No fault would reach what it has left in the background.
 	}
 	if err != nil {
-		return fmt.Errorf("the command %s fails for %s (%w): %s", key, c.Name, err, supervisor.LastLines(log.Name(), 2))
+		return fmt.Errorf("the command %s fails for %s (%w): %s", key, c.Name, cmp.Or(context.Cause(ctx), err), supervisor.LastLines(log.Name(), 2))
 	}
 	return nil
 }
@@ -153,11 +155,49 @@ func (b *backend) awaitForeignNodes(ctx context.Context) error {
 // checkSomeNodeLeads returns an error unless the command leader succeeds for a member.
 func (b *backend) checkSomeNodeLeads(ctx context.Context) (err error) {
 	for _, id := range b.foreign.members {
-		if err = b.runCommand(ctx, "leader", b.foreign.Leader, b.contextOf(id, nil)); err == nil {
+		if err = b.askWhetherLeads(ctx, id); err == nil {
 			return nil
 		}
 	}
 	return fmt.Errorf("no node leads; %w", err)
+}
+
+// askWhetherLeads runs the command leader for a node, and records the answer.
+func (b *backend) askWhetherLeads(ctx context.Context, id protocols.NodeID) error {
+	f, began := b.foreign, time.Now()
+	err := b.runCommand(ctx, "leader", f.Leader, b.contextOf(id, nil))
+	f.update(func() {
+		if f.claims[id] = began; err != nil {
+			delete(f.claims, id)
+		}
+	})
+	return err
+}
+
+// watchLeadership keeps asking whether a node leads. The command may take seconds, for which no fault can wait.
+// A paused node cannot answer, so its last answer stands.
+func (b *backend) watchLeadership(ctx context.Context, id protocols.NodeID) {
+	const pause = 500 * time.Millisecond
+	for f := b.foreign; tcp.Sleep(ctx, pause); {
+		switch state := b.supervisor.Status()[id-1].State; {
+		case state == supervisor.Running && f.isMember(id):
+			b.askWhetherLeads(ctx, id) // An error means no.
+		case state != supervisor.Paused:
+			f.update(func() { delete(f.claims, id) })
+		}
+	}
+}
+
+// latestLeader returns the node that is up and has most recently claimed to lead, or 0.
+func (f *foreignCluster) latestLeader(nodes []sim.Machine) (leader protocols.NodeID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for id, at := range f.claims {
+		if nodes[id-1].Up && at.After(f.claims[leader]) {
+			leader = id
+		}
+	}
+	return leader
 }
 
 // checkForeignPort returns an error unless a node accepts connections. A ZooKeeper must also have joined its ensemble.
@@ -237,16 +277,10 @@ const clientLog = "clients.log"
 // zxidPattern matches the zxid in an answer to srvr.
 var zxidPattern = regexp.MustCompile(`Zxid: 0x([0-9a-f]+)`)
 
-// foreignStatus asks a node whether it leads. Of several that claim to lead in one epoch, any may be taken.
+// foreignStatus asks a ZooKeeper whether it leads. Of several that claim to lead in one epoch, any may be taken.
 func (b *backend) foreignStatus(id protocols.NodeID) adminapi.Status {
 	status := adminapi.Status{ID: id, Epoch: b.leader.epoch}
-	switch f := b.foreign; {
-	case !f.isMember(id):
-	case f.Leader != "":
-		ctx, cancel := context.WithTimeout(b.ctx, time.Second)
-		defer cancel()
-		status.Leading = b.runCommand(ctx, "leader", f.Leader, b.contextOf(id, nil)) == nil
-	case f.Client == foreign.ZooKeeper:
+	if f := b.foreign; f.isMember(id) && f.Client == foreign.ZooKeeper {
 		answer := b.askSrvr(b.ctx, id)
 		if match := zxidPattern.FindStringSubmatch(answer); match != nil {
 			zxid, _ := strconv.ParseUint(match[1], 16, 64)

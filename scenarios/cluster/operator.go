@@ -31,10 +31,10 @@ func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protoco
 	}
 	timeout := b.config.Table.World.Setup().Clients[client-1].Timeout
 	if _, isChange := command.(protocols.Reconfigure); b.foreign != nil && !isChange {
-		b.skip(i18n.New("cluster.skipped.foreign-transfer"))
+		b.refuse(i18n.New("cluster.skipped.foreign-transfer"))
 		return
 	} else if b.foreign != nil && b.foreign.Add == "" {
-		b.skip(i18n.New("cluster.skipped.foreign-members"))
+		b.refuse(i18n.New("cluster.skipped.foreign-members"))
 		return
 	}
 	go func() {
@@ -66,11 +66,15 @@ func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protoco
 
 // Leader returns the cluster's leader, which it finds by polling the nodes, or 0 if there is none.
 // As in a simulation, a former leader that is up still counts as the leader until a successor is
-// established.
+// established, unless a server's command leader denies it.
 func (b *backend) Leader() protocols.NodeID {
 	const maxAge, timeout = 50 * time.Millisecond, 200 * time.Millisecond
 	nodes := b.config.Table.World.Nodes
-	if l := &b.leader; time.Since(l.polledAt) > maxAge {
+	switch l := &b.leader; {
+	case time.Since(l.polledAt) <= maxAge:
+	case b.foreign != nil && b.foreign.Leader != "":
+		l.node, l.polledAt = b.foreign.latestLeader(nodes), time.Now()
+	default:
 		ctx, cancel := context.WithTimeout(b.ctx, timeout)
 		defer cancel()
 		statuses := make([]adminapi.Status, len(nodes))

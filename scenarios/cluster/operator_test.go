@@ -51,3 +51,16 @@ func TestRollingRestarts(t *testing.T) {
 		}
 	}
 }
+
+// A deposed leader may still claim to lead, and a slow command may answer for a node that has since been killed.
+func TestFaultsAimAtTheLatestClaimOfARunningNode(t *testing.T) {
+	f := &foreignCluster{claims: map[protocols.NodeID]time.Time{1: time.Unix(2, 0), 2: time.Unix(1, 0), 3: time.Unix(3, 0)}}
+	nodes := []sim.Machine{{Up: true}, {Up: true}, {Up: true}, {Up: true}}
+	for _, want := range []protocols.NodeID{3, 1, 2, 0} {
+		if got := f.latestLeader(nodes); got != want {
+			t.Fatalf("the leader is %d, want %d", got, want)
+		} else if got != 0 {
+			nodes[got-1].Up = false
+		}
+	}
+}

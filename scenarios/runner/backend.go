@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -59,6 +60,8 @@ type BackendConfig struct {
 	// Table tracks the run's faults and notifies its checkers. The backend must report to it each
 	// fault that it injects, and each event, such as a client's request or response.
 	Table *FaultTable
+	// OnRefusal must be called when the backend leaves out the whole of a fault that it is asked to inject.
+	OnRefusal func()
 }
 
 // FaultTable records, for a run on real processes, which nodes are up or paused and which links are
@@ -226,8 +229,24 @@ func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, 
 		world.Clients[i].Script = nil // The real clients keep track of their own scripts.
 	}
 	x.table = NewFaultTable(world, &x.run.Links)
-	x.backend, err = options.NewBackend(BackendConfig{Run: x.run, Service: service, Clients: setup.Clients, Table: x.table})
+	x.backend, err = options.NewBackend(BackendConfig{
+		Run: x.run, Service: service, Clients: setup.Clients, Table: x.table, OnRefusal: func() { x.nemesis.Refuse() },
+	})
 	return err
+}
+
+// plannedFaults says what has become of each fault of the timeline.
+func (x *Execution) plannedFaults() (faults []checker.PlannedFault) {
+	for i := range x.run.Timeline {
+		entry := &x.run.Timeline[i]
+		if entry.Action.Kind() == "" {
+			continue
+		}
+		f := checker.PlannedFault{Notation: entry.Notation(x.run), At: entry.At, WasPlayed: x.nemesis.WasPlayed(i)}
+		f.LeaderAwaitedUntil = x.nemesis.LeaderAwaitedUntil(i)
+		faults = append(faults, f)
+	}
+	return faults
 }
 
 // World returns the current state of the cluster: its nodes, network and clients. The state belongs

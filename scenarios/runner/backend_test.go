@@ -88,3 +88,48 @@ func TestLivenessOfARealClusterCoversEveryPeriod(t *testing.T) {
 		}
 	}
 }
+
+// aimlessBackend never finds a leader, and refuses faults of clocks.
+type aimlessBackend struct{ scriptedBackend }
+
+func (*aimlessBackend) Leader() protocols.NodeID { return 0 }
+
+func (b *aimlessBackend) InjectFault(f sim.Fault) error {
+	if f.Kind == sim.JumpClock {
+		b.config.OnRefusal()
+		return nil
+	}
+	return b.scriptedBackend.InjectFault(f)
+}
+
+func TestRealRunWithoutItsFaultsIsUndecided(t *testing.T) {
+	const pause, notAimed, missed = "{at: 1s, pause: n3, for: 1s}, ", "check.work.not-aimed", "check.work.missed-faults"
+	for timeline, want := range map[string]string{ // No write succeeds from 10s to 15s.
+		pause + pause + "{at: 5s, crash: leader}":             notAimed,
+		pause + pause + "{at: 5s, crash: leader, within: 4s}": notAimed,
+		pause + "{at: 10s, crash: leader, within: 4s}":        "",
+		pause + "{at: 5s, clock: n1, jump: 1s}":               "",
+		"{at: 10s, crash: leader, within: 4s}":                missed,
+		"{at: 5s, clock: n1, jump: 1s}":                       missed,
+		"{on: {invoke: c1}, crash: leader}":                   missed,
+	} {
+		options := Options{NewBackend: func(config BackendConfig) (Backend, error) {
+			return &aimlessBackend{scriptedBackend{config: config, outageFrom: 10 * time.Second, outageUntil: 15 * time.Second}}, nil
+		}}
+		s := newTestRun(t, "{name: real, title: real, protocol: raft, until: 20s, clients: [{name: c1, at: n1}], "+
+			"workload: {random: {until: 19s, rate: 5/s, mix: {write: 1}}}, timeline: ["+timeline+"]}", Options{})
+		report, err := s.lab.Run(t.Context(), s.scenario, options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		for _, v := range report.Verdicts {
+			if v.Property == property.EnoughWork && v.Status == verdict.Unknown && report.Inconclusive() {
+				got = v.Detail.ID
+			}
+		}
+		if got != want {
+			t.Errorf("%s: the run is undecided for the reason %q, want %q", timeline, got, want)
+		}
+	}
+}

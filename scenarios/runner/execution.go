@@ -288,6 +288,9 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	recording.SkippedOperations = x.backendReport.SkippedOperations
 	recording.FuzzerWrites = x.backendReport.FuzzerWrites
 	recording.InjectedAt = x.backendReport.InjectedAt
+	if recording.Real && x.failure == nil {
+		recording.PlannedFaults = x.plannedFaults()
+	}
 	if x.programs != nil {
 		recording.HandshakeMessages, recording.ServerMessages = x.programs.StartupMessages()
 		recording.ServerMessages += x.traffic.total

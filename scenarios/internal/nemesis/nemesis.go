@@ -131,6 +131,9 @@ type Nemesis struct {
 	results       []InterventionResult
 	// unsupported describes the scheduled faults that were left out because they need a simulator.
 	unsupported []i18n.Message
+	// lastEntry is the field entry of the task that was begun last, and refused holds its values when Refuse was called.
+	lastEntry int
+	refused   []int
 }
 
 // task is work that the fault injector has scheduled, such as the start or the end of a fault.
@@ -254,7 +257,7 @@ func (n *Nemesis) schedule(t task) {
 func (n *Nemesis) takeTask(i int) task {
 	t := n.tasks[i]
 	copy(n.tasks[1:], n.tasks[:i])
-	n.tasks = n.tasks[1:]
+	n.tasks, n.lastEntry = n.tasks[1:], t.entry
 	return t
 }
 
@@ -387,7 +390,7 @@ func (n *Nemesis) isWaitingForLeader(t task) bool {
 func (n *Nemesis) Skipped() []i18n.Message {
 	skipped := slices.Clone(n.unsupported)
 	for _, t := range n.tasks {
-		if t.entry > 0 && n.isWaitingForLeader(t) && n.run.Timeline[t.entry-1].Within == 0 {
+		if t.entry > 0 && t.needsLeader && t.at <= n.world.Now && n.run.Timeline[t.entry-1].Within == 0 {
 			entry := &n.run.Timeline[t.entry-1]
 			skipped = append(skipped, i18n.New("nemesis.skipped.no-leader", "Entry", entry.Notation(n.run), "Time", t.at))
 		}
@@ -399,6 +402,28 @@ func (n *Nemesis) Skipped() []i18n.Message {
 		}
 	}
 	return append(skipped, n.expiredEntries()...)
+}
+
+// Refuse records that the backend has left out the fault that it is being asked to inject.
+func (n *Nemesis) Refuse() { n.refused = append(n.refused, n.lastEntry) }
+
+// WasPlayed reports whether entry i of the timeline has come due, has found its leader if it needs one, and was not refused.
+func (n *Nemesis) WasPlayed(i int) bool {
+	return n.firings[i].HasFired && !slices.Contains(n.refused, i+1)
+}
+
+// LeaderAwaitedUntil returns until when entry i of the timeline has waited in vain for a leader, or 0 if it has not.
+func (n *Nemesis) LeaderAwaitedUntil(i int) time.Duration {
+	entry := &n.run.Timeline[i]
+	switch {
+	case n.firings[i].HasFired || !NeedsLeader(entry.Action) || entry.At > n.world.Now:
+		return 0
+	case NeedsSimulator(*entry) || dependsOnEvent(n.run.Timeline)[i]: // Real processes have never begun to wait.
+		return 0
+	case entry.Within > 0:
+		return min(n.world.Now, entry.At+entry.Within)
+	}
+	return n.world.Now
 }
 
 // HasFaults reports whether a run has any scheduled fault.

@@ -2,7 +2,7 @@ nemesis.members.confirmed: "the membership change is confirmed: the members are 
 nemesis.members.requested: "the operator requests the members {{.Members}}"
 nemesis.members.retried: "the membership change is not confirmed ({{.Reason}}), so the operator retries"
 nemesis.skipped.needs-simulator: "`{{.Entry}}` at {{.Time}}: only the simulator controls single messages, timers and fsyncs"
-nemesis.skipped.no-leader: "`{{.Entry}}` at {{.Time}}: there was no leader from then on"
+nemesis.skipped.no-leader: "`{{.Entry}}` at {{.Time}}: no leader was found from then on"
 nemesis.skipped.not-in-time: "`{{.Entry}}` at {{.Time}}: the event or the leader that it waited for did not come in time"
 nemesis.transfer.requested: "the operator asks {{.Leader}} to transfer leadership to {{.Node}}"
 nemesis.transfer.requested-any: "the operator asks {{.Leader}} to transfer leadership to a node of its choice"

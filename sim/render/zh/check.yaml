@@ -164,6 +164,8 @@ check.work.no-write: "在 {{.From}} 到 {{.To}} 之间没有任何写操作得�
 check.work.no-kill: "没有节点被杀死，因此即使丢失全部数据的存储也能通过。请延长运行时间、更换种子、增大 swarm.down，或从 swarm.faults 中去掉 crash。"
 check.work.no-fault: "抽取的故障均未生效。请用 swarm.faults 选择其他故障，或用 swarm.down=1 允许单个节点停止。"
 check.work.late-faults: "{{.Total}} 个故障中有 {{.Late}} 个在注入之前就已到了结束时间。请使用更长的故障，或负载较低的机器。"
+check.work.not-aimed: "{{.From}} 的 `{{.Fault}}` 没有执行：写操作成功了，却没有找到领导者。请改为指定节点，或修复服务器的 `leader` 命令；参见 commands.log。"
+check.work.missed-faults: "{{.Total}} 个故障中有 {{.Missed}} 个没有执行，第一个是 {{.From}} 的 `{{.Fault}}`。请选择真实进程可能发生的故障，并安排在运行尚未结束且有领导者的时刻。"
 check.work.crossed: "在从 {{.From}} 开始的分区 {{.Groups}} 期间，两侧都读到了对方写入的值。客户端或节点绕过了网络（例如通过共享文件或 Unix 套接字），因此这些故障什么也没有检验。"
 check.work.served-while-down: "从 {{.From}} 起所有节点都已停止，却有 {{.Number}} 个请求成功。客户端在自行应答或使用了别的服务器，因此这些故障什么也没有检验。"
 check.final-reads.none: "运行结束时没有健康的法定人数，无法得知服务器保留了什么。请让故障在运行结束前结束。"

@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +10,35 @@ import (
 
 	"quorumlab/tui/command/internal/cli"
 )
+
+// A fault hits the leader although the command that finds it is slow. If that stops working, the run does not pass.
+func TestLeaderCommand(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil || os.Getenv("QUORUMLAB_LARGE") == "" {
+		t.Skip("this test needs python3, and QUORUMLAB_LARGE=1")
+	}
+	needNamespaces(t)
+	for leader, want := range map[string]struct {
+		code int
+		says string
+	}{
+		"sleep 3; test {{.ID}} = 1": {cli.ExitOK, "n1 is paused"},
+		"mkdir succeeds-once":       {cli.ExitInconclusive, "no node was found to lead"},
+	} {
+		dir := t.TempDir()
+		server, err := os.ReadFile("testdata/cheats/server.yaml")
+		here, _ := filepath.Abs("testdata/cheats")
+		file, text := filepath.Join(dir, "server.yaml"), strings.ReplaceAll(string(server), "{{.Here}}", here)+"leader: "+leader+"\n"
+		if err = errors.Join(err, os.WriteFile(file, []byte(text), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		command := exec.Command(cli.ProgramName, "torture", "--server", file, "--dir", filepath.Join(dir, "torture"), "--duration", "20s",
+			"--set", "timeline=[{at: 4s, pause: n3, for: 2s}, {at: 8s, pause: leader, for: 2s}]", "--set", "liveness.within=8s")
+		out, _ := command.CombinedOutput()
+		if command.ProcessState.ExitCode() != want.code || !strings.Contains(strings.Join(strings.Fields(string(out)), " "), want.says) {
+			t.Errorf("%s: %v: %s", leader, command.ProcessState, out)
+		}
+	}
+}
 
 // No server passes that does not deserve it. The same one passes if it does not cheat.
 func TestCheatingServersDoNotPass(t *testing.T) {
