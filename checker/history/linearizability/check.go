@@ -4,39 +4,49 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"maps"
+	"math"
 	"slices"
-
-	"github.com/anishathalye/porcupine"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 )
 
+// defaultMaxSteps is meant to decide whatever Porcupine decides in ten seconds.
+const defaultMaxSteps = 1_000_000_000
+
+// The limit on shortening a counterexample is a multiple of the steps that found it, plus a constant.
+const shorteningFactor, shorteningSteps = 3, 100_000
+
 // Options configures [Check]. The zero value selects the defaults.
 type Options struct {
-	// MaxSteps limits the calls of the model's step function in one search, and with them its time
-	// and memory. 0 means history.DefaultMaxSteps.
+	// MaxSteps limits the search in all objects together, and with it the time and the memory. A step
+	// is one call of the model's step function, or four comparisons of states. A state that the search
+	// keeps counts as 40 more. With integers as states, 100 million steps took 4 s and 320 MB; larger
+	// states need more of both. 0 means a billion.
+	//
+	// Shortening a counterexample takes at most three times the steps that found it, plus 100,000.
 	MaxSteps int
 }
 
 // Result says whether a history is linearizable.
 type Result[S, I, O any] struct {
-	// Status is Holds, Violated, or Unknown if a search reached its limit, the context was done, or
+	// Status is Holds, Violated, or Unknown if the search reached its limit, the context was done, or
 	// no operation returned.
 	Status verdict.Status
 	// Partition names the object that is violated, or else the first that is undecided.
 	Partition string
-	// Counterexample is a short period of the object's history that ends with an impossible
-	// response. Operations that overlap its start or its end have the outcome Info, because the proof
-	// does not use their outputs. Only those that never returned have the Return history.Never. It is
-	// empty unless Status is Violated.
+	// Counterexample is a period of the object's history that contains an impossible response. It is
+	// short and ends with that response, unless shortening reached its limit. Operations that overlap
+	// its start or its end have the outcome Info, because the proof does not use their outputs. Only
+	// those that never returned have the Return history.Never. It is empty unless Status is Violated.
 	Counterexample []Operation[I, O]
 	// States lists every state that the object can have when the counterexample begins. The
 	// counterexample is not linearizable from any of them, which proves the violation.
 	States []S
 
-	model Model[S, I, O]
+	model completeModel[S, I, O]
 	// hasResponse is true if some operation returned.
 	hasResponse bool
 	// isEndImpossible is true if the history is proved to be linearizable until just before the last
@@ -44,52 +54,33 @@ type Result[S, I, O any] struct {
 	isEndImpossible bool
 }
 
-// checker holds what the searches of one check have in common.
-type checker[S, I, O any] struct {
-	ctx      context.Context
-	model    Model[S, I, O]
-	maxSteps int
-}
-
 // Check checks whether ops is linearizable with respect to model. It returns an error if the model
 // has no step function, is seen to change the state that it is given, or if an operation has no valid
 // outcome or returns before it is invoked.
 func Check[S, I, O any](ctx context.Context, model Model[S, I, O], ops []Operation[I, O], options Options) (Result[S, I, O], error) {
-	model, err := model.withDefaults()
+	complete, err := model.withDefaults()
 	if err = cmp.Or(err, validate(ops)); err != nil {
 		return Result[S, I, O]{}, err
 	}
-	c := checker[S, I, O]{ctx, model, cmp.Or(max(options.MaxSteps, 0), history.DefaultMaxSteps)}
-	objects, result := map[string][]Operation[I, O]{}, Result[S, I, O]{Status: verdict.Unknown, model: model}
-	for _, op := range ops {
-		if op.Outcome == history.Info {
-			op.Return = history.Never
-		}
-		if name := model.Partition(op.Input); op.Outcome != history.Fail {
-			objects[name] = append(objects[name], op)
-		}
-		if op.Outcome == history.OK {
-			result.Status, result.hasResponse = verdict.Holds, true
-		}
+	limit := min(int64(cmp.Or(max(options.MaxSteps, 0), defaultMaxSteps)), math.MaxInt64/stepCost) * stepCost
+	m := machine[S, I, O]{&budget{ctx: ctx, remaining: limit}, &complete}
+	objects, initial := complete.split(ops), formatState(model.Initial)
+	if err := m.validateSteps(objects); err != nil {
+		return Result[S, I, O]{}, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(objects)) {
-		object := objects[name]
-		slices.SortStableFunc(object, func(a, b Operation[I, O]) int { return cmp.Compare(a.Invoke, b.Invoke) })
-		initial := formatState(model.Initial)
-		if err := model.validateSteps(object); err != nil {
-			return Result[S, I, O]{}, err
+	result := Result[S, I, O]{Status: verdict.Unknown, model: complete}
+	result.hasResponse = slices.ContainsFunc(ops, func(op Operation[I, O]) bool { return op.Outcome == history.OK })
+	if o := m.decide(objects); o != nil {
+		if result.Status, result.Partition = o.status, o.name; o.status == verdict.Violated {
+			m.remaining = shorteningFactor*(limit-m.remaining) + shorteningSteps*stepCost
+			result.Counterexample, result.isEndImpossible = m.shortestPrefix(o.ops, o.furthest)
+			result.States, result.Counterexample = m.shortestSuffix(result.Counterexample)
 		}
-		switch status := c.decide([]S{model.Initial}, object); {
-		case formatState(model.Initial) != initial:
-			return Result[S, I, O]{}, errStateChanged
-		case status == verdict.Violated:
-			result.Status, result.Partition = status, name
-			object, result.isEndImpossible = c.shortestPrefix(object)
-			result.States, result.Counterexample = c.shortestSuffix(object)
-			return result, nil
-		case status == verdict.Unknown && result.Status == verdict.Holds:
-			result.Status, result.Partition = status, name
-		}
+	} else if result.hasResponse {
+		result.Status = verdict.Holds
+	}
+	if formatState(model.Initial) != initial {
+		return Result[S, I, O]{}, errStateChanged
 	}
 	return result, nil
 }
@@ -107,100 +98,112 @@ func validate[I, O any](ops []Operation[I, O]) error {
 	return nil
 }
 
-// newSearch returns a search with the full number of steps.
-func (c *checker[S, I, O]) newSearch() *search[S, I, O] {
-	return &search[S, I, O]{ctx: c.ctx, model: &c.model, remaining: c.maxSteps}
+// object is the part of a history that has one result of Model.Partition.
+type object[S, I, O any] struct {
+	name string
+	// ops is sorted by invocation, and has no failed operations.
+	ops    []Operation[I, O]
+	status verdict.Status
+	// furthest counts the responses, in the order of time, that the deciding search could explain.
+	furthest int
+	// searches holds the paused search of each strategy, once it has begun.
+	searches [len(strategies)]*pausedSearch
 }
 
-// decide checks whether ops is linearizable from any of the given states.
-func (c *checker[S, I, O]) decide(starts []S, ops []Operation[I, O]) verdict.Status {
-	s := c.newSearch()
-	switch {
-	case porcupine.CheckOperations(s.porcupineModel(starts), toPorcupine(ops)):
-		return verdict.Holds
-	case s.isExhausted():
-		return verdict.Unknown
-	}
-	return verdict.Violated
-}
-
-// shortestPrefix returns the shortest beginning of ops that it can prove not to be linearizable.
-// ops must not be linearizable itself. isMinimal is true if every shorter one is linearizable.
-func (c *checker[S, I, O]) shortestPrefix(ops []Operation[I, O]) (shortest []Operation[I, O], isMinimal bool) {
-	var returns []int64
-	for _, op := range ops {
-		if op.Outcome == history.OK {
-			returns = append(returns, op.Return)
+// split returns the objects of a history, sorted by name.
+func (m *Model[S, I, O]) split(ops []Operation[I, O]) []*object[S, I, O] {
+	indexes := map[string][]int{}
+	for i := range ops {
+		if ops[i].Outcome != history.Fail {
+			name := m.Partition(ops[i].Input)
+			indexes[name] = append(indexes[name], i)
 		}
 	}
-	slices.Sort(returns)
-	shortest, isMinimal = ops, true
-	low, high := 0, len(returns)
-	for low < high && c.ctx.Err() == nil {
-		middle := (low + high) / 2
-		prefix := until(ops, returns[middle])
-		if status := c.decide([]S{c.model.Initial}, prefix); status == verdict.Violated {
-			shortest, high = prefix, middle
-		} else {
-			low, isMinimal = middle+1, status == verdict.Holds
-		}
-	}
-	return shortest, isMinimal && low == high
-}
-
-// shortestSuffix replaces as much as it can of the beginning of ops, which is not linearizable and
-// is sorted by invocation, by the states that this beginning can lead to. Dropping operations
-// would prove nothing, because a read looks wrong without the write that it saw.
-func (c *checker[S, I, O]) shortestSuffix(ops []Operation[I, O]) ([]S, []Operation[I, O]) {
-	initial := []S{c.model.Initial}
-	// A single response says little, so the suffix also shows a few operations that led to it.
-	const lengthMin = 4
-	for length := lengthMin; length < len(ops) && c.ctx.Err() == nil; length *= 2 {
-		cut := ops[len(ops)-length].Invoke - 1
-		s := c.newSearch()
-		before := toPorcupine(until(ops, cut))
-		for i := range before {
-			if before[i].Input.(*Operation[I, O]).Outcome == history.Info {
-				before[i].Return = cut + 2 // It may also take effect after the probe.
+	var objects []*object[S, I, O]
+	for _, name := range slices.Sorted(maps.Keys(indexes)) {
+		o := &object[S, I, O]{name: name, ops: make([]Operation[I, O], len(indexes[name])), status: verdict.Unknown}
+		slices.SortStableFunc(indexes[name], func(a, b int) int { return cmp.Compare(ops[a].Invoke, ops[b].Invoke) })
+		for at, i := range indexes[name] {
+			if o.ops[at] = ops[i]; ops[i].Outcome == history.Info {
+				o.ops[at].Return = history.Never
 			}
 		}
-		porcupine.CheckOperations(s.porcupineModel(initial), append(before, porcupine.Operation{Input: probe{}, Call: cut + 1, Return: cut + 1}))
-		if s.isExhausted() {
-			break
-		}
-		if suffix := after(ops, cut); len(s.probed) > 0 && c.decide(s.probed, suffix) == verdict.Violated {
-			return s.probed, suffix
-		}
+		objects = append(objects, o)
 	}
-	return initial, ops
+	return objects
 }
 
-// until returns the history as it was known at the given time.
-func until[I, O any](ops []Operation[I, O], time int64) []Operation[I, O] {
-	var prefix []Operation[I, O]
-	for _, op := range ops {
-		if op.Return > time {
-			op.Outcome = history.Info
-		}
-		if op.Invoke <= time {
-			prefix = append(prefix, op)
-		}
-	}
-	return prefix
+// strategies gives the steps in a turn of each strategy. The plain one gets most, so that a history
+// in which pruning gains nothing takes only a sixth longer.
+var strategies = [...]struct {
+	prunes bool
+	steps  int64
+}{{false, 12_000}, {true, 2000}}
+
+// pausedSearch is a search that runs as a coroutine, until its budget is used up.
+type pausedSearch struct {
+	*budget
+	resume func() (_ struct{}, isPaused bool)
+	stop   func()
 }
 
-// after returns the operations that can take effect after the given time. Those that were invoked
-// earlier become indeterminate, because they may have taken effect already.
-func after[I, O any](ops []Operation[I, O], time int64) []Operation[I, O] {
-	var suffix []Operation[I, O]
-	for _, op := range ops {
-		if op.Outcome == history.OK && op.Return <= time {
-			continue
+// decide returns a violated object, or else the first undecided one, or else nil. The objects take
+// turns, so that one that is hard to decide does not hide a violation in another.
+func (m machine[S, I, O]) decide(objects []*object[S, I, O]) *object[S, I, O] {
+	defer func() {
+		for _, o := range objects {
+			o.stopSearches()
 		}
-		if op.Invoke <= time {
-			op.Outcome = history.Info
+	}()
+	for len(objects) > 0 && !m.isExhausted() {
+		for _, o := range objects {
+			if m.takeTurn(o); o.status == verdict.Violated {
+				return o
+			}
 		}
-		suffix = append(suffix, op)
+		objects = slices.DeleteFunc(objects, func(o *object[S, I, O]) bool { return o.status == verdict.Holds })
 	}
-	return suffix
+	if len(objects) > 0 {
+		return objects[0]
+	}
+	return nil
+}
+
+// takeTurn gives each strategy some steps from m's budget, until one of them decides o.
+func (m machine[S, I, O]) takeTurn(o *object[S, I, O]) {
+	for i, strategy := range strategies {
+		if m.isExhausted() {
+			return
+		} else if o.searches[i] == nil {
+			o.searches[i] = m.startSearch(o, strategy.prunes)
+		}
+		s, share := o.searches[i], min(strategy.steps*stepCost, m.remaining+1)
+		s.remaining, m.remaining = s.remaining+share, m.remaining-share
+		if s.resume(); o.status != verdict.Unknown {
+			m.remaining += s.remaining
+			o.stopSearches()
+			return
+		}
+	}
+}
+
+// startSearch returns a search that has no steps yet. If it decides, it writes the verdict to o.
+func (m machine[S, I, O]) startSearch(o *object[S, I, O], prunes bool) *pausedSearch {
+	b := &budget{ctx: m.ctx}
+	resume, stop := iter.Pull(func(wait func(struct{}) bool) {
+		b.wait = wait
+		s := search[S, I, O]{machine: machine[S, I, O]{b, m.model}, prunes: prunes}
+		if status := s.run([]S{m.model.Initial}, o.ops); status != verdict.Unknown {
+			o.status, o.furthest = status, s.furthest
+		}
+	})
+	return &pausedSearch{b, resume, stop}
+}
+
+func (o *object[S, I, O]) stopSearches() {
+	for i, s := range o.searches {
+		if o.searches[i] = nil; s != nil {
+			s.stop()
+		}
+	}
 }

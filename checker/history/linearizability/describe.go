@@ -70,11 +70,14 @@ func (r Result[S, I, O]) lastResponses() (time int64, count int) {
 	return time, count
 }
 
+// drawingStepsMax limits Porcupine's search for the partial linearizations that its page shows.
+const drawingStepsMax = 50_000_000
+
 // Visualize writes a self-contained HTML page with Porcupine's interactive timeline of the
 // counterexample. It returns an error if result is not a violation that [Check] returned, if
 // writing fails, or if ctx is done first.
 func Visualize[S, I, O any](ctx context.Context, w io.Writer, result Result[S, I, O]) error {
-	if result.Status != verdict.Violated || result.model.NondeterministicStep == nil {
+	if result.Status != verdict.Violated || result.model.Equal == nil {
 		return errors.New("only a violation can be shown")
 	}
 	ops := toPorcupine(result.Counterexample)
@@ -86,8 +89,8 @@ func Visualize[S, I, O any](ctx context.Context, w io.Writer, result Result[S, I
 		}
 		ops[i].ClientId, ops[i].Metadata, rowEnds[row] = row, fmt.Sprint("client ", result.Counterexample[i].Client), ops[i].Return
 	}
-	s := &search[S, I, O]{ctx: ctx, model: &result.model, remaining: history.DefaultMaxSteps}
-	model := s.porcupineModel(result.States)
+	m := machine[S, I, O]{&budget{ctx: ctx, remaining: drawingStepsMax * stepCost}, &result.model}
+	model := m.porcupineModel(result.States, len(ops))
 	_, info := porcupine.CheckOperationsVerbose(model, ops, 0)
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -96,6 +99,50 @@ func Visualize[S, I, O any](ctx context.Context, w io.Writer, result Result[S, I
 		slices.SortFunc(partials, func(a, b []int) int { return cmp.Or(cmp.Compare(len(b), len(a)), slices.Compare(a, b)) })
 	}
 	// Drawing replays the partial linearizations, and no step of them may be rejected.
-	s.ctx, s.remaining = context.WithoutCancel(ctx), math.MaxInt
+	m.ctx, m.remaining = context.WithoutCancel(ctx), math.MaxInt64
 	return history.WritePage(w, model, info, "")
+}
+
+// porcupineModel returns the model for a search among count operations that starts in any of the given states.
+func (m machine[S, I, O]) porcupineModel(starts []S, count int) porcupine.Model {
+	return porcupine.Model{
+		Init: func() any { return m.newSet(starts...) },
+		Step: func(from, input, _ any) (bool, any) {
+			op := input.(*Operation[I, O])
+			to, fits := m.step(from.(stateSet[S]), op)
+			if !fits && op.Outcome == history.Info {
+				to, fits = from.(stateSet[S]), true // The operation never took effect.
+			}
+			return fits && m.spend(len(to.all())*storageCost+count/64*stepCost) && !m.isExhausted(), to
+		},
+		Equal: func(a, b any) bool { return m.areEqual(a.(stateSet[S]), b.(stateSet[S])) },
+		Hash:  func(set any) uint64 { return set.(stateSet[S]).hash },
+		DescribeState: func(set any) string {
+			var texts []string
+			for _, state := range set.(stateSet[S]).all() {
+				texts = append(texts, m.model.DescribeState(state))
+			}
+			return "{" + strings.Join(texts, ", ") + "}"
+		},
+		DescribeOperation: func(input, _ any) string { return m.model.describe(input.(*Operation[I, O])) },
+	}
+}
+
+// toPorcupine converts operations to Porcupine's form. An indeterminate one ends after all others,
+// so that it can also take effect last, which is the same as never.
+func toPorcupine[I, O any](ops []Operation[I, O]) []porcupine.Operation {
+	end := int64(0)
+	for i := range ops {
+		if end = max(end, ops[i].Invoke); ops[i].Outcome == history.OK {
+			end = max(end, ops[i].Return)
+		}
+	}
+	converted := make([]porcupine.Operation, len(ops))
+	for i := range ops {
+		converted[i] = porcupine.Operation{Input: &ops[i], Call: ops[i].Invoke, Return: ops[i].Return}
+		if ops[i].Outcome == history.Info {
+			converted[i].Return = end + 1
+		}
+	}
+	return converted
 }

@@ -11,9 +11,12 @@
 //     operation follows all those that returned before it was invoked.
 //
 // An operation that timed out is indeterminate: it may take effect at any time after its invocation,
-// or never. The model needs no case for that. The search is Porcupine's, limited by a number of
-// steps, so a history gets the same verdict on every machine. For a violation, [Result] has a short
+// or never. The model needs no case for that. For a violation, [Result] has a short
 // counterexample, and [Visualize] draws it on a web page.
+//
+// Two searches take turns. One tries the orders as Porcupine does. The other skips most orders of
+// reads and of indeterminate operations, without being told which operations are reads. They are
+// limited by a number of steps, so a history gets the same verdict on every machine.
 //
 // # Porting from Porcupine
 //

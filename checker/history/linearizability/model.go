@@ -1,12 +1,10 @@
 package linearizability
 
 import (
-	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"reflect"
-
-	"github.com/anishathalye/porcupine"
 
 	"quorumlab/checker/history"
 )
@@ -29,7 +27,8 @@ type Model[S, I, O any] struct {
 	Partition func(input I) string
 	// Equal reports whether two states are the same. The default is reflect.DeepEqual.
 	Equal func(a, b S) bool
-	// Hash speeds up a search that reaches many states. Equal states must have the same hash.
+	// Hash speeds up a search that reaches many states. Equal states must have the same hash. If Equal
+	// is nil, there is a default for numbers and strings, and for arrays and structs of them.
 	Hash func(state S) uint64
 	// DescribeOperation returns the text for an operation. output is nil if the operation is
 	// indeterminate. The default uses the verb %+v.
@@ -38,25 +37,25 @@ type Model[S, I, O any] struct {
 	DescribeState func(state S) string
 }
 
-// withDefaults returns the model with every optional function set, except Hash, and with
-// NondeterministicStep in place of Step.
-func (m Model[S, I, O]) withDefaults() (Model[S, I, O], error) {
+// completeModel is a model in which every optional function is set, except perhaps Hash.
+type completeModel[S, I, O any] struct {
+	Model[S, I, O]
+	areOutputsEqual func(a, b O) bool
+}
+
+func (m Model[S, I, O]) withDefaults() (completeModel[S, I, O], error) {
 	if (m.Step == nil) == (m.NondeterministicStep == nil) {
-		return m, errors.New("the model must have exactly one of Step and NondeterministicStep")
-	}
-	if step := m.Step; step != nil {
-		m.NondeterministicStep = func(state S, input I, output *O) []S {
-			if next, correct := step(state, input); output == nil || reflect.DeepEqual(correct, *output) {
-				return []S{next}
-			}
-			return nil
-		}
+		return completeModel[S, I, O]{}, errors.New("the model must have exactly one of Step and NondeterministicStep")
 	}
 	if m.Partition == nil {
 		m.Partition = func(I) string { return "" }
 	}
+	if m.Equal == nil && m.Hash == nil && isPlainValue(reflect.TypeFor[S]()) {
+		seed := maphash.MakeSeed()
+		m.Hash = func(state S) uint64 { return maphash.Comparable[any](seed, state) }
+	}
 	if m.Equal == nil {
-		m.Equal = func(a, b S) bool { return reflect.DeepEqual(a, b) }
+		m.Equal = deepEqual[S]()
 	}
 	if m.DescribeOperation == nil {
 		m.DescribeOperation = func(input I, output *O) string {
@@ -69,28 +68,58 @@ func (m Model[S, I, O]) withDefaults() (Model[S, I, O], error) {
 	if m.DescribeState == nil {
 		m.DescribeState = func(state S) string { return fmt.Sprintf("%+v", state) }
 	}
-	return m, nil
+	return completeModel[S, I, O]{m, deepEqual[O]()}, nil
+}
+
+// isPlainValue reports whether values of type t refer to nothing that can change.
+func isPlainValue(t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Array:
+		return isPlainValue(t.Elem())
+	case reflect.Struct:
+		for field := range t.Fields() {
+			if !isPlainValue(field.Type) {
+				return false
+			}
+		}
+		return true
+	}
+	return t.Kind() == reflect.String || t.Kind() <= reflect.Complex128 // Booleans and numbers come first.
+}
+
+// deepEqual returns reflect.DeepEqual, or the much faster == where that means the same.
+func deepEqual[T any]() func(a, b T) bool {
+	if isPlainValue(reflect.TypeFor[T]()) {
+		return func(a, b T) bool { return any(a) == any(b) }
+	}
+	return func(a, b T) bool { return reflect.DeepEqual(a, b) }
 }
 
 // errStateChanged is the error of [Check] for a step function that changes the state that it is given.
-// Check notices that only in the initial state and in the first operations of each object.
+// Check notices that only in the initial state and in the first operations.
 var errStateChanged = errors.New("the model's step function changed the state that it was given; change a copy, such as maps.Clone returns")
 
 // formatState returns a text that changes if a map, a slice or a pointed-to struct is changed in place.
 func formatState(state any) string { return fmt.Sprintf("%#v", state) }
 
-// validateSteps executes the first operations of an object in the given order, and returns
+// validateSteps executes the first operations of the objects in the given order, and returns
 // errStateChanged if one of them changes its state in place.
-func (m *Model[S, I, O]) validateSteps(ops []Operation[I, O]) error {
-	const stepsMax = 100
-	state := m.Initial
-	for i := range ops[:min(len(ops), stepsMax)] {
-		before := formatState(state)
-		next := m.NondeterministicStep(state, ops[i].Input, ops[i].knownOutput())
-		if formatState(state) != before {
-			return errStateChanged
-		} else if len(next) > 0 {
-			state = next[0]
+func (m machine[S, I, O]) validateSteps(objects []*object[S, I, O]) error {
+	if isPlainValue(reflect.TypeFor[S]()) {
+		return nil
+	}
+	remainingBytes := 8 << 10 // Formatting a state takes far longer than a step.
+	for _, o := range objects {
+		state := m.model.Initial
+		for i := 0; i < len(o.ops) && remainingBytes > 0; i++ {
+			before := formatState(state)
+			remainingBytes -= len(before)
+			next, fits := m.step(m.newSet(state), &o.ops[i])
+			if formatState(state) != before {
+				return errStateChanged
+			} else if fits {
+				state = next.all()[0]
+			}
 		}
 	}
 	return nil
@@ -103,97 +132,4 @@ func (m *Model[S, I, O]) describe(op *Operation[I, O]) string {
 		return m.DescribeOperation(op.Input, &op.Output) + " (the violation does not depend on this output)"
 	}
 	return m.DescribeOperation(op.Input, op.knownOutput())
-}
-
-// search is one run of Porcupine with a limit on its steps.
-type search[S, I, O any] struct {
-	ctx   context.Context
-	model *Model[S, I, O]
-	// remaining is the number of steps left. It is negative once the limit is exceeded.
-	remaining int
-	// probed holds the distinct states in which the search reached a probe.
-	probed []S
-}
-
-// probe is the input of an artificial operation that is never possible. A search that contains
-// one therefore visits every state that the object can have at the probe's time.
-type probe struct{}
-
-// boxed holds a state inside an interface, from which a nil state could not be recovered.
-type boxed[S any] struct{ state S }
-
-// isExhausted reports whether the step limit has been exceeded or the context is done.
-func (s *search[S, I, O]) isExhausted() bool { return s.remaining < 0 || s.ctx.Err() != nil }
-
-// step is the step function of Porcupine's model. Once the search is exhausted, it rejects every
-// operation, which ends the search quickly.
-func (s *search[S, I, O]) step(state, input, _ any) []any {
-	if s.remaining--; s.isExhausted() {
-		return nil
-	}
-	current := state.(boxed[S]).state
-	op, isOperation := input.(*Operation[I, O])
-	if !isOperation {
-		s.recordProbed(current)
-		return nil
-	}
-	var next []any
-	for _, state := range s.model.NondeterministicStep(current, op.Input, op.knownOutput()) {
-		next = append(next, boxed[S]{state})
-	}
-	if len(next) == 0 && op.Outcome == history.Info {
-		return []any{state} // The operation never took effect.
-	}
-	return next
-}
-
-// recordProbed adds a state to s.probed, unless it is there. Each comparison counts as a step.
-func (s *search[S, I, O]) recordProbed(state S) {
-	for _, known := range s.probed {
-		if s.remaining--; s.model.Equal(known, state) {
-			return
-		}
-	}
-	s.probed = append(s.probed, state)
-}
-
-// porcupineModel returns the model for a search that starts in any of the given states.
-func (s *search[S, I, O]) porcupineModel(starts []S) porcupine.Model {
-	model := porcupine.NondeterministicModel{
-		Init: func() (states []any) {
-			for _, state := range starts {
-				states = append(states, boxed[S]{state})
-			}
-			return states
-		},
-		Step:          s.step,
-		Equal:         func(a, b any) bool { return s.model.Equal(a.(boxed[S]).state, b.(boxed[S]).state) },
-		DescribeState: func(state any) string { return s.model.DescribeState(state.(boxed[S]).state) },
-		DescribeOperation: func(input, _ any) string {
-			return s.model.describe(input.(*Operation[I, O]))
-		},
-	}
-	if s.model.Hash != nil {
-		model.Hash = func(state any) uint64 { return s.model.Hash(state.(boxed[S]).state) }
-	}
-	return model.ToModel()
-}
-
-// toPorcupine converts operations to Porcupine's form. An indeterminate one ends after all others,
-// so that it can also take effect last, which is the same as never.
-func toPorcupine[I, O any](ops []Operation[I, O]) []porcupine.Operation {
-	end := int64(0)
-	for i := range ops {
-		if end = max(end, ops[i].Invoke); ops[i].Outcome == history.OK {
-			end = max(end, ops[i].Return)
-		}
-	}
-	converted := make([]porcupine.Operation, len(ops))
-	for i := range ops {
-		converted[i] = porcupine.Operation{Input: &ops[i], Call: ops[i].Invoke, Return: ops[i].Return}
-		if ops[i].Outcome == history.Info {
-			converted[i].Return = end + 1
-		}
-	}
-	return converted
 }

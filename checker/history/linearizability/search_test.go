@@ -1,0 +1,165 @@
+package linearizability
+
+import (
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
+)
+
+// randomAutomaton returns a model with four states, four inputs and two outputs. Its table is
+// random, so an operation may keep one state and change another, and may have several successors.
+// A fifth input is never possible.
+func randomAutomaton(random *rand.Rand) Model[int, int, int] {
+	var table [4][5][2][]int
+	for state := range table {
+		for input := range 4 {
+			for range 1 + random.IntN(5)/4 {
+				next := &table[state][input][random.IntN(2)]
+				*next = append(*next, []int{state, random.IntN(4)}[random.IntN(2)])
+			}
+		}
+	}
+	model := Model[int, int, int]{NondeterministicStep: func(state, input int, output *int) []int {
+		if output == nil {
+			return slices.Concat(table[state][input][:]...)
+		}
+		return table[state][input][*output]
+	}}
+	if random.IntN(2) == 0 {
+		model.Equal = func(a, b int) bool { return a == b } // It then has no hash.
+	}
+	return model
+}
+
+// addFinalStates tries every order of ops, and adds the state after each valid one to final.
+func addFinalStates(final map[int]bool, model *Model[int, int, int], state int, ops []Operation[int, int]) {
+	if !slices.ContainsFunc(ops, func(op Operation[int, int]) bool { return op.Outcome == history.OK }) {
+		final[state] = true
+	}
+	for i, op := range ops {
+		if !slices.ContainsFunc(ops, func(other Operation[int, int]) bool { return other.Outcome == history.OK && other.Return < op.Invoke }) {
+			for _, next := range model.NondeterministicStep(state, op.Input, op.knownOutput()) {
+				addFinalStates(final, model, next, slices.Concat(ops[:i], ops[i+1:]))
+			}
+		}
+	}
+}
+
+// TestStrategiesAgreeWithBruteForce checks each strategy alone, since in Check the plain one decides
+// all small histories. It compares the verdict, and the final states on which shortening relies.
+func TestStrategiesAgreeWithBruteForce(t *testing.T) {
+	random, counts := rand.New(rand.NewPCG(3, 4)), map[verdict.Status]int{}
+	for range effort.Of(400, 600, 30_000) {
+		model, _ := randomAutomaton(random).withDefaults()
+		ops, time := make([]Operation[int, int], 4+random.IntN(5)), int64(0)
+		for i := range ops {
+			time += random.Int64N(3)
+			ops[i] = Operation[int, int]{Input: random.IntN(4), Output: random.IntN(2), Invoke: time, Return: time + random.Int64N(5), Outcome: history.OK}
+			if random.IntN(4) == 0 {
+				ops[i].Outcome = history.Info
+			}
+		}
+		wantStates, want := map[int]bool{}, verdict.Violated
+		if addFinalStates(wantStates, &model.Model, 0, ops); len(wantStates) > 0 {
+			want = verdict.Holds
+		}
+		if counts[want]++; random.IntN(4) == 0 { // The sets of a position then need a second word.
+			ops = append(slices.Repeat([]Operation[int, int]{{Input: 4, Outcome: history.Info}}, 64), ops...)
+		}
+		m := machine[int, int, int]{&budget{ctx: t.Context(), remaining: math.MaxInt64}, &model}
+		for _, prunes := range []bool{false, true} {
+			states := map[int]bool{}
+			deciding, collecting := search[int, int, int]{machine: m, prunes: prunes}, search[int, int, int]{machine: m, prunes: prunes}
+			collecting.onComplete = func(found []int) {
+				for _, state := range found {
+					states[state] = true
+				}
+			}
+			collecting.run([]int{0}, ops)
+			if got := deciding.run([]int{0}, ops); got != want || !maps.Equal(states, wantStates) {
+				t.Fatalf("pruning %t, %+v: %s with the states %v, want %s with %v", prunes, ops, got, states, want, wantStates)
+			}
+		}
+	}
+	if min(counts[verdict.Holds], counts[verdict.Violated]) < 50 {
+		t.Errorf("the verdicts are one-sided: %v", counts)
+	}
+}
+
+// TestPruningAvoidsExponentialWork refutes histories in which the plain strategy tries 2^40 sets of operations.
+func TestPruningAvoidsExponentialWork(t *testing.T) {
+	for name, concurrent := range map[string]func(i int) Operation[int, int]{
+		"reads":                      func(int) Operation[int, int] { return Operation[int, int]{Outcome: history.OK} },
+		"writes that never returned": func(i int) Operation[int, int] { return Operation[int, int]{Input: i + 1, Outcome: history.Info} },
+	} {
+		ops := []Operation[int, int]{{Output: -1, Invoke: 1, Return: 1, Outcome: history.OK}}
+		for i := range 40 {
+			ops = append(ops, concurrent(i))
+		}
+		if result, err := Check(t.Context(), register, ops, Options{MaxSteps: 2_000_000}); err != nil || result.Status != verdict.Violated {
+			t.Errorf("%s: %v, %v", name, result, err)
+		}
+	}
+}
+
+// digestModel returns a model of a log, whose state is a digest. An input of 0 reads it, and any other is
+// appended, or lost. No two orders lead to the same state. work counts the calls of the model.
+func digestModel(work *int) Model[int, int, int] {
+	return Model[int, int, int]{
+		Equal: func(a, b int) bool { *work++; return a == b },
+		NondeterministicStep: func(digest, input int, output *int) []int {
+			if *work++; input != 0 {
+				return []int{digest*1009 + input, digest}
+			} else if output == nil || *output == digest {
+				return []int{digest}
+			}
+			return nil
+		},
+	}
+}
+
+// TestLimitBoundsAllCallsOfTheModel checks a history whose sets of states double with each operation.
+func TestLimitBoundsAllCallsOfTheModel(t *testing.T) {
+	const maxSteps = 50_000
+	var recorder Recorder[int, int]
+	for i := range 14 {
+		recorder.Invoke(0, i+1).Return(0)
+	}
+	work := 0
+	result, err := Check(t.Context(), digestModel(&work), recorder.History(), Options{MaxSteps: maxSteps})
+	if err != nil || result.Status != verdict.Unknown || work > 4*maxSteps {
+		t.Errorf("%v, %v after %d calls", result, err, work)
+	}
+}
+
+// TestHardObjectHidesNoViolation also checks that shortening ends at its limit with a true counterexample.
+// The violation is found at once, but to shorten it takes every order of the appends that overlap it.
+func TestHardObjectHidesNoViolation(t *testing.T) {
+	work := 0
+	model := digestModel(&work)
+	step := model.NondeterministicStep
+	model.Partition = func(input int) string { return map[bool]string{true: "hard", false: "violated"}[input > 100] }
+	model.NondeterministicStep = func(digest, input int, output *int) []int {
+		if output != nil && *output < 0 {
+			return nil
+		}
+		return step(digest, input, output)
+	}
+	ops := []Operation[int, int]{{Output: -1, Return: 1, Outcome: history.OK}}
+	for i := range 30 {
+		ops = append(ops, Operation[int, int]{Input: 101 + i, Outcome: history.OK}, Operation[int, int]{Input: 1 + i, Output: -1, Return: 2, Outcome: history.OK})
+	}
+	result, err := Check(t.Context(), model, ops, Options{})
+	if err != nil || result.Status != verdict.Violated || result.isEndImpossible || work > 5*shorteningSteps {
+		t.Fatalf("%v, %v after %d calls", result, err, work)
+	}
+	if again, _ := Check(t.Context(), model, result.Counterexample, Options{}); again.Status != verdict.Violated {
+		t.Errorf("%v\nis %s", result, again.Status)
+	}
+}
