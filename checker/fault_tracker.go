@@ -219,7 +219,12 @@ func (t *FaultTracker) ExplainsHalt(node protocols.NodeID, at time.Duration, pro
 
 // mayHaveChangedMembers reports whether an operator has asked for other members, or has edited a configuration.
 func (t *FaultTracker) mayHaveChangedMembers() bool {
-	return slices.ContainsFunc(t.spans, func(s span) bool { return s.kind == sim.FaultMembership || s.kind == sim.FaultEdit })
+	return t.has(sim.FaultMembership) || t.has(sim.FaultEdit)
+}
+
+// has reports whether a fault of the given kind has occurred.
+func (t *FaultTracker) has(kind sim.FaultClass) bool {
+	return slices.ContainsFunc(t.spans, func(s span) bool { return s.kind == kind })
 }
 
 // observeFault records an injected fault other than a crash, restart, pause or resumption.

@@ -79,8 +79,8 @@ func (c *runChecker) lateWrite(nodes []protocols.NodeID, settleTime time.Duratio
 }
 
 // healthyNodes returns the nodes whose data must be equal at the end of the run. If all running
-// nodes are fully connected and none is paused or slowed down, it returns them all. Otherwise it
-// returns the voters of the healthy core.
+// nodes are fully connected and none is paused or slowed down, it returns them all, or only the members if the
+// others owe nothing. Otherwise it returns the voters of the healthy core.
 func (c *runChecker) healthyNodes() []protocols.NodeID {
 	var running []protocols.NodeID
 	for i := range c.run.World.Nodes {
@@ -92,6 +92,9 @@ func (c *runChecker) healthyNodes() []protocols.NodeID {
 			return SelectNodes(c.run.HealthyCore(c.run.LastFaultChange()).Nodes, c.run.MayVote)
 		}
 		running = append(running, cell.ID)
+	}
+	if p := &c.run.World.Setup().Protocol; !c.run.forwards && (p.SupportsReconfigure || p.SupportsLearners) {
+		return c.run.nodesThatOweFinalReads()
 	}
 	return running
 }

@@ -93,6 +93,7 @@ func newReplicatedRecording(t *testing.T, values ...string) *Recording {
 	t.Helper()
 	r := newRecording(t, nil, history.History{newOperation("A", history.Write, 1000, 1, history.OK)})
 	voters := []protocols.NodeID{1, 2, 3}
+	r.forwards = true
 	r.Membership = Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}}
 	var err error
 	if r.World.Setup().Codec, err = codec.NewCodec(kv.Types()); err != nil {

@@ -41,10 +41,10 @@ func (r *Recording) HealthyCore(since time.Duration) Core {
 		return Core{}
 	}
 	quorum := r.findQuorum(SelectNodes(healthy, r.MayVote), since)
-	if quorum == nil {
+	if quorum == nil || r.Membership.IsUnknown {
 		return Core{}
 	}
-	if mayDrop := setup.Protocol.Lab.MayDropNonVoters; mayDrop != nil && mayDrop(setup.Parameters) {
+	if mayDrop := setup.Protocol.Lab.MayDropNonVoters; mayDrop != nil && mayDrop(setup.Parameters) || !r.forwards {
 		members := slices.Concat(r.Membership.Latest, r.Membership.Dropped)
 		healthy = SelectNodes(healthy, func(id protocols.NodeID) bool { return slices.Contains(members, id) })
 	}

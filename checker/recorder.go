@@ -56,6 +56,7 @@ type Recorder struct {
 
 	config RecorderConfig
 	world  *sim.World
+	can    protocols.Capabilities
 	// initialVoters is nil if all servers vote at first.
 	initialVoters []protocols.NodeID
 	// schedule holds the planned operations of all clients. Operation n is at index n-1.
@@ -103,7 +104,7 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 			normal: config.Links, hasHeldMessage: config.HasHeldMessage,
 			savedEdits: map[protocols.NodeID]sim.Edit{}, edits: map[protocols.NodeID]sim.Edit{},
 		},
-		config: config, world: w, schedule: scheduleOf(config.Clients),
+		config: config, world: w, can: w.Setup().Capabilities(), schedule: scheduleOf(config.Clients),
 		milestones: newMilestoneTracker(protocol.Lab.Milestones), inDoubt: newInDoubtMeter(), noteKinds: config.Expect.NoteKinds(),
 	}
 	r.initialVoters = w.Setup().Members
@@ -237,10 +238,12 @@ func (r *Recorder) MarkExplored(stepsBefore uint64) {
 func (r *Recorder) state() *Recording {
 	w := r.world
 	recording := &Recording{Plan: r.config.Plan, Duration: w.Now, World: w, Faults: r.Faults.activeFaults(w), Health: r.Faults.health(len(w.Nodes), w.Now)}
+	recording.forwards = r.can.Forwarding
 	recording.haveAllStarted = len(r.started) >= w.Setup().Servers()
 	// What the nodes report of their members counts only if somebody may have asked for a change.
 	if r.config.Membership != nil && (r.Faults.mayHaveChangedMembers() || r.config.HasApplications || r.explored) {
 		recording.Membership = r.config.Membership()
+		recording.Membership.IsUnknown = r.can.MemberChanges && !r.can.Emits(protocols.MembershipChanged) && r.Faults.has(sim.FaultMembership)
 		if r.config.HasApplications || w.Setup().Protocol.Lab.WantedVoters != nil { // Not only the operator removes members.
 			recording.Membership.Dropped = nil
 		}
@@ -262,7 +265,7 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 		Plan: r.config.Plan, Steps: steps, Duration: w.Now, Failure: failure, World: w, Explored: r.explored,
 		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps,
 		CommitOrder: r.commits.operations(),
-		Faults:      r.Faults.faultSpans(w), Health: state.Health, Membership: state.Membership, haveAllStarted: state.haveAllStarted,
+		Faults:      r.Faults.faultSpans(w), Health: state.Health, Membership: state.Membership, haveAllStarted: state.haveAllStarted, forwards: state.forwards,
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
 		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery, blockedNodes: r.inDoubt.blockedNodes(w),

@@ -43,6 +43,8 @@ type Recording struct {
 	// Membership holds the sets of voters that may be in force at the end of the run. There can be
 	// several while a membership change is unfinished.
 	Membership Membership
+	// forwards is protocols.Capabilities.Forwarding.
+	forwards bool
 	// LeaderCrashed is true if the node that led in the highest term has since crashed.
 	LeaderCrashed bool
 	// Notes lists, in order, the events that nodes reported, such as winning an election. Only the
@@ -181,6 +183,8 @@ type Membership struct {
 	Unadmitted []protocols.NodeID
 	// Dropped lists the nodes that Latest leaves out, although the operator has not asked for that.
 	Dropped []protocols.NodeID
+	// IsUnknown is true if a change has been requested of nodes that do not report their members. No node then owes anything.
+	IsUnknown bool
 }
 
 // InitialValues converts the initial values of keys to the type that package history uses.

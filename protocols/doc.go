@@ -51,7 +51,7 @@
 //
 // # Optional capabilities
 //
-// Everything else in this package is optional:
+// Everything else in this package is optional, and [Capabilities] says what the lab concludes from it:
 //
 //	to check invariants             Invariant, Watcher, StandardInvariants, DurableClaim, ClientRequest
 //	to let the lab compare state    Replica, ShardReplica

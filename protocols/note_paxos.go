@@ -13,6 +13,7 @@ const (
 	// Chosen reports that the node has learned that Value is chosen.
 	Chosen NoteKind = "chosen"
 	// Promised reports that an acceptor has durably promised to accept no lower ballot (phase 1b).
-	// The promise covers Slot, or all slots if Slot is 0.
+	// The promise covers Slot, or all slots if Slot is 0. If several nodes can stand in one term, as in
+	// Raft, it is a vote, and Value is the NodeID of the candidate.
 	Promised NoteKind = "promised"
 )

@@ -29,6 +29,12 @@ type Protocol struct {
 	// NewMachine creates the state machine, with initial values for some keys. It is set only by a
 	// protocol that needs a particular kind of state machine. If it is nil, the caller chooses one.
 	NewMachine func(initial map[string]string) StateMachine
+	// SupportsRetries is true if the nodes execute a request only once, however often its client sends it. A protocol
+	// whose node is a ResultCache need not say so.
+	SupportsRetries bool
+	// SupportsInitialValues is true if the nodes start from the keys in Config.Machine. A protocol whose node is a Replica
+	// need not say so.
+	SupportsInitialValues bool
 	// SupportsLearners is true if the nodes obey Config.Members, so that some may have no vote.
 	SupportsLearners bool
 	// SupportsReconfigure is true if clients can change the voters with Reconfigure.
@@ -118,7 +124,7 @@ type Lab struct {
 	// further ones with Busy, except those of an operator.
 	MaxWaitingRequests int
 	// MayDropNonVoters reports whether a node without a vote may be no member at all, and so need make no
-	// progress. If it is nil, such a node is a learner.
+	// progress. If it is nil, such a node is a learner, provided that the protocol forwards requests.
 	MayDropNonVoters func(parameters map[string]string) bool
 	// CanRepair reports whether the nodes can recover the data that their disks lost. running lists
 	// the members that are up and connected, and intact those that have lost nothing. If CanRepair
@@ -179,13 +185,13 @@ type Lab struct {
 }
 
 // Guarantees says what one configuration of a protocol promises, so that a generated run expects
-// neither more nor less. The zero value promises linearizability, the protocol's invariants,
-// liveness and convergence under every kind of fault except gray failures, overload and lasting partial partitions.
+// neither more nor less. The zero value promises linearizability, the protocol's invariants
+// and liveness, within its Capabilities, under every kind of fault except gray failures, overload and lasting partial partitions.
 // Properties and kinds of fault have the names that scenarios use.
 type Guarantees struct {
 	// Waived lists the properties that the configuration does not promise.
 	Waived []string
-	// Extra lists further properties that it promises, such as "monotonic-reads".
+	// Extra lists further properties that it promises, such as "monotonic-reads" or "convergence".
 	Extra []string
 	// Conditional lists the properties that it promises only if all faults are of the kinds in
 	// ToleratedFaults, and links and disks are fast compared with a tick.

@@ -8,15 +8,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/kv"
-	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
 
@@ -87,10 +85,11 @@ func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, 
 	if err != nil {
 		return nil, err
 	}
-	g := grower{lab: l, definition: definition, options: options, mayRetry: keepsSessions(protocol)}
-	if g.findSmallest(ctx, protocol); !g.isOver {
+	g := grower{lab: l, definition: definition, options: options, can: protocol.DefaultCapabilities()}
+	if g.findSmallest(ctx); !g.isOver {
 		bounds := boundsToRaise(protocol, g.smallest)
 		fitting := slices.DeleteFunc(slices.Clone(bounds), func(b growingBound) bool { return !g.raise(ctx, g.smallest, b) })
+		g.searchElections(ctx)
 		g.walk(ctx, bounds)
 		g.raiseTogether(ctx, fitting)
 	}
@@ -105,20 +104,11 @@ func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, 
 
 // boundsToRaise returns the growingBounds that apply to a protocol whose model has the given settings.
 func boundsToRaise(protocol protocols.Protocol, settings explore.Values) []growingBound {
-	guarantees := runner.DefaultGuarantees(protocol)
+	can := protocol.DefaultCapabilities()
 	return slices.DeleteFunc(slices.Clone(growingBounds), func(b growingBound) bool {
 		applies := settings[b.name] != "" && cmp.Or(b.links, protocol.Links) == protocol.Links
-		isTolerated := b.fault == "" || !guarantees.LimitsFaults() || slices.Contains(guarantees.ToleratedFaults, string(b.fault))
-		return !applies || !isTolerated
+		return !applies || b.fault != "" && !can.Tolerates(string(b.fault))
 	})
-}
-
-// keepsSessions reports whether the protocol recognizes a request that it has already executed.
-func keepsSessions(protocol protocols.Protocol) bool {
-	defaults, _ := protocols.ParameterValues(protocol, nil) // Only a given value can be wrong.
-	node, err := protocol.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1, 2, 3}, Tick: time.Second, Parameters: defaults, Machine: kv.Factory(protocol, nil)()})
-	_, hasSessions := protocols.As[protocols.ResultCache](node)
-	return err == nil && hasSessions
 }
 
 // grower holds the state of CheckGrowing.
@@ -127,12 +117,12 @@ type grower struct {
 	lab        *Lab
 	definition *explore.Definition
 	options    CheckOptions
-	// mayRetry is true if a client may repeat a request that a crashed node may have executed.
-	mayRetry bool
+	can        protocols.Capabilities
 	// smallest holds the settings from which all others grow.
 	smallest explore.Values
 	// result is that of the last complete search, or of the search that has ended the check.
 	result *CheckResult
+	gaps   nodes.CommonGaps
 	err    error
 	isOver bool
 }
@@ -142,7 +132,8 @@ func (g *grower) search(ctx context.Context, settings explore.Values, options Ch
 	if g.isOver {
 		return nil
 	}
-	if options.Settings = maps.Clone(settings); settings.Int("crashes") > 0 && !g.mayRetry {
+	options.Settings = maps.Clone(settings)
+	if options.Settings["contacts"] = "all"; settings.Int("crashes") > 0 && !g.can.Sessions { // Without a crash, only refused requests are repeated.
 		options.Settings["contacts"] = "own"
 	}
 	result, err := g.lab.CheckModel(ctx, g.definition, options)
@@ -159,17 +150,27 @@ func (g *grower) search(ctx context.Context, settings explore.Values, options Ch
 
 // findSmallest finds the smallest bounds within which the model reaches its goals, such as an answer to a request. A
 // protocol that does not report its leader needs timers for that.
-func (g *grower) findSmallest(ctx context.Context, protocol protocols.Protocol) {
-	start := "rest"
-	if protocol.HasLeader() {
-		start = "leader" // Otherwise the first election would multiply the states of every search.
-	}
+func (g *grower) findSmallest(ctx context.Context) {
 	for timers := 0; timers <= maxTimersToServe; timers++ {
-		result := g.search(ctx, explore.Values{"start": start, "crashes": "0", "timers": strconv.Itoa(timers)}, g.options)
+		result := g.search(ctx, explore.Values{"crashes": "0", "timers": strconv.Itoa(timers)}, g.options)
 		if result == nil {
 			return
 		}
 		if g.result, g.smallest = result, result.Settings; result.Status() != verdict.Violated {
+			g.findServer(ctx)
+			return
+		}
+	}
+}
+
+// findServer lets the first client begin at a node that serves it, because without sessions it may try no other after a crash.
+func (g *grower) findServer(ctx context.Context) {
+	options := g.options
+	for node := 1; node <= g.smallest.Int("nodes") && !g.can.Sessions; node++ {
+		options.Settings = maps.Clone(g.smallest)
+		options.Settings["contacts"], options.Settings["first"] = "own", strconv.Itoa(node)
+		if result, err := g.lab.CheckModel(ctx, g.definition, options); err == nil && result.Status() == verdict.Holds {
+			g.smallest = result.Settings
 			return
 		}
 	}
@@ -185,6 +186,20 @@ func (g *grower) raise(ctx context.Context, settings explore.Values, bound growi
 	}
 	raised := maps.Clone(settings)
 	raised[bound.name] = strconv.Itoa(settings.Int(bound.name) + 1)
+	return g.searchBeyond(ctx, settings, raised)
+}
+
+// searchElections covers what the other searches skip: the first election, with two candidates and a voter that restarts.
+func (g *grower) searchElections(ctx context.Context) {
+	if g.smallest["start"] == "leader" && g.can.Tolerates(string(sim.FaultCrash)) {
+		settings := maps.Clone(g.smallest)
+		settings["start"], settings["timers"], settings["crashes"] = "rest", "2", "1"
+		g.searchBeyond(ctx, g.smallest, settings)
+	}
+}
+
+// searchBeyond searches within bounds that have been raised from settings, and reports whether the properties hold there.
+func (g *grower) searchBeyond(ctx context.Context, settings, raised explore.Values) bool {
 	result := g.search(ctx, raised, g.options)
 	if result == nil {
 		return false
@@ -194,8 +209,25 @@ func (g *grower) raise(ctx context.Context, settings explore.Values, bound growi
 		return false
 	}
 	g.Complete = slices.DeleteFunc(g.Complete, func(known string) bool { return known == g.describe(settings) || known == g.describe(raised) })
-	g.Complete, g.result = append(g.Complete, g.describe(raised)), result
+	g.Complete = append(g.Complete, g.describe(raised))
+	g.adopt(result)
 	return true
+}
+
+// adopt makes a complete search the result. What an earlier one has exercised or explored stays so.
+func (g *grower) adopt(result *CheckResult) {
+	for i := range result.Properties {
+		if p := &result.Properties[i]; p.Status == verdict.Vacuous {
+			if at := slices.IndexFunc(g.result.Properties, func(q PropertyResult) bool { return q.Property == p.Property }); at >= 0 && g.result.Properties[at].Status == verdict.Holds {
+				*p = g.result.Properties[at]
+			}
+		}
+	}
+	if cluster, ok := result.Model.(*nodes.Model); ok {
+		g.gaps.Add(cluster, result.Search)
+		result.Unexplored = g.gaps.List()
+	}
+	g.result = result
 }
 
 // describe returns the growingBounds in which settings differs from the smallest.
@@ -205,6 +237,9 @@ func (g *grower) describe(settings explore.Values) string {
 		if settings[b.name] != g.smallest[b.name] {
 			pairs = append(pairs, b.name+"="+settings[b.name])
 		}
+	}
+	if settings["start"] != g.smallest["start"] {
+		pairs = append(pairs, "start="+settings["start"])
 	}
 	return strings.Join(pairs, " ")
 }
@@ -241,6 +276,9 @@ func (g *grower) walk(ctx context.Context, bounds []growingBound) {
 		}
 		if draw(4) == 0 {
 			settings["start"] = "rest" // No search has seen the first election.
+		}
+		if settings.Int("crashes") > 0 {
+			settings["disks"] = "any" // Otherwise no crash comes between a message and the fsync that it should have awaited.
 		}
 		if settings["asks"] != "" { // A service has its own requests.
 			settings["asks"] = []string{"turns", "parts", "swaps"}[draw(3)]

@@ -101,7 +101,9 @@ func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration, overr
 	p.Name, p.Types = "flawed", p.Types.With(protocols.Types{"test.FlawedNode": (*flawedNode)(nil)})
 	p.Lab.Mutants = nil
 	if flaw == "heartbeats" { // Raft's are correct, but not for a protocol that promises silence.
-		p.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return protocols.Guarantees{IsSilentWhenIdle: true} }
+		p.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
+			return protocols.Guarantees{IsSilentWhenIdle: true, ForwardsRequests: true}
+		}
 	}
 	if flaw == "ignored-file" {
 		p.Lab.WantedVoters = func([]protocols.Node, []protocols.NodeID, []protocols.NodeID) []protocols.NodeID {

@@ -11,6 +11,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/simplepaxos"
+	"quorumlab/protocols/skeleton"
 	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -121,26 +122,20 @@ func TestOwnStepRulesDoNotWeakenTheSearch(t *testing.T) {
 	}
 }
 
-func TestOnlyAnUncheckedLogGetsTheDefaultInvariant(t *testing.T) {
-	plain := simplePaxos("plain")
-	silent, weak, speculative := plain, plain, plain
-	speculative.Name, speculative.Lab.OtherNotes = "speculative", []protocols.NoteKind{protocols.Discarded}
-	silent.Name, silent.Lab.Milestones = "silent", nil
-	weak.Name = "weak"
-	weak.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
-		return protocols.Guarantees{Waived: []string{"linearizable"}}
-	}
-	lab, err := scenarios.NewLab(plain, silent, weak, speculative)
+// A capability that a built-in protocol loses would weaken its sweeps without a word.
+func TestCapabilitiesOfTheCatalog(t *testing.T) {
+	lab, err := scenarios.NewLab(skeleton.Protocol())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, declared := range append(catalog.All(), plain, silent, weak, speculative) {
-		checked, err := lab.Catalog.Lookup(declared.Name)
-		if err != nil {
-			t.Fatal(err)
+	for _, declared := range append(catalog.All(), skeleton.Protocol()) {
+		can, isStore := declared.DefaultCapabilities(), declared.Name == "quorumstore"
+		if can.Sessions == isStore || can.Transactions == isStore || !can.InitialValues || !can.DiskLoss || can.Convergence == declared.Sharded {
+			t.Errorf("%s: %+v", declared.Name, can)
 		}
-		if isAdded := len(checked.Lab.Invariants) > len(declared.Lab.Invariants); isAdded != (declared.Name == plain.Name) {
-			t.Errorf("%s gets an invariant: %t", declared.Name, isAdded)
+		checked, err := lab.Catalog.Lookup(declared.Name)
+		if isAdded := len(checked.Lab.Invariants) > len(declared.Lab.Invariants); err != nil || isAdded != (declared.Name == "skeleton") {
+			t.Errorf("%s gets rules for its notes: %t, %v", declared.Name, isAdded, err)
 		}
 	}
 }

@@ -163,6 +163,11 @@ func (w *World) deliverReply(client *Client, call Call, step *Step) {
 		step.Client.Result = call.Result
 		return
 	}
+	if client.IsFinalReader && call.Refusal == protocols.Unsupported { // No later round would fare better.
+		w.finish(client, Fail, step)
+		step.Client.Reason = call.Refusal
+		return
+	}
 	if client.Attempt%len(client.Contacts) == 0 && client.hasRoundsLeft() {
 		return // The timeout begins the next round.
 	}
@@ -190,7 +195,7 @@ func (w *World) expire(c Choice, step *Step) {
 // next node that the client has not tried. If none is left, the operation ends: as failed if every
 // attempt definitely failed, and otherwise with an unknown outcome.
 func (w *World) retry(client *Client, reason string, step *Step) {
-	if client.IsFinalReader && reason == TimedOut && w.contact(client) == client.Contacts[0] {
+	if client.IsFinalReader && reason == TimedOut && w.contact(client) == client.Contacts[0] && !w.Setup().Capabilities().SilentReferrals {
 		client.Attempt += len(client.Contacts) - 1 // A silent node has not referred the reader to the others.
 	}
 	if client.hasRoundsLeft() {

@@ -265,3 +265,12 @@ func (w *World) apply(step *Step) {
 		w.lose(c.ID, step)
 	}
 }
+
+// Capabilities returns what the cluster can do.
+func (s *Setup) Capabilities() protocols.Capabilities {
+	config := protocols.Config{Self: 1, Tick: s.Tick, Members: s.Members, Parameters: s.Parameters}
+	for id := range protocols.NodeID(len(s.Names)) {
+		config.Nodes = append(config.Nodes, id+1)
+	}
+	return s.Protocol.Capabilities(config)
+}

@@ -152,7 +152,7 @@ func (l *ballotLog) record(s *Set, node protocols.NodeID, note *protocols.Note) 
 // highest ballot that it has promised or accepted for that slot since it last lost its disk.
 func (l *ballotLog) minAllowedBallot(node protocols.NodeID, slot uint64) uint64 {
 	acceptorID := acceptor{node, l.diskLosses[node]}
-	if !l.promisesPerSlot {
+	if !l.promisesPerSlot && len(l.promises) > 0 { // Owners of slots may skip phase 1, so votes can come before the first promise.
 		return l.highestBallot[acceptorSlot{acceptorID, 0}]
 	}
 	highest := l.highestBallot[acceptorSlot{acceptorID, slot}]
@@ -183,7 +183,7 @@ func (l *ballotLog) findConfiguration(firstSlot uint64) (at int, known bool) {
 }
 
 // members returns the acceptors that vote in a Paxos slot. It follows the membership changes that
-// nodes have reported. Without any, all nodes vote, except in a protocol that is configured to
+// nodes have reported. Without any, all servers vote, except in a protocol that is configured to
 // tolerate F > 0 failures (Paxos Commit). There, only the first 2F+1 nodes vote.
 func (s *Set) members(slot uint64) []protocols.NodeID {
 	at, known := s.ballots.findConfiguration(slot)
@@ -193,7 +193,7 @@ func (s *Set) members(slot uint64) []protocols.NodeID {
 	if at >= 0 {
 		return s.ballots.configurations[at].members
 	}
-	acceptors := len(s.view.Setup().Names)
+	acceptors := s.view.Setup().Servers()
 	if faults, given := s.toleratedFaults(); given && faults > 0 {
 		acceptors = min(acceptors, 2*faults+1)
 	}

@@ -79,8 +79,10 @@ const (
 	// topicCoordination covers locks, fencing tokens and scheduled jobs.
 	topicCoordination
 	// topicCustom subscribes an invariant to all events that nodes report. It is for the invariants
-	// that a protocol defines itself.
+	// that a protocol defines itself, and those in log_rules.go.
 	topicCustom
+	// topicRequests subscribes an invariant to the commands that clients send.
+	topicRequests
 	// topicMessages subscribes an invariant to the messages that nodes send.
 	topicMessages
 	// topicSteps subscribes an invariant to a callback after a node has handled an event. The
@@ -101,7 +103,8 @@ const (
 	bernsteinBook      = "Bernstein, Hadzilacos, Goodman: Concurrency Control and Recovery in Database Systems, 1987, section 7.3"
 	partTimeParliament = "Lamport: The Part-Time Parliament, TOCS 1998"
 	paxosMadeSimple    = "Lamport: Paxos Made Simple, 2001"
-	ongaroSessions     = "Ongaro: Consensus: Bridging Theory and Practice, 2014, section 6.3"
+	raftThesis         = "Ongaro: Consensus: Bridging Theory and Practice, 2014"
+	ongaroSessions     = raftThesis + ", section 6.3"
 )
 
 // catalog lists the standard invariants, which any protocol can select by name.
@@ -170,6 +173,41 @@ var catalog = []definition{
 		zabPaper + ", section IV (a prospective leader takes an epoch above all that a quorum has seen)",
 	},
 	{
+		"total-order",
+		topicList{topicCustom},
+		nil, newSameRequestMonitor,
+		"All nodes apply the same request in each slot of the log.",
+		"Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
+	},
+	{
+		"one-vote-a-term",
+		topicList{topicCustom},
+		nil, newOneVoteMonitor,
+		"A node votes for at most one candidate in a term, even across restarts.",
+		raftThesis + ", section 3.4",
+	},
+	{
+		"elected-by-quorum",
+		topicList{topicCustom, topicRequests},
+		nil, newElectedMonitor,
+		"When a node becomes the leader, the nodes that have not promised it the term are no quorum.",
+		paxosMadeSimple + ", section 2.2",
+	},
+	{
+		"committed-by-quorum",
+		topicList{topicCustom, topicRequests},
+		nil, newCommittedMonitor,
+		"When a node applies a request, the nodes that have not accepted it are no quorum.",
+		paxosMadeSimple + ", section 2.3",
+	},
+	{
+		"leader-keeps-committed",
+		topicList{topicCustom},
+		nil, newKeptEntryMonitor,
+		"The leader of a later term proposes nothing else for a slot that some node has applied.",
+		raftThesis + ", figure 3.2 (leader completeness)",
+	},
+	{
 		"durability",
 		topicList{topicDeliveries, topicPositions, topicLeaders, topicBallots, topicSteps},
 		evidenceList{Clients},
@@ -231,7 +269,7 @@ var catalog = []definition{
 	},
 	{
 		"conservation",
-		topicList{topicTransactions},
+		topicList{topicTransactions, topicRequests},
 		evidenceList{Clients},
 		func() monitor { return &conservationMonitor{} },
 		"As long as clients only read and transfer money, the sum of all balances stays the same, including transfers that are committed but not yet applied.",

@@ -78,20 +78,11 @@ func newCommitTracker() *commitTracker {
 	return &commitTracker{byID: map[uint64]*distributedTxn{}, halted: map[protocols.NodeID]bool{}}
 }
 
-// beginStep records the faults, client requests, restarts and timeouts of the current simulator
+// beginStep records the faults, restarts and timeouts of the current simulator
 // step. It is called before that step's commit votes and decisions are processed.
 func (c *commitTracker) beginStep(s *Set) {
 	step := s.step
 	c.lastFaultTime, c.hadFault = c.faultsAfter(step)
-	command, isRequest := step.Client.Command, step.Client.Invoked
-	if requested, ok := step.Event.(protocols.Requested); ok { // Traces of real nodes have no client steps.
-		command, isRequest = requested.Command, true
-	}
-	if isRequest {
-		for _, r := range s.subscribers[topicTransactions] {
-			r.onRequest(command)
-		}
-	}
 	c.stepIsRelevant = c.isInDoubt(step.Node)
 	switch e := step.Event.(type) {
 	case protocols.Recovered:

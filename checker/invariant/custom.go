@@ -1,7 +1,6 @@
 package invariant
 
 import (
-	"slices"
 	"time"
 
 	"quorumlab/checker/verdict"
@@ -12,11 +11,8 @@ import (
 // customMonitor checks an invariant that a protocol defines itself. It forwards the events that
 // nodes report to the protocol's own checking code, a protocols.Watcher.
 type customMonitor struct {
-	baseMonitor
-	// noteKinds lists the kinds of node-reported event that are forwarded to the protocol's own
-	// checking code.
-	noteKinds []protocols.NoteKind
-	watcher   protocols.Watcher
+	noteMonitor
+	watcher protocols.Watcher
 }
 
 // customDefinition builds the definition of an invariant for which the protocol supplies its own
@@ -24,25 +20,19 @@ type customMonitor struct {
 func customDefinition(i protocols.Invariant) definition {
 	e := definition{
 		name: i.Name, statement: i.Statement, source: i.Source, topics: topicList{topicCustom},
-		newMonitor: func() monitor { return &customMonitor{noteKinds: i.Notes, watcher: i.NewWatcher()} },
+		newMonitor: func() monitor { return &customMonitor{noteMonitor: readsNotes(i.Notes...), watcher: i.NewWatcher()} },
 	}
 	if _, isLiveness := i.NewWatcher().(protocols.LivenessWatcher); isLiveness {
 		// topicTransactions enables the commitTracker, which knows when the last fault ended.
 		e.topics, e.evidence = topicList{topicCustom, topicTransactions}, evidenceList{Faults}
 		e.newMonitor = func() monitor {
-			return &customLivenessMonitor{customMonitor{noteKinds: i.Notes, watcher: i.NewWatcher()}}
+			return &customLivenessMonitor{customMonitor{noteMonitor: readsNotes(i.Notes...), watcher: i.NewWatcher()}}
 		}
 	}
 	if i.Timed {
 		e.evidence = append(e.evidence, Time)
 	}
 	return e
-}
-
-// usesNote reports whether this protocol-defined invariant looks at node-reported events of the
-// given kind.
-func (m *customMonitor) usesNote(kind protocols.NoteKind) bool {
-	return slices.Contains(m.noteKinds, kind)
 }
 
 // onNote forwards an event that a node has reported to the protocol's own checking code, and

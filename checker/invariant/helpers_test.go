@@ -147,11 +147,15 @@ func newWorld(t rapid.TB) *sim.World {
 	return w
 }
 
-// standardInvariants returns all invariants of the catalog.
+// standardInvariants returns the invariants of the catalog, apart from those of TestRulesOfALog. They need every node to
+// report all its votes, which the handwritten runs of the other tests leave out.
 func standardInvariants() []protocols.Invariant {
+	logRules := []string{"total-order", "one-vote-a-term", "elected-by-quorum", "committed-by-quorum", "leader-keeps-committed"}
 	var names []string
 	for _, d := range invariant.All() {
-		names = append(names, d.Name)
+		if !slices.Contains(logRules, d.Name) {
+			names = append(names, d.Name)
+		}
 	}
 	return protocols.StandardInvariants(names...)
 }

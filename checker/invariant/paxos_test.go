@@ -165,9 +165,9 @@ func brokenVotes() []brokenRun {
 		},
 		{
 			"accepted below the promise",
-			run(accepts(5, 1, "x", 1), accepts(4, 2, "y", 1)),
+			run(promises(1, 1), accepts(5, 1, "x", 1), accepts(4, 2, "y", 1)),
 			[]string{"promise"},
-			2,
+			3,
 			"promise.accepted-lower(Node=n1, Ballot=4, Promised=5)",
 		},
 		{

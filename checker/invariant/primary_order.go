@@ -143,7 +143,7 @@ func (m *epochLeaderMonitor) onLeader(s *Set, leader leadership) {
 	case m.establishOnce:
 		m.violate(s, i18n.New("invariant.epoch.reused", "Node", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
 			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step)))
-	case before.node != leader.node:
+	case before.node != leader.node && leader.term != 0: // A protocol without terms leaves the number 0.
 		m.violate(s, i18n.New("invariant.epoch.two-leaders", "Node", s.nodeName(leader.node), "Term", s.narrator().Term(leader.term),
 			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step)))
 	}

@@ -170,6 +170,13 @@ func (s *Set) CheckStep(v View, step *sim.Step) {
 			}
 		}
 	}
+	for _, r := range s.subscribers[topicRequests] {
+		if requested, ok := step.Event.(protocols.Requested); ok { // Traces of real nodes have no client steps.
+			r.onRequest(requested.Command)
+		} else if step.Client.Invoked {
+			r.onRequest(step.Client.Command)
+		}
+	}
 	if s.commits != nil {
 		s.commits.beginStep(s)
 	}
@@ -253,6 +260,9 @@ func (s *Set) UsesNote(kind protocols.NoteKind) bool {
 		return r.(interface{ usesNote(protocols.NoteKind) bool }).usesNote(kind)
 	})
 }
+
+// UsesRequests is like UsesNote, for the commands of clients.
+func (s *Set) UsesRequests() bool { return s.hasSubscribers(topicRequests) }
 
 // recordBoot handles the start or restart of a node: it empties the node's sequence of delivered
 // transactions, and notifies the invariant checkers.

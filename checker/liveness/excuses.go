@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
@@ -75,9 +74,6 @@ var excuses = []excuse{
 	{"real-retry", nodeFailure | unserved, (*monitor).isRealRetry},
 	{"no-true-answer", nodeFailure | unserved, (*monitor).mayHaveNoTrueAnswer},
 	{"change-of-members", nodeFailure | unserved, (*monitor).isChangeOfMembers},
-	{"referral", nodeFailure | unserved, (*monitor).isReferral},
-	{"leader-only", nodeFailure | unserved, (*monitor).servesOnlyAtLeader},
-	{"missed-leader", coreFailure, (*monitor).hasMissedLeader},
 	// The faults.
 	{"degraded-links", failure | slowRecovery | unsettled, (*monitor).areLinksDegraded},
 	{"outside-core", failure, (*monitor).isOutsideCore},
@@ -160,21 +156,6 @@ func (m *monitor) mayHaveNoTrueAnswer(a *attempt, _ time.Duration) bool {
 func (*monitor) isChangeOfMembers(a *attempt, _ time.Duration) bool {
 	_, isChange := a.command.(protocols.Reconfigure)
 	return isChange
-}
-
-func (m *monitor) isReferral(a *attempt, _ time.Duration) bool {
-	isLeader := int(a.node) <= len(m.nodes) && m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
-	return a.refusal == protocols.NotLeader && !isLeader && !m.guarantees.ForwardsRequests
-}
-
-func (m *monitor) servesOnlyAtLeader(*attempt, time.Duration) bool {
-	return m.guarantees.ServesOnlyAtLeader
-}
-
-// A client that asks another node says nothing about the core, because it may never ask the leader.
-func (m *monitor) hasMissedLeader(a *attempt, _ time.Duration) bool {
-	leaders := checker.SelectNodes(m.currentCore().Nodes, func(id protocols.NodeID) bool { return m.nodes[id-1].leader == id })
-	return m.guarantees.ServesOnlyAtLeader && a.refusal == protocols.NotLeader && len(leaders) > 0 && !slices.Contains(leaders, a.node)
 }
 
 func (m *monitor) areLinksDegraded(*attempt, time.Duration) bool {

@@ -17,7 +17,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/raft"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
@@ -29,10 +28,7 @@ const seedsMax = 50
 
 // Each row has a scenario of a correct protocol, whose verdict is worse without that row.
 func TestEveryExcuseIsNeeded(t *testing.T) {
-	lab, err := scenarios.NewLab(
-		refusingRaft("referring", protocols.NotLeader, protocols.Guarantees{}),
-		refusingRaft("ignoring", "", protocols.Guarantees{ServesOnlyAtLeader: true}),
-	)
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,37 +84,6 @@ func verdictOf(t *testing.T, lab *scenarios.Lab, text string, seed uint64) verdi
 		t.Fatal(err)
 	}
 	return report.Verdicts[slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Liveness })]
-}
-
-// refusingNode is a Raft server that takes requests only while it leads, as users' protocols may.
-type refusingNode struct {
-	Inner protocols.Node
-	// Refusal is "" if the node does not answer at all.
-	Refusal string
-}
-
-func (n *refusingNode) Unwrap() protocols.Node { return n.Inner }
-
-func (n *refusingNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	server := n.Inner.(*raft.Node)
-	if e, isRequest := event.(protocols.Requested); !isRequest || server.CurrentLeader() == server.Self.Node {
-		n.Inner.Step(now, event, out)
-	} else if n.Refusal != "" {
-		out.Refuse(e.Client, e.Request, n.Refusal)
-	}
-}
-
-func refusingRaft(name, refusal string, guarantees protocols.Guarantees) protocols.Protocol {
-	p := raft.Protocol()
-	newServer := p.New
-	p.Name, p.Types = name, p.Types.With(protocols.Types{"test.RefusingNode": (*refusingNode)(nil)})
-	p.Lab.Mutants = nil
-	p.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return guarantees }
-	p.New = func(config protocols.Config) (protocols.Node, error) {
-		server, err := newServer(config)
-		return &refusingNode{server, refusal}, err
-	}
-	return p
 }
 
 // realCluster reports its one client's requests after the run, as real processes do. From 5 s to 9 s they fail at every node.

@@ -50,6 +50,8 @@ type obligation struct {
 	node protocols.NodeID
 	// subject is the transaction of learnOutcome, or else a client, or 0.
 	subject uint64
+	// isReferral is true if the node may leave the duty to the leader.
+	isReferral bool
 }
 
 // debt is an obligation that has not been met yet.
@@ -126,14 +128,16 @@ func (l *ledger) isOverdue(d debt, now time.Duration, isFinal bool) bool {
 }
 
 // findBinding returns the oldest debt that satisfies a condition and counts against the core c. Of a quorum only one
-// node must serve, so the debt of a node that is merely in it counts if all its nodes have such a one.
+// node must serve, so the debt of a node that is merely in it counts if all its nodes have such a one. So does a referral.
 func (l *ledger) findBinding(c *checker.Core, condition func(debt) bool) (debt, bool) {
-	isFree := func(id protocols.NodeID) bool {
-		return !slices.ContainsFunc(l.debts, func(d debt) bool { return d.node == id && condition(d) })
-	}
 	for _, d := range l.debts {
-		isMerelyInQuorum := slices.Contains(c.Quorum, d.node) && !slices.Contains(c.Nodes, d.node)
-		if condition(d) && (!isMerelyInQuorum || !slices.ContainsFunc(c.Quorum, isFree)) {
+		isFree := func(id protocols.NodeID) bool {
+			return !slices.ContainsFunc(l.debts, func(other debt) bool {
+				return other.node == id && condition(other) && (other.duty == d.duty || !d.isReferral && !other.isReferral)
+			})
+		}
+		isShared := d.isReferral || slices.Contains(c.Quorum, d.node) && !slices.Contains(c.Nodes, d.node)
+		if condition(d) && (!isShared || len(c.Quorum) > 0 && !slices.ContainsFunc(c.Quorum, isFree)) {
 			return d, true
 		}
 	}

@@ -67,6 +67,7 @@ type monitor struct {
 	nodeTracker
 	run        checker.MonitoredRun
 	guarantees protocols.Guarantees
+	can        protocols.Capabilities
 	timing     timing
 	// excuses is the table of that name. Its rows call the monitor, which therefore cannot refer to the variable.
 	excuses []excuse
@@ -100,7 +101,7 @@ func newMonitor(run checker.MonitoredRun) checker.Monitor {
 	}
 	m := &monitor{
 		period: period{steadySince: sim.Forever}, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
-		run: run, guarantees: checker.GuaranteesOf(run.Setup, nil), timing: timingOf(&run), excuses: excuses,
+		run: run, guarantees: checker.GuaranteesOf(run.Setup, nil), can: run.Setup.Capabilities(), timing: timingOf(&run), excuses: excuses,
 		result: verdict.Verdict{Property: property.Liveness, Status: verdict.Holds},
 	}
 	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
@@ -247,7 +248,7 @@ func (m *monitor) describe(d debt, now time.Duration) i18n.Message {
 // isSuspicious reports whether a debt is more than work in progress, chance, or a failure before the core's recovery.
 func (m *monitor) isSuspicious(d debt, now time.Duration) bool {
 	if d.duty == fallSilent { // Backoffs make the last retries rare.
-		return now-d.since >= m.steady.limit
+		return now-d.since >= min(m.steady.limit, m.recovery.limit)
 	}
 	if d.failures == 0 {
 		return now-d.since >= usualTimeouts*m.timing.timeout
@@ -317,15 +318,22 @@ func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 		}
 	}
 	oldest, isUnserved := m.unserved.findBinding(&m.core, func(d debt) bool { return d.failures >= steadyFailures && m.isSuspicious(d, now) })
+	referred := slices.IndexFunc(m.recovery.debts, func(d debt) bool {
+		return d.isReferral && d.failures >= steadyFailures && now-d.since >= min(m.steady.limit, m.recovery.limit)
+	})
 	switch {
 	case !m.doubt.IsZero():
 		return m.doubt
 	case m.state.Health.LinksDegraded:
 		return i18n.New("check.liveness.links-degraded")
+	case m.state.Membership.IsUnknown:
+		return i18n.New("capability.members")
 	case len(m.core.Quorum) == 0:
 		return i18n.New("check.liveness.no-quorum", "From", m.start)
 	case isUnserved:
 		return i18n.Sentences(m.describeExcused(oldest, now), i18n.New(unfinishedID))
+	case referred >= 0:
+		return i18n.Sentences(m.describe(m.recovery.debts[referred], now), i18n.New("check.liveness.only-referred"))
 	case m.hasRecovered(now):
 		return i18n.Message{}
 	case m.hasClients && !m.isRequested:

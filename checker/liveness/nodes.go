@@ -216,7 +216,7 @@ func (m *monitor) observeNote(step *sim.Step, note *protocols.Note) {
 			m.lossAt = step.Time
 		}
 	}
-	if late, ok := note.Value.(maelstrom.IgnoredReply); ok && m.guarantees.ServesOnlyAtLeader && m.isWatched(step.Node) && maelstrom.ParseHeader(late.Message.Body).Type != "error" {
+	if late, ok := note.Value.(maelstrom.IgnoredReply); ok && m.can.SilentReferrals && m.isWatched(step.Node) && maelstrom.ParseHeader(late.Message.Body).Type != "error" {
 		m.serve(obligation{duty: serveWrite, node: step.Node}, step.Time)
 	}
 }

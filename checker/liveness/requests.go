@@ -63,7 +63,7 @@ type requestTracker struct {
 	keys     map[string]*keyUse
 	// valueBytes holds the size of the largest write to each key, if that is large.
 	valueBytes map[string]int
-	// isSupported holds the duties of which a program has served a request.
+	// isSupported holds the duties of which the cluster has served a request.
 	isSupported map[duty]bool
 	// busyUntil is when the links and disks would have carried all requests so far, one after another.
 	busyUntil time.Duration
@@ -105,9 +105,10 @@ func (m *monitor) observeClient(c *sim.ClientStep, now time.Duration) {
 	}
 }
 
-// checkSupport makes it an ordinary failure if a program calls a kind of request unsupported that it has served before.
+// checkSupport makes it an ordinary failure if a cluster calls a kind of request unsupported that it has served before. A
+// store may support only some of the commands that write, and a server none of those that its applications take.
 func (m *monitor) checkSupport(a *attempt, isServed bool) {
-	if _, isForProgram := a.command.(external.Request); !isForProgram {
+	if _, isForProgram := a.command.(external.Request); !isForProgram && (!isPlain(a.command) || m.run.Setup.Protocol.Lab.Applications > 0) {
 		return
 	}
 	if duty := m.dutyOf(a.command); isServed {
@@ -295,7 +296,7 @@ func (m *monitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
 		return
 	}
 	couldServe := a.isOwed && m.mustServe(a.node) || m.reachesLeaderOfCore(a)
-	if !couldServe || m.isExcused(unserved, a, now) {
+	if !couldServe || m.isReferral(a) || m.isExcused(unserved, a, now) {
 		return
 	}
 	d := m.unserved.owe(m.obligationOf(a), max(a.start, a.overtakenAt), now)
@@ -347,10 +348,23 @@ func (m *monitor) mustServe(id protocols.NodeID) bool {
 	return slices.Contains(m.currentCore().Nodes, id) || int(id) > m.run.Setup.Servers()
 }
 
+// isReferral reports whether a node that has not served an attempt may have left it to the leader.
+func (m *monitor) isReferral(a *attempt) bool {
+	if m.can.Forwarding || a.node == 0 || int(a.node) > len(m.nodes) {
+		return false
+	}
+	isLeader := m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
+	return !isLeader && (a.refusal == protocols.NotLeader || m.can.SilentReferrals)
+}
+
 // blame records a failed attempt. If its node has an excuse, the core must still serve some request of its kind.
 func (m *monitor) blame(a *attempt, now time.Duration) {
 	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().Nodes, a.node)
 	if m.isExcused(failure, a, now) {
+		return
+	}
+	if m.isReferral(a) {
+		m.recovery.owe(obligation{duty: duty, node: a.node, isReferral: true}, m.startOfOutage(a.start), now).failures++
 		return
 	}
 	if !m.isExcused(nodeFailure, a, now) {
@@ -407,6 +421,7 @@ func (m *monitor) fail(o obligation, a *attempt, start, now time.Duration) {
 func (m *monitor) serve(o obligation, now time.Duration) {
 	m.settle(o)
 	m.settle(obligation{duty: o.duty, node: anyNode})
+	m.recovery.cancel(func(d debt) bool { return d.isReferral && d.duty == o.duty })
 	if o.duty == serveConnection || o.duty == serveChange {
 		return
 	}

@@ -33,6 +33,7 @@ func sweepValues() map[string]string {
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config)
 	g.ToleratesOverload = true
+	g.Extra = append(g.Extra, "convergence")
 	s := readSettings(config.ReadParameters(nil), config.Voters())
 	g.CopiesMin = s.N
 	for _, coordinator := range s.Members {

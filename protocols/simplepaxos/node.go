@@ -41,20 +41,17 @@ type Node struct {
 	Acceptors map[int]Acceptor
 
 	// The learner.
-	Learned  map[int][]Request // The chosen values, by slot.
-	Applied  int               // The number of executed slots.
-	Executed uint64            // The number of executed requests.
-	Sessions kv.Sessions       // The state machine, which executes each request once.
-	Halted   bool              // Whether the disk was lost or damaged.
+	Learned     map[int][]Request // The chosen values, by slot.
+	Applied     int               // The number of executed slots.
+	Executed    uint64            // The number of executed requests.
+	kv.Sessions                   // The state machine, which executes each request once.
+	Halted      bool              // Whether the disk was lost or damaged.
 
 	// The disk.
 	Written uint64 // The number of writes that were started.
 	Synced  uint64 // The number of writes that are durable.
 	Outbox  []Held // The messages that wait for the disk.
 }
-
-// StateMachine implements protocols.Replica.
-func (n *Node) StateMachine() protocols.StateMachine { return n.Sessions.Machine }
 
 // Step handles one event.
 func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {

@@ -34,6 +34,9 @@ func Protocol() protocols.Protocol {
 			SummaryFields: []string{"round=Round", "waiting=Waiting", "applied=Applied"},
 			Milestones:    protocols.Milestones(protocols.Delivered),
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
+			Guarantees: func(protocols.Config) protocols.Guarantees {
+				return protocols.Guarantees{Extra: []string{"convergence"}}
+			},
 		},
 	}
 }

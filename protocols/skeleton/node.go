@@ -30,7 +30,8 @@ type Node struct {
 	// Acked holds, on the leader, the number of entries that each follower has acknowledged.
 	Acked map[protocols.NodeID]uint64
 	// Sessions is the state machine. It executes a request once, however often it is in the log.
-	Sessions kv.Sessions
+	// Embedding it tells the lab that clients may repeat their requests.
+	kv.Sessions
 	// Halted is true if the node has stopped because its disk is lost or damaged.
 	Halted bool
 }
@@ -67,10 +68,6 @@ func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 		}
 	}
 }
-
-// StateMachine returns the node's key-value store, so that the debugger can show it and the checker
-// can compare the replicas. It implements protocols.Replica.
-func (n *Node) StateMachine() protocols.StateMachine { return n.Sessions.Machine }
 
 // leader returns the ID of the fixed leader, which is the first node.
 func (n *Node) leader() protocols.NodeID { return n.Nodes[0] }

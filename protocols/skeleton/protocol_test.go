@@ -5,7 +5,6 @@ import (
 
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/sim"
 	"quorumlab/sim/simtest"
 )
 
@@ -17,14 +16,9 @@ func TestSweep(t *testing.T) {
 	labtest.Sweep(t, skeleton.Protocol(), labtest.SweepOptions{Scenario: "skeleton", Seeds: 50})
 }
 
-// TestGeneratedRuns needs no scenario: each seed draws a cluster, its clients and its faults.
-func TestGeneratedRuns(t *testing.T) {
-	labtest.Sweep(t, skeleton.Protocol(), labtest.SweepOptions{Seeds: 50})
-}
-
-// TestRandom draws clusters, clients and faults with rapid, which shrinks a failure.
+// TestRandom needs no scenario: rapid draws clusters, clients and faults. -rapid.checks says how many.
 func TestRandom(t *testing.T) {
-	labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol(), Nodes: []int{3, 5}, Faults: sim.FaultClasses()})
+	labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol()})
 }
 
 // TestExplore visits every state within the protocol's default bounds.

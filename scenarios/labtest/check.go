@@ -3,113 +3,82 @@ package labtest
 import (
 	"context"
 	"flag"
+	"fmt"
+	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
-	"quorumlab/checker"
-	"quorumlab/checker/history"
-	"quorumlab/checker/property"
-	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/internal/sweep"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
 	"quorumlab/sim/watchdog"
 )
 
-// Space describes the random runs that a property-based test generates: the protocol, its
-// parameters, the cluster sizes and the faults. Only Protocol is required.
+// Space describes the runs of a property test. Only Protocol is required: the runs are then those of the command `sweep`.
+// Each other field fixes a part of them, as --set does.
 type Space struct {
 	// Protocol is the protocol under test.
 	Protocol protocols.Protocol
-	// Parameters lists the values to draw from for each protocol parameter. Parameters that are
-	// not listed have their defaults.
+	// Parameters lists the values to draw from for some of the protocol's parameters.
 	Parameters map[string][]string
-	// Nodes lists the cluster sizes to draw from. If it is empty, the cluster has three nodes.
+	// Nodes lists the cluster sizes to draw from.
 	Nodes []int
-	// Faults lists the kinds of fault to inject. If it is nil, they are crashes and partitions. An
-	// empty slice that is not nil means no faults.
+	// Faults limits the kinds of fault. Those that the protocol does not tolerate are never drawn (protocols.Capabilities).
 	Faults []sim.FaultClass
-	// Liveness is the time after the last repair within which every healthy node must serve. If it is
-	// 0, progress is not required.
-	Liveness time.Duration
-	// Expect overrides the expected result of properties, which otherwise must hold.
-	Expect map[string]string
 	// Mutant is the name of a known bug to plant in all nodes, or "" for none.
 	Mutant string
-	// Bank makes the clients transfer money between keys, and extends the run so that every
-	// transaction gets decided. Such histories are slow to check, so a few verdicts may be unknown.
-	Bank bool
-	// DrawRequest, if not nil, takes the place of the protocol's Service.Draw, so that rapid shrinks the requests too.
-	DrawRequest func(t *rapid.T, number int) protocols.Command
-	// DrawOverrides, if not nil, returns changes to the scenario of a run with the given number of nodes, before its random faults
-	// and operations are generated. Each has the form path=value, as for --set. The faults of a timeline that they set are kept.
+	// DrawOverrides, if not nil, returns further settings for a run with the given number of nodes, which is 0 if Nodes is
+	// empty. Each has the form path=value, as in "expect.all.linearizable=any".
 	DrawOverrides func(t *rapid.T, nodes int) []string
 }
 
-// Check is a property-based test of a protocol, built on pgregory.net/rapid. It generates random
-// runs with the cluster sizes and faults that the given Space describes, and fails the test if one
-// does not meet its expectations. The flag -rapid.checks sets the number of runs. The smallest
-// failing scenario and its trace are saved next to rapid's own failure file, in
-// testdata/rapid/TEST. Check also fails if the runs showed nothing, because no operation succeeded
-// or no fault took effect.
+// Check is a property test of a protocol, built on pgregory.net/rapid. Each of its checks (-rapid.checks) draws a seed, and
+// executes the run that a sweep generates from it. The test fails if a run misses its expectations, or if the runs show
+// nothing, because no operation succeeded. A failure is shrunk, and saved as a scenario and a trace beside rapid's own
+// file, in testdata/rapid/TEST.
 func Check(t rapid.TB, space Space) {
 	t.Helper()
-	if len(space.Nodes) == 0 {
-		space.Nodes = []int{3}
-	}
-	if space.Faults == nil {
-		space.Faults = []sim.FaultClass{sim.FaultCrash, sim.FaultPartition}
-	}
 	defer watchdog.InTest(&space.Protocol)()
 	p := &propertyTest{lab: newLab(t, space.Protocol), space: &space, folder: failureFolder("rapid", t.Name())}
+	p.runs = sweep.NewSeries(p.lab.Runner, space.Protocol.Name, space.Mutant)
+	faults, err := space.faultOverrides()
+	must(t, err)
 	defer func() {
 		if err := p.saveFailure(t); err != nil {
 			t.Errorf("cannot save the failure: %v", err)
 		}
 	}()
-	rapid.Check(t, p.checkOneRun)
-	if want := requestedChecks(); p.passed < want {
-		t.Errorf("only %d of %d runs passed", p.passed, want)
+	rapid.Check(t, func(t *rapid.T) { p.checkOneRun(t, faults) })
+	report := p.runs.Report()
+	if want := requestedChecks(); report.Done < want {
+		t.Fatalf("only %d of %d runs passed", report.Done, want)
 	}
-	if _, maxUndecided := bankLimits(); p.undecided > maxUndecided {
-		t.Errorf("%d of %d runs have an unknown verdict", p.undecided, p.passed)
+	if why := report.Inconclusive(); !why.IsZero() {
+		t.Fatalf("the test is inconclusive: %s", render.English(why))
 	}
-	if p.isVacuous() {
-		t.Errorf("%d runs show nothing: %d operations succeeded, %d faults took effect", p.passed, p.succeeded, p.faults)
-	}
+	logHints(t, report)
 }
 
-// propertyTest holds the state of one property-based test of a protocol, across all of its random
-// runs.
+// propertyTest holds the state of Check.
 type propertyTest struct {
 	lab   *scenarios.Lab
 	space *Space
+	runs  *sweep.Series
 	// folder is where a failure is saved.
 	folder string
-	// failure is the most recent failing run. Once the property-testing library rapid has finished
-	// shrinking, it is the smallest failing run.
+	// failure is the most recent failing run. Once rapid has finished shrinking, it is the smallest.
 	failure *scenarios.Failure
-	// passed counts the runs that did not fail, and undecided those of them with an unknown verdict.
-	passed, undecided int
-	// succeeded and faults count the successful operations and the effective faults of those runs.
-	succeeded, faults int
 }
 
-// isVacuous reports whether the test's random runs so far prove nothing, because no operation has
-// succeeded, or no fault has taken effect although faults were requested.
-func (p *propertyTest) isVacuous() bool {
-	return p.succeeded == 0 || p.faults == 0 && len(p.space.Faults) > 0
-}
-
-// requestedChecks returns how many random test cases the property-testing library rapid will
-// generate, according to its command-line flags.
-func requestedChecks() int {
-	checks, err := strconv.Atoi(flag.Lookup("rapid.checks").Value.String())
+// requestedChecks returns how many checks rapid's flags ask for.
+func requestedChecks() uint64 {
+	checks, err := strconv.ParseUint(flag.Lookup("rapid.checks").Value.String(), 10, 64)
 	if err != nil {
 		panic(err) // rapid defines the flag as an integer.
 	}
@@ -119,58 +88,78 @@ func requestedChecks() int {
 	return checks
 }
 
-// bankLimits returns two limits for randomized tests of money transfers, some of whose histories
-// take a minute to check for linearizability. maxSearchSteps limits the checker's search in each
-// run. maxUndecided is how many runs may hit that limit before the test fails. A quick test, with
-// fewer than 100 runs, gets fewer search steps and tolerates a larger share of undecided runs.
-func bankLimits() (maxSearchSteps, maxUndecided int) {
-	checks := requestedChecks()
-	if checks >= 100 {
-		return checker.DefaultMaxSearchSteps, checks / 10
+// seeds are drawn bit by bit, because rapid's integers favour small values, which would repeat.
+var seeds = rapid.Custom(func(t *rapid.T) (seed uint64) {
+	for range 32 {
+		if seed *= 2; rapid.Bool().Draw(t, "bit") {
+			seed++
+		}
 	}
-	return 500_000, checks/4 + 2
-}
+	return seed + 1
+})
 
-// checkOneRun generates one random run of the protocol, simulates it, and fails t if a property
-// does not have its expected verdict.
-func (p *propertyTest) checkOneRun(t *rapid.T) {
-	seed := rapid.Uint64().Draw(t, "seed")
-	scenario, err := p.drawScenario(t, seed)
-	if err != nil {
-		t.Fatalf("the drawn scenario is invalid: %v", err)
+// checkOneRun draws and executes one run, and fails t if it misses its expectations.
+func (p *propertyTest) checkOneRun(t *rapid.T, faults []string) {
+	seed := seeds.Draw(t, "seed")
+	overrides := slices.Concat(faults, p.space.drawOverrides(t))
+	if p.failure != nil && seed != p.failure.Seed {
+		return // A smaller seed gives no smaller run. Rapid shrinks the overrides, and saveFailure the run.
 	}
-	options := scenarios.RunOptions{Seed: seed, Mutant: p.space.Mutant, SkipHash: true, Refine: true}
-	if p.space.Bank {
-		options.MaxSearchSteps, _ = bankLimits()
-	}
-	report, err := p.lab.Run(context.Background(), scenario, options)
+	failure, err := p.runs.Add(context.Background(), seed, overrides)
 	must(t, err)
-	for _, v := range report.Verdicts {
-		if !failsCheck(v) || p.space.Bank && v.Status == verdict.Unknown {
-			continue
-		}
-		p.failure = &scenarios.Failure{Scenario: scenario.Name, Verdict: v, Seed: seed, Mutant: p.space.Mutant, Document: scenario}
-		t.Logf("%s", render.English(v.Detail))
+	if failure != nil {
+		p.failure = failure
+		t.Logf("%s", describeFailure(*failure))
 		// rapid accepts a smaller run only if it fails with the same message, so this omits the detail.
-		t.Fatalf("%s is %s: see %s and %s", v.Property, v.Status, p.scenarioFile(), p.traceFile())
-	}
-	p.passed++
-	if p.space.Bank && report.Inconclusive() {
-		p.undecided++
-	}
-	p.faults += len(report.Runs[0].Faults)
-	for _, op := range report.Runs[0].History {
-		if op.Outcome == history.OK {
-			p.succeeded++
-		}
+		t.Fatalf("%s is %s: see %s and %s", failure.Property, failure.Status, p.scenarioFile(), p.traceFile())
 	}
 }
 
-// failsCheck reports whether the verdict v should fail a property-based test. Any verdict that the
-// scenario did not expect fails the test, with one exception: the status "unknown" is tolerated for
-// liveness, the final reads and events that are required to occur, because the random faults may
-// have left no quorum.
-func failsCheck(v verdict.Verdict) bool {
-	needsQuorum := slices.Contains([]string{property.Liveness, property.FinalReads, property.Happens}, v.Property)
-	return !v.AsExpected && (v.Status == verdict.Violated || !needsQuorum)
+// drawOverrides returns the settings of one run, apart from its faults.
+func (s *Space) drawOverrides(t *rapid.T) (overrides []string) {
+	for _, name := range slices.Sorted(maps.Keys(s.Parameters)) {
+		overrides = append(overrides, "parameters."+name+"="+rapid.SampledFrom(s.Parameters[name]).Draw(t, name))
+	}
+	nodes := 0
+	if len(s.Nodes) > 0 {
+		nodes = rapid.SampledFrom(s.Nodes).Draw(t, "nodes")
+		overrides = append(overrides, fmt.Sprint("cluster.nodes=", nodes))
+	}
+	if s.DrawOverrides != nil {
+		overrides = append(overrides, s.DrawOverrides(t, nodes)...)
+	}
+	return overrides
+}
+
+// faultOverrides returns the setting for s.Faults, or nothing if they are no limit.
+func (s *Space) faultOverrides() ([]string, error) {
+	can := s.Protocol.DefaultCapabilities()
+	var listed []string
+	isLimited := false
+	for _, kind := range sim.FaultClasses() {
+		switch {
+		case !can.Tolerates(string(kind)) || kind == sim.FaultEdit: // Crashes bring edits, and those by name leave only safety to check.
+		case slices.Contains(s.Faults, kind):
+			listed = append(listed, string(kind))
+		default:
+			isLimited = s.Faults != nil
+		}
+	}
+	switch unknown := slices.IndexFunc(s.Faults, func(kind sim.FaultClass) bool { return !slices.Contains(sim.FaultClasses(), kind) }); {
+	case unknown >= 0:
+		return nil, fmt.Errorf("Space.Faults names %q, but the kinds of fault are %v", s.Faults[unknown], sim.FaultClasses())
+	case !isLimited:
+		return nil, nil
+	case listed == nil:
+		return nil, fmt.Errorf("Space.Faults names no fault that %s tolerates\n  hint: leave it out, and all of those are drawn", s.Protocol.Name)
+	}
+	return []string{"swarm.faults=[" + strings.Join(listed, ", ") + "]"}, nil
+}
+
+// logHints logs which checks the protocol does not get, and what it would have to add.
+func logHints(t rapid.TB, report *scenarios.SweepReport) {
+	t.Helper()
+	for _, hint := range report.Hints {
+		t.Logf("%s", render.English(hint))
+	}
 }

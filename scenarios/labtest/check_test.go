@@ -8,14 +8,18 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
-	"quorumlab/checker/expect"
-	"quorumlab/checker/property"
+	"pgregory.net/rapid"
+
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/paxos"
+	"quorumlab/protocols/skeleton"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -68,8 +72,8 @@ func runCheck(t *testing.T, checks int, space Space) *fakeTest {
 func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	fake := runCheck(t, 10_000, Space{
 		Protocol: zab.Protocol(), Nodes: []int{3}, Mutant: "zab-ack-before-durable",
-		Faults: []sim.FaultClass{sim.FaultCrash},
-		Expect: map[string]string{"force-order": expect.Any},
+		Faults:        []sim.FaultClass{sim.FaultCrash},
+		DrawOverrides: func(*rapid.T, int) []string { return []string{"expect.all.force-order=any"} },
 	})
 	if !fake.failed {
 		t.Fatalf("the mutant was not found: %q", fake.log)
@@ -130,46 +134,36 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	}
 }
 
-// Check fails if no operation succeeded, or if faults were allowed and none took effect.
+// A test in which no operation succeeds shows nothing.
 func TestEmptyChecksFail(t *testing.T) {
-	fake := runCheck(t, 20, Space{
-		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
-		Expect: map[string]string{property.Linearizable: expect.Any},
-		Faults: []sim.FaultClass{},
-	})
-	if fake.failed {
-		t.Errorf("a space without faults fails: %q", fake.log)
-	}
-	c := propertyTest{space: &Space{Faults: sim.FaultClasses()}}
-	if !c.isVacuous() {
-		t.Error("a test without a successful operation is not vacuous")
-	}
-	c.succeeded = 1
-	if !c.isVacuous() {
-		t.Error("a test in which no fault took effect is not vacuous")
-	}
-	c.faults = 1
-	if c.isVacuous() {
-		t.Error("a test with an operation and a fault is vacuous")
+	protocol := skeleton.Protocol()
+	protocol.Types = protocols.Types{"test.Idle": (*idleNode)(nil)}
+	protocol.New = func(protocols.Config) (protocols.Node, error) { return &idleNode{}, nil }
+	protocol.Lab = protocols.Lab{Guarantees: func(protocols.Config) protocols.Guarantees { return protocols.Guarantees{Waived: []string{"liveness"}} }}
+	if fake := runCheck(t, 5, Space{Protocol: protocol}); !fake.failed || !strings.Contains(strings.Join(fake.log, " "), "inconclusive") {
+		t.Errorf("failed: %t, %q", fake.failed, fake.log)
 	}
 }
 
-// Unexpected violations and unknown verdicts fail a check. An unknown verdict on liveness does
-// not, because the drawn faults may have left no quorum.
-func TestFailsCheck(t *testing.T) {
+type idleNode struct{}
+
+func (*idleNode) Step(time.Duration, protocols.Event, *protocols.Effects) {}
+
+func TestFaultsAreLimitedToThoseTolerated(t *testing.T) {
 	for _, test := range []struct {
-		verdict verdict.Verdict
-		wrong   bool
+		faults  []sim.FaultClass
+		want    []string
+		isWrong bool
 	}{
-		{verdict.Verdict{Property: "prefix", Status: verdict.Holds, AsExpected: true}, false},
-		{verdict.Verdict{Property: "prefix", Status: verdict.Violated, AsExpected: true}, false},
-		{verdict.Verdict{Property: "prefix", Status: verdict.Violated}, true},
-		{verdict.Verdict{Property: "prefix", Status: verdict.Unknown}, true},
-		{verdict.Verdict{Property: property.Liveness, Status: verdict.Unknown}, false},
-		{verdict.Verdict{Property: property.Liveness, Status: verdict.Violated}, true},
+		{nil, nil, false},
+		{sim.FaultClasses(), nil, false},
+		{[]sim.FaultClass{sim.FaultCrash, sim.FaultMembership}, []string{"swarm.faults=[crash]"}, false},
+		{[]sim.FaultClass{sim.FaultMembership}, nil, true},
+		{[]sim.FaultClass{sim.FaultCrash, "crashes"}, nil, true},
 	} {
-		if got := failsCheck(test.verdict); got != test.wrong {
-			t.Errorf("%+v: %v", test.verdict, got)
+		space := Space{Protocol: skeleton.Protocol(), Faults: test.faults}
+		if got, err := space.faultOverrides(); !slices.Equal(got, test.want) || (err != nil) != test.isWrong {
+			t.Errorf("%v: %v, %v", test.faults, got, err)
 		}
 	}
 }

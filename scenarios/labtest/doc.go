@@ -1,14 +1,13 @@
 // Package labtest tests a protocol from `go test`. The protocol may be defined in another module.
 //
-// [Check] is a property test. It draws clusters, links, clients, operations and faults, executes
-// each run in the simulator, and checks linearizability and the protocol's invariants:
+// [Check] is a property test. It draws the runs of a sweep, with their clusters, clients and faults, and checks
+// linearizability, liveness and the protocol's invariants:
 //
 //	func TestProperties(t *testing.T) {
 //		labtest.Check(t, labtest.Space{Protocol: Mine})
 //	}
 //
-// A failure is minimized, first by pgregory.net/rapid and then by scenarios.Lab.Shrink. It is saved
-// with its trace as a scenario that can be added to scenarios/regressions unchanged.
+// A failure is shrunk, and saved with its trace as a scenario that can be added to scenarios/regressions unchanged.
 //
 // To test only a state machine, on a built-in protocol, use package quorumlab/tui/replicatest.
 //

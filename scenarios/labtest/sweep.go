@@ -72,6 +72,7 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, options SweepOptions) {
 	if why := report.Inconclusive(); !why.IsZero() && replayed == "" {
 		t.Fatalf("the sweep is inconclusive: %s", render.English(why))
 	}
+	logHints(t, report)
 	t.Logf("%d seeds passed in %.1f s", report.Done, report.Seconds)
 }
 

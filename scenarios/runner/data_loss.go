@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -33,9 +34,7 @@ func FitDataLoss(run *spec.Run, protocol protocols.Protocol, guarantees protocol
 		}
 		if guarantees.CopiesMin == 1 {
 			waived = append(waived, property.Linearizable)
-			if protocol.HasInvariant(TotalOrder) {
-				waived = append(waived, TotalOrder)
-			}
+			waived = append(waived, NoteRulesOf(protocol)...)
 		} else if guarantees.CopiesMin > 1 {
 			fault.IfRecoverable = true
 			run.Timeline[i].Action = fault
@@ -73,8 +72,16 @@ func brokenByUnnoticedRollback(protocol protocols.Protocol, guarantees protocols
 func safetyProperties(protocol protocols.Protocol, guarantees protocols.Guarantees) []string {
 	names := append([]string{property.Linearizable, property.StrictestIsolation()}, guarantees.Extra...)
 	names = slices.DeleteFunc(names, func(name string) bool { return name == property.BoundedCost })
-	for _, invariant := range protocol.Lab.Invariants {
-		names = append(names, invariant.Name)
+	for _, i := range protocol.Lab.Invariants {
+		names = append(names, i.Name)
 	}
 	return names
+}
+
+// NoteRulesOf returns the names of the rules that a protocol may have got for its notes. A run that waives linearizability waives them too.
+func NoteRulesOf(protocol protocols.Protocol) []string {
+	if ReliesOnStepRules(protocol) {
+		return nil
+	}
+	return slices.DeleteFunc(invariant.NoteRuleNames(), func(name string) bool { return !protocol.HasInvariant(name) })
 }

@@ -74,7 +74,7 @@ func FinalReadsTime(run *spec.Run) time.Duration {
 // operations must have been generated. It reports false if there is no such key.
 func (r *Runner) AddFinalReads(run *spec.Run, at time.Duration) bool {
 	protocol, _ := r.ProtocolOf(run)
-	mayBeReferred := run.Program == nil && run.Foreign == nil && !swarm.GuaranteesOf(run, protocol, run.Parameters).ForwardsRequests
+	mayBeReferred := run.Program == nil && run.Foreign == nil && !swarm.CapabilitiesOf(run, protocol).Forwarding
 	return workload.AddFinalReads(run, run.Cluster.IDs()[:len(run.Servers())], mayBeReferred, at)
 }
 

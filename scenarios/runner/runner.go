@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/refine"
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/version"
@@ -64,8 +64,8 @@ func New(known catalog.Catalog) (*Runner, error) {
 		if err := cmp.Or(search.ValidateCheckBounds(protocol), validateToleratedFaults(protocol)); err != nil {
 			return nil, err
 		}
-		if hasUncheckedLog(protocol) {
-			known[i].Lab.Invariants = append(slices.Clone(protocol.Lab.Invariants), totalOrder())
+		if !ReliesOnStepRules(protocol) {
+			known[i].Lab.Invariants = slices.Concat(protocol.Lab.Invariants, invariant.NoteRules(&protocol))
 		}
 	}
 	c, err := newCodec(known)
@@ -80,8 +80,7 @@ func DefaultGuarantees(protocol protocols.Protocol) protocols.Guarantees {
 	if protocol.Lab.Guarantees == nil {
 		return protocols.Guarantees{}
 	}
-	parameters, _ := protocols.ParameterValues(protocol, nil) // Only a given value can be wrong.
-	return protocol.Lab.Guarantees(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1, 2, 3}, Tick: time.Second, Parameters: parameters})
+	return protocol.Lab.Guarantees(protocol.DefaultConfig())
 }
 
 // validateToleratedFaults returns an error for a misspelt kind of fault, which the searches would otherwise leave out.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
@@ -16,7 +15,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/statemachine"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/sim"
 	"quorumlab/tui/command"
 )
 
@@ -59,7 +57,7 @@ func Check[M replica.StateMachine[C, R, S], C, R, S any](t *testing.T, newMachin
 		passed := t.Run(strings.TrimPrefix(protocol.Name, namePrefix), func(t *testing.T) {
 			trace = labtest.TraceFile(t.Name())
 			os.Remove(trace) // It would be that of an earlier version.
-			labtest.Check(t, spaceOf(protocol, commands))
+			labtest.Check(t, labtest.Space{Protocol: protocol})
 		})
 		if _, err := os.Stat(trace); !passed && err == nil {
 			pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
@@ -93,20 +91,6 @@ func (s *subject[C, R, S]) replicate(base protocols.Protocol, commands *rapid.Ge
 		NewModel: func(protocols.Config) protocols.Model { return model[C, R, S]{subject: s, state: s.newMachine()} },
 	}
 	return p, nil
-}
-
-// spaceOf returns the runs of a protocol. Small values of its parameters make it take, split and send snapshots all the time.
-func spaceOf[C any](protocol protocols.Protocol, commands *rapid.Generator[C]) labtest.Space {
-	parameters := map[string][]string{}
-	for _, p := range protocol.Parameters {
-		if p.SwarmValues != nil {
-			parameters[p.Name] = append([]string{p.Default}, p.SwarmValues...)
-		}
-	}
-	return labtest.Space{
-		Protocol: protocol, Parameters: parameters, Nodes: []int{3, 5}, Faults: sim.FaultClasses(), Liveness: 30 * time.Second,
-		DrawRequest: func(t *rapid.T, number int) protocols.Command { return newRequest(number, commands.Draw(t, "command")) },
-	}
 }
 
 // step opens a trace at its violation. `go test` gives a test no standard input, so that is taken from the terminal.

@@ -51,7 +51,7 @@ type monitor struct {
 type observation struct {
 	Stopped protocols.NodeID // the node that crashed, or 0
 	Node    protocols.NodeID // the node that took the step, or 0
-	Event   protocols.Event  // protocols.Recovered if the node booted, and nil otherwise
+	Event   protocols.Event  // its boot or a request for other members, and nil otherwise
 	// Effects holds the node's replies to clients and the events that it reported, such as winning
 	// an election.
 	Effects protocols.Effects
@@ -175,6 +175,11 @@ func (m *Model) newObservation(c *nodeState, event protocols.Event, notes []prot
 			disk.First = 2 // The invariants only ask whether the disk is empty.
 		}
 		o.Event = protocols.Recovered{Disk: disk}
+	}
+	if e, isRequest := event.(protocols.Requested); isRequest && m.emptySet.UsesRequests() {
+		if _, isChange := e.Command.(protocols.Reconfigure); isChange {
+			o.Event = protocols.Requested{Command: protocols.Reconfigure{}} // The invariants only ask whether there was one.
+		}
 	}
 	for _, note := range notes {
 		if note.Kind == protocols.Leading || m.emptySet.UsesNote(note.Kind) {

@@ -148,7 +148,8 @@ type pausedSearch struct {
 }
 
 // decide returns a violated object, or else the first undecided one, or else nil. The objects take
-// turns, so that one that is hard to decide does not hide a violation in another.
+// turns, so that one that is hard to decide does not hide a violation in another. Every second turn goes to the
+// first, so that one is finished soon if there are many.
 func (m machine[S, I, O]) decide(objects []*object[S, I, O]) *object[S, I, O] {
 	defer func() {
 		for _, o := range objects {
@@ -157,8 +158,10 @@ func (m machine[S, I, O]) decide(objects []*object[S, I, O]) *object[S, I, O] {
 	}()
 	for len(objects) > 0 && !m.isExhausted() {
 		for _, o := range objects {
-			if m.takeTurn(o); o.status == verdict.Violated {
-				return o
+			for _, o := range [...]*object[S, I, O]{o, objects[0]} {
+				if m.takeTurn(o); o.status == verdict.Violated {
+					return o
+				}
 			}
 		}
 		objects = slices.DeleteFunc(objects, func(o *object[S, I, O]) bool { return o.status == verdict.Holds })
@@ -172,7 +175,7 @@ func (m machine[S, I, O]) decide(objects []*object[S, I, O]) *object[S, I, O] {
 // takeTurn gives each strategy some steps from m's budget, until one of them decides o.
 func (m machine[S, I, O]) takeTurn(o *object[S, I, O]) {
 	for i, strategy := range strategies {
-		if m.isExhausted() {
+		if m.isExhausted() || o.status != verdict.Unknown {
 			return
 		} else if o.searches[i] == nil {
 			o.searches[i] = m.startSearch(o, strategy.prunes)

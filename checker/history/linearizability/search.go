@@ -1,6 +1,11 @@
 package linearizability
 
-import "quorumlab/checker/verdict"
+import (
+	"iter"
+	"unsafe"
+
+	"quorumlab/checker/verdict"
+)
 
 // A search places one operation after another, backtracks when none fits, and never continues twice
 // from the same position and states (Lowe, "Testing for Linearizability", 2017). It has two strategies.
@@ -20,8 +25,8 @@ import "quorumlab/checker/verdict"
 // Pruning saves exponential work where every order must be refuted. But a valid order is found by
 // luck, and the plain strategy has more of it if, say, timed-out appends took effect at once.
 
-// depthMax keeps the recursion within Go's limit on the size of a stack. A deeper search is undecided.
-const depthMax = 1_000_000
+// stackBytesMax is about the most that the recursion puts on one stack. Go ends a program whose stack exceeds a gigabyte.
+const stackBytesMax = 16 << 20
 
 // search looks for a linearization of the operations on one object.
 type search[S, I, O any] struct {
@@ -30,7 +35,8 @@ type search[S, I, O any] struct {
 	prunes bool
 	// onComplete, if not nil, gets the states at the end of each linearization, and the search goes on.
 	onComplete func(states []S)
-	depth      int
+	// stackBytes estimates the size of the current stack.
+	stackBytes int
 	// furthest is the highest value that due has had.
 	furthest int
 	visited  []visitTable[S]
@@ -52,9 +58,6 @@ func (s *search[S, I, O]) run(starts []S, ops []Operation[I, O]) verdict.Status 
 func (s *search[S, I, O]) extend(from stateSet[S]) bool {
 	s.furthest = max(s.furthest, s.due)
 	switch {
-	case s.depth > depthMax:
-		s.remaining, s.wait = -1, nil
-		return false
 	case s.isComplete() && s.onComplete == nil:
 		return true
 	case s.isComplete():
@@ -137,10 +140,23 @@ func (s *search[S, I, O]) try(e *entry[I, O], to status, states stateSet[S]) boo
 }
 
 // follow extends the order after e has advanced, and then takes that back.
-func (s *search[S, I, O]) follow(e *entry[I, O], before change, states stateSet[S]) bool {
-	s.depth++
-	found := s.extend(states)
-	s.depth--
+func (s *search[S, I, O]) follow(e *entry[I, O], before change, states stateSet[S]) (found bool) {
+	used := s.stackBytes
+	if s.stackBytes += 1024 + 32*int(unsafe.Sizeof(states)); s.stackBytes <= stackBytesMax || used == 0 {
+		found = s.extend(states)
+	} else {
+		found = s.extendOnNewStack(states)
+	}
+	s.stackBytes = used
 	s.undo(e, before)
+	return found
+}
+
+// extendOnNewStack is extend in a coroutine, which passes on a panic of the model.
+func (s *search[S, I, O]) extendOnNewStack(states stateSet[S]) (found bool) {
+	s.stackBytes = 0
+	run, stop := iter.Pull(func(func(struct{}) bool) { found = s.extend(states) })
+	defer stop()
+	run()
 	return found
 }

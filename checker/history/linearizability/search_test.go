@@ -163,3 +163,19 @@ func TestHardObjectHidesNoViolation(t *testing.T) {
 		t.Errorf("%v\nis %s", result, again.Status)
 	}
 }
+
+// The frames of the search hold states, so large ones fill a stack soon.
+func TestDeepSearchWithLargeStates(t *testing.T) {
+	type state [512]int64
+	model := Model[state, int64, bool]{
+		Step: func(s state, value int64) (state, bool) { s[0] = value; return s, true },
+		Hash: func(s state) uint64 { return uint64(s[0]) },
+	}
+	ops := make([]Operation[int64, bool], effort.Of(2000, 2000, 40_000))
+	for i := range ops {
+		ops[i] = Operation[int64, bool]{Input: int64(i), Output: true, Outcome: history.OK, Invoke: int64(2 * i), Return: int64(2*i + 1)}
+	}
+	if result, err := Check(t.Context(), model, ops, Options{}); err != nil || result.Status != verdict.Holds {
+		t.Errorf("%s, %v", result.Status, err)
+	}
+}

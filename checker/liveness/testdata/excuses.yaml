@@ -1,5 +1,4 @@
 # Each row of the table in excuses.go has a scenario here, in which a correct protocol gets a worse verdict without it.
-# The protocols referring and ignoring are in excuses_test.go.
 ---
 name: unsupported
 protocol: quorumstore
@@ -65,29 +64,6 @@ workload: {random: {rate: 2/s, mix: {write: 1}}}
 timeline: [{at: 3s, reconfigure: {add: n4}}, {at: 3s, reconfigure: {remove: n3}}]
 liveness: {within: 20s}
 until: 25s
----
-name: referral
-protocol: referring
-workload: {random: {rate: 2/s, mix: {write: 1}}}
-liveness: {within: 5s}
-until: 15s
----
-name: leader-only
-protocol: ignoring
-clients: [{at: n1, timeout: 400ms}, {at: n2, timeout: 400ms}, {at: n3, timeout: 400ms}]
-workload: {random: {rate: 2/s, mix: {write: 1}}}
-liveness: {within: 5s}
-until: 15s
-expect: {all: {final-reads: any}}
----
-name: missed-leader
-protocol: primarybackup
-parameters: {replication: none, reads: local}
-cluster: {nodes: 2}
-clients: [{name: a, at: n1}, {name: b, at: n2}]
-workload: {random: [{clients: [a], rate: 2/s, mix: {write: 1}}, {clients: [b], rate: 2/s, mix: {cas: 1}}]}
-liveness: {within: 5s}
-until: 15s
 ---
 name: degraded-links
 protocol: raft

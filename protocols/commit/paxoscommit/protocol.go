@@ -26,11 +26,13 @@ const (
 // server run.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:       "paxoscommit",
-		Summary:    "Paxos Commit: each participant's vote is chosen by consensus, so no single failure blocks a transaction",
-		Links:      protocols.Datagram,
-		Sharded:    true,
-		Parameters: parameters(),
+		Name:                  "paxoscommit",
+		Summary:               "Paxos Commit: each participant's vote is chosen by consensus, so no single failure blocks a transaction",
+		Links:                 protocols.Datagram,
+		Sharded:               true,
+		SupportsRetries:       true,
+		SupportsInitialValues: true,
+		Parameters:            parameters(),
 		Types: txnmanager.Types().With(protocols.Types{
 			"paxoscommit.Node":            (*Node)(nil),
 			"paxoscommit.Joined":          Joined{},

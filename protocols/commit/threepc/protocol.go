@@ -22,11 +22,13 @@ const (
 // the server run.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:       "threepc",
-		Summary:    "three-phase commit: the survivors of a crash decide, provided that every silent node has really crashed",
-		Links:      protocols.Datagram,
-		Sharded:    true,
-		Parameters: parameters(),
+		Name:                  "threepc",
+		Summary:               "three-phase commit: the survivors of a crash decide, provided that every silent node has really crashed",
+		Links:                 protocols.Datagram,
+		Sharded:               true,
+		SupportsRetries:       true,
+		SupportsInitialValues: true,
+		Parameters:            parameters(),
 		Types: txnmanager.Types().With(protocols.Types{
 			"threepc.Node":        (*Node)(nil),
 			"threepc.Joined":      Joined{},

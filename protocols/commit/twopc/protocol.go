@@ -55,9 +55,10 @@ func Protocol() protocols.Protocol {
 			"twopc.HeuristicResolved": resource.HeuristicResolved{},
 			"twopc.Checkpoint":        Checkpoint{},
 		}),
-		New:      newNode,
-		Sharded:  true,
-		Timeouts: protocols.Timeouts{Latencies: latencies},
+		New:             newNode,
+		Sharded:         true,
+		SupportsRetries: true,
+		Timeouts:        protocols.Timeouts{Latencies: latencies},
 		Lab: protocols.Lab{
 			SettleTicks: settleTicks,
 			Invariants: slices.Concat(

@@ -13,7 +13,6 @@ import (
 // the other invariants, with a crash during an fsync.
 func TestHeuristicDecisionsKeepTheOtherInvariants(t *testing.T) {
 	p := twopc.Protocol()
-	p.Name = "heuristic"
 	p.Lab.Mutants = nil
 	p.Lab.Invariants = slices.DeleteFunc(p.Lab.Invariants, func(i protocols.Invariant) bool {
 		return slices.Contains([]string{"ac1", "ac2", "ac3", "conservation"}, i.Name)

@@ -19,8 +19,7 @@ import (
 type configuration struct {
 	// config is the configuration of the first server, with a value for every parameter.
 	config protocols.Config
-	// node is the first server, which shows what optional interfaces the protocol implements. It is
-	// nil if the protocol has rejected config.
+	// node is the first server. It is nil if the protocol has rejected config.
 	node protocols.Node
 	// parameters holds the parameters that the scenario sets. Random faults may edit the others.
 	parameters map[string]string
@@ -29,6 +28,7 @@ type configuration struct {
 	// combined is the protocol together with those applications.
 	combined   protocols.Protocol
 	guarantees protocols.Guarantees
+	can        protocols.Capabilities
 	// rollout is the zero value unless the run has that specialty.
 	rollout protocols.Rollout
 }
@@ -62,6 +62,7 @@ func (d *draft) drawConfiguration() (err error) {
 		if d.protocol.Lab.Guarantees != nil {
 			d.guarantees = d.protocol.Lab.Guarantees(d.config)
 		}
+		d.can = d.protocol.Capabilities(d.config)
 		if d.suitsSpecialty() || attempt >= maxSpecialtyDraws {
 			break
 		}
@@ -108,6 +109,9 @@ func (d *draft) drawNodes() {
 	voters, spares := pick(d, 1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5), 0
 	if d.oneIn(50) {
 		voters = 6 + d.below(2)
+	}
+	if d.specialty == dense && !d.isFixed("swarm.nodes") {
+		voters = pick(d, 3, 3, 4, 4, 5)
 	}
 	if d.specialty.needsThreeVoters() && !d.isFixed("swarm.nodes") { // The user's limit may be lower.
 		voters = max(voters, 3)

@@ -45,10 +45,8 @@ func (d *draft) allows(kind sim.FaultClass) bool {
 	switch {
 	case d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(kind)):
 		return false
-	case kind == sim.FaultMembership || kind == sim.FaultHandover:
-		return d.protocol.SupportsReconfigure
-	case kind == sim.FaultClock:
-		return !d.guarantees.NeedsClocks
+	case !d.can.Tolerates(string(kind)):
+		return false
 	case kind == sim.FaultEdit: // Crashes bring edits too, but only this kind changes the tick.
 		return d.isOverloaded
 	}
@@ -80,6 +78,9 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	if pattern := specialties[d.ownFaults].pattern; pattern != "" {
 		before.Swarm.Patterns = []string{pattern}
 		before.Swarm.From = 0
+		if d.ownFaults == dense {
+			before.Swarm.Length.Max, before.Swarm.MaxDown = 3*d.timeout, len(d.config.Nodes) // A pattern takes its times from this length.
+		}
 	} else if d.hasOwnFaults() {
 		before.Swarm.Faults = nil
 	} else if !d.isFixed("swarm.faults") {
@@ -141,8 +142,7 @@ func (d *draft) choosePatterns(run *spec.Run) {
 	settings := &run.Swarm
 	random := sim.Stream(d.seed, "patterns "+d.protocol.Name, 0)
 	switch lot := network.Below(&random, runs); {
-	case len(d.config.Nodes) <= 2, d.isRestricted && !d.guarantees.LimitsFaults():
-	case d.hasGrayFailures || d.isFixed("swarm", "until") || d.hasOwnFaults():
+	case !d.mayChoosePatterns() || d.hasGrayFailures || d.hasOwnFaults():
 	case lot == 1 && d.isNewProtocol() && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
 		settings.Patterns = []string{swarm.SelectiveRounds}
 	case lot == 2 && d.isNewProtocol():
@@ -167,6 +167,22 @@ func (d *draft) choosePatterns(run *spec.Run) {
 		settings.Length.Max = 3 * d.timeout
 		settings.MaxDown = len(run.Cluster.Nodes)
 	}
+}
+
+// mayChoosePatterns reports whether the cluster and the overrides leave room for a pattern. A list of faults only limits the choice.
+func (d *draft) mayChoosePatterns() bool {
+	fixesTimes := slices.ContainsFunc(d.overrides, func(override string) bool {
+		return setsAny(override, "swarm", "until") && !setsAny(override, "swarm.faults")
+	})
+	return len(d.config.Nodes) > 2 && !fixesTimes && (!d.isRestricted || d.guarantees.LimitsFaults())
+}
+
+// isDrawn reports whether the run's faults are drawn from a list with the given kind.
+func (d *draft) isDrawn(kind sim.FaultClass) bool {
+	if list, isFixed := d.fixed["swarm.faults"]; isFixed {
+		return strings.Contains(list, string(kind))
+	}
+	return d.allows(kind)
 }
 
 // isNewProtocol reports whether the protocol is neither an adapted library, nor a built-in one with rules for its steps.
@@ -242,10 +258,10 @@ func (d *draft) limitDataLoss(run *spec.Run) {
 	if len(d.config.Voters()) == 1 && !d.protocol.Sharded {
 		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
 	}
-	if _, repairs := protocols.As[protocols.Repairable](d.node); repairs || d.protocol.Sharded || d.applications != nil {
+	if d.can.DiskRepair || d.applications != nil || d.can.DiskLoss && d.protocol.Sharded {
 		return
 	}
-	if !slices.Contains(d.protocol.Notes(), protocols.Halted) {
+	if !d.can.DiskLoss {
 		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
 	} else if slices.ContainsFunc(run.Timeline, losesData) && !d.isFixed("liveness") {
 		run.Liveness = 0

@@ -27,8 +27,7 @@ func (d *draft) mayChangeQuorums() bool {
 
 // drawChangingQuorums adds a sequence of partitions to run, each of which cuts off a minority.
 func (d *draft) drawChangingQuorums(run *spec.Run) {
-	_, repairs := protocols.As[protocols.Repairable](d.node)
-	leaderQuarters, restartQuarters, losesDisks := pick(d, 0, 2, 4, 4), pick(d, 0, 0, 2, 4), repairs && d.oneIn(2)
+	leaderQuarters, restartQuarters, losesDisks := pick(d, 0, 2, 4, 4), pick(d, 0, 0, 2, 4), d.can.DiskRepair && d.oneIn(2)
 	deposesNewLeaders := d.protocol.HasLeader() && d.oneIn(3)
 	for at := d.timeout * pick[time.Duration](d, 2, 3); ; {
 		length := d.between(d.timeout/2, 4*d.timeout)

@@ -48,7 +48,7 @@ type recipeRun struct {
 }
 
 // newRecipeRun returns nil unless the seed's run is about a recipe. The recipes need a store that
-// executes each command once, or the coordination service. Overrides are meant for the usual runs.
+// executes each command once and takes it at any server, or the coordination service. Overrides are meant for the usual runs.
 func (d *draft) newRecipeRun() *recipeRun {
 	r := &recipeRun{draft: d, isCoordination: d.protocol.Lab.SweepApplications != nil, expected: map[string]string{}}
 	share, random := uint64(storeRecipeRuns), sim.Stream(d.seed, "recipe "+d.protocol.Name, 0)
@@ -60,12 +60,8 @@ func (d *draft) newRecipeRun() *recipeRun {
 	}
 	defaults, _ := protocols.ParameterValues(d.protocol, nil) // Only a given value can be invalid.
 	config := protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Tick: recipeTick, Parameters: defaults, Machine: kv.Factory(d.protocol, nil)()}
-	node, err := d.protocol.New(config)
-	if _, hasSessions := protocols.As[protocols.ResultCache](node); err != nil || !hasSessions && !r.isCoordination {
-		return nil
-	}
-	// The recipes expect every server to take their requests, but a library's followers may refuse them.
-	if _, isLibrary := protocols.As[protocols.OpaqueNode](node); isLibrary {
+	_, err := d.protocol.New(config)
+	if can := d.protocol.Capabilities(config); err != nil || !r.isCoordination && !(can.Sessions && can.Forwarding) {
 		return nil
 	}
 	if d.protocol.Lab.Guarantees != nil {

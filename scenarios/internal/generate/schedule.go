@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
-	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -91,6 +90,7 @@ func (d *draft) drawSchedule() {
 		d.faultsEnd = specialties[d.ownFaults].timeouts * d.timeout
 	}
 	d.isSteady = (d.hasManyKeys() || d.oneIn(steadyRuns)) && !d.isOverloaded && !d.hasGrayFailures && d.ownFaults != rollback
+	d.isSteady = d.isSteady && (d.protocol.HasLeader() || d.guarantees.ToleratesOverload) // Proposers without a leader may duel for as long as it lasts.
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
 		d.faultsEnd = until
 	}
@@ -177,14 +177,13 @@ func (d *draft) expect(run *spec.Run) {
 		waived = slices.Concat(waived, []string{property.Convergence}) // The other applications write until the end.
 	}
 	if slices.Contains(waived, property.Linearizable) {
-		waived = slices.Concat(waived, []string{runner.TotalOrder})
-	}
-	_, isReplica := protocols.As[protocols.Replica](d.node)
-	if isReplica && !d.protocol.Sharded && !slices.Contains(waived, property.Convergence) {
-		expected[property.Convergence] = expect.Holds
+		waived = slices.Concat(waived, runner.NoteRulesOf(d.protocol))
 	}
 	for _, name := range d.guarantees.Extra {
 		expected[name] = expect.Holds
+	}
+	if delete(expected, property.Convergence); d.can.Convergence && !slices.Contains(waived, property.Convergence) {
+		expected[property.Convergence] = expect.Holds
 	}
 	if d.isOverloaded || d.SafetyOnlyOverride() != "" || slices.Contains(waived, property.Liveness) { // Requests may then pile up.
 		delete(expected, property.BoundedCost)

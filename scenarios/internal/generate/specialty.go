@@ -38,6 +38,8 @@ const (
 	rollout
 	// distantNode lets a node that needs a snapshot return over links that stay slow, while clients keep writing.
 	distantNode
+	// dense is short, and has a few nodes and many faults in quick succession.
+	dense
 )
 
 // specialtyRuns is the number of runs to which specialtyRules.runs refers.
@@ -62,7 +64,10 @@ type specialtyRules struct {
 }
 
 // These are the lengths of some specialties' periods of faults, in failure timeouts.
-const grayNodeTimeouts, catchUpTimeouts, rollbackTimeouts = 10, 24, 32
+const grayNodeTimeouts, catchUpTimeouts, rollbackTimeouts, denseTimeouts = 10, 24, 32, 14
+
+// One run in denseRuns is dense. They are cheap, and reach other bugs than the usual ones. Applications would need longer to start.
+const denseRuns = 3
 
 // These constants describe the heavy load under which a node catches up. It begins when the node stops.
 const (
@@ -88,6 +93,7 @@ var specialties = [...]specialtyRules{
 	longFault:    {runs: 3, suits: (*draft).hasShortLogs, allows: (*draft).mayHaveLongFault, pattern: swarm.LongFault},
 	rollout:      {runs: 10, allows: func(d *draft) bool { return d.oneIn(2) }, timeouts: rolloutTimeouts},
 	distantNode:  {runs: 1, suits: (*draft).hasShortLogs, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, pattern: swarm.DistantNode},
+	dense:        {allows: (*draft).mayBeDense, timeouts: denseTimeouts, pattern: swarm.Dense}, // See denseRuns.
 }
 
 // drawSpecialty draws the specialty of the run.
@@ -99,6 +105,9 @@ func (d *draft) drawSpecialty() {
 			d.specialty = specialty(kind)
 			break
 		}
+	}
+	if network.Below(&random, denseRuns) == 0 && d.protocol.Lab.SweepApplications == nil {
+		d.specialty = dense
 	}
 	if d.specialty == rollout && (d.protocol.Lab.SweepRollouts == nil || len(d.overrides) > 0) { // Overrides are meant for the usual runs.
 		d.specialty = noSpecialty
@@ -132,7 +141,7 @@ func (d *draft) toleratesGrayFailures() bool { return d.guarantees.ToleratesGray
 
 func (d *draft) mayLoseLeader() bool { return d.protocol.HasLeader() && d.mayLoseOneNode() }
 
-func (d *draft) mayCatchUp() bool { return d.executesOnce() && d.mayLoseLeader() }
+func (d *draft) mayCatchUp() bool { return d.can.Sessions && d.mayLoseLeader() }
 
 // maySometimesCatchUp halves the number of the most expensive runs, each of which costs as much as ten others.
 func (d *draft) maySometimesCatchUp() bool { return d.mayCatchUp() && d.oneIn(2) }
@@ -156,4 +165,9 @@ func (d *draft) mayLoseOneNode() bool {
 // mayRollBack reports whether the run may have unnoticed rollbacks in place of the usual faults.
 func (d *draft) mayRollBack() bool {
 	return d.applications == nil && len(d.config.Voters()) > 2 && d.mayChangeQuorums()
+}
+
+// mayBeDense reports whether the run may have the dense pattern in place of the usual faults.
+func (d *draft) mayBeDense() bool {
+	return len(d.config.Voters()) > 2 && d.mayChoosePatterns() && d.isDrawn(sim.FaultPartition)
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
@@ -92,7 +91,7 @@ func (d *draft) drawClient(name, place string, timeout time.Duration) spec.Mappi
 }
 
 // mayRetry reports whether clients may repeat their requests.
-func (d *draft) mayRetry() bool { return d.executesOnce() && d.applications == nil }
+func (d *draft) mayRetry() bool { return d.can.Sessions && d.applications == nil }
 
 // One client in insistentClients repeats a request up to insistentRetries times. The first two clients never do,
 // so that the load goes on.
@@ -113,13 +112,6 @@ func (d *draft) drawRetries(home string) []string {
 	}
 	other := "n" + strconv.Itoa(int(pick(d, d.config.Nodes...)))
 	return pick(d, all, all, all, []string{home}, []string{home, home, other}, []string{other, home})
-}
-
-// executesOnce reports whether the protocol executes whole commands of the key-value store, each
-// at most once. Any other protocol gets neither retries nor transactions.
-func (d *draft) executesOnce() bool {
-	_, hasSessions := protocols.As[protocols.ResultCache](d.node)
-	return hasSessions || d.protocol.Sharded
 }
 
 // operations says which requests some clients draw.
@@ -247,9 +239,9 @@ func (d *draft) drawOperations() operations {
 	// Only an operation on several keys involves several nodes of a sharded protocol. To a replicated
 	// log it is a command like any other.
 	isMultiKey := d.protocol.Sharded && !d.oneIn(5) || d.oneIn(8)
-	hasTransactions := d.executesOnce() && d.applications == nil
+	hasTransactions := d.can.Transactions && d.applications == nil
 	switch {
-	case isMultiKey && hasTransactions && !d.oneIn(3):
+	case isMultiKey && hasTransactions && (!d.oneIn(3) || !d.can.InitialValues):
 		return operations{keys: pick(d, 2, 3, 6), transaction: 1}
 	case isMultiKey && (hasTransactions || d.applications != nil):
 		count := pick(d, 2, 3, 4, 6)
@@ -260,7 +252,7 @@ func (d *draft) drawOperations() operations {
 		}
 		return o
 	}
-	if d.hasManyKeys() && d.applications == nil && d.mayHaveInitialValues() {
+	if d.hasManyKeys() && d.applications == nil && d.can.InitialValues {
 		count, value := manyKeyCount, strings.Repeat("x", 100)
 		if d.ownFaults == catchUp { // The transfer of a snapshot must outlast the heavy load.
 			value = strings.Repeat(value, 3)
@@ -268,7 +260,7 @@ func (d *draft) drawOperations() operations {
 			count /= 2
 		}
 		d.set("initial", numberedKeys("old", count, value))
-	} else if d.oneIn(4) && d.mayHaveInitialValues() {
+	} else if d.oneIn(4) && d.can.InitialValues {
 		d.set("initial", spec.Mapping{"k1", "first"})
 	}
 	if d.ownFaults == distantNode { // Only writes make the others compact their logs.
@@ -287,10 +279,4 @@ func numberedKeys(prefix string, count int, value any) (section spec.Mapping) {
 		section = append(section, prefix+strconv.Itoa(i+1), value)
 	}
 	return section
-}
-
-// mayHaveInitialValues reports whether the nodes are known to start from Config.Machine. A new protocol may keep its values itself.
-func (d *draft) mayHaveInitialValues() bool {
-	_, isReplica := protocols.As[protocols.Replica](d.node)
-	return isReplica || d.protocol.Sharded || !d.isNewProtocol()
 }

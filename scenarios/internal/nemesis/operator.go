@@ -134,12 +134,16 @@ func (o *operator) sendReconfigure() {
 }
 
 // contactOrder returns all servers in the order in which an administrative request tries them,
-// starting with the leader. Without a leader, each request starts with a different server.
+// starting with the leader. Without a leader, each request starts with a different server. Without sessions, a request
+// goes to one server only.
 func (o *operator) contactOrder() []protocols.NodeID {
 	servers := len(o.nemesis.run.Servers())
 	first := int(o.nemesis.backend.Leader())
 	if first == 0 {
 		first = o.requestCount%servers + 1
+	}
+	if !o.nemesis.world.Setup().Capabilities().Sessions && o.nemesis.run.Program == nil && o.nemesis.run.Foreign == nil {
+		return []protocols.NodeID{protocols.NodeID(first)}
 	}
 	nodes := make([]protocols.NodeID, servers)
 	for i := range servers {

@@ -56,7 +56,7 @@ func (s *Subject) mutantDefaults() map[string]string {
 // expose the bug apply as well.
 func ProtocolModel(s Subject) *explore.Definition {
 	name := s.Protocol.Name
-	defaults := []map[string]string{defaultLimits, s.Protocol.Lab.CheckBounds}
+	defaults := []map[string]string{defaultLimits, fittingDefaults(s.Protocol), s.Protocol.Lab.CheckBounds}
 	if s.Mutant.CheckedProtocol() == name {
 		if s.Mutant.Check.DefaultModel == "" {
 			// Edits double the number of states, and few bugs need them.
@@ -68,6 +68,18 @@ func ProtocolModel(s Subject) *explore.Definition {
 		Name: name, Summary: s.Protocol.Summary, Parameters: withDefaults(AllSettings(s.Protocol), defaults...),
 		New: func(values explore.Values) (explore.Model, error) { return newClusterModel(s.config(), values) },
 	}
+}
+
+// fittingDefaults returns the settings without which a correct protocol would fail for lack of a capability.
+func fittingDefaults(protocol protocols.Protocol) map[string]string {
+	settings := map[string]string{}
+	if !protocol.DefaultCapabilities().Sessions {
+		settings["contacts"] = "own" // A request that a crashed node has executed would be executed again.
+	}
+	if protocol.HasLeader() && protocol.Lab.CheckBounds == nil && protocol.Lab.CheckModels == nil {
+		settings["start"] = "leader" // Without timers there would be no election, and with them it multiplies the states.
+	}
+	return settings
 }
 
 // starts maps each value of the model checker's setting "start", which says in what state the
@@ -100,6 +112,9 @@ func newClusterModel(config nodes.Config, values explore.Values) (explore.Model,
 		for i := range voters {
 			config.Members = append(config.Members, protocols.NodeID(i+1))
 		}
+	}
+	if values.Int("first") > nodeCount {
+		return nil, &protocols.ParameterError{Name: "first", Value: values["first"], Must: fmt.Sprintf("one of the %d nodes", nodeCount)}
 	}
 	for i := range nodeCount {
 		config.Names = append(config.Names, "n"+strconv.Itoa(i+1))
@@ -141,7 +156,7 @@ func newClient(i int, values explore.Values, service *protocols.Service) nodes.C
 	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Int("nodes")
 	for n := range nodeCount {
 		if n == 0 || values["contacts"] != "own" {
-			c.Contacts = append(c.Contacts, protocols.NodeID((i+n)%nodeCount+1))
+			c.Contacts = append(c.Contacts, protocols.NodeID((values.Int("first")-1+i+n)%nodeCount+1))
 		}
 	}
 	if values["contacts"] == "back" {

@@ -146,6 +146,15 @@ func GuaranteesOf(run *spec.Run, protocol protocols.Protocol, given map[string]s
 	return protocol.Lab.Guarantees(protocols.Config{Self: 1, Nodes: run.Cluster.IDs(), Tick: run.Cluster.Tick, Parameters: parameters})
 }
 
+// CapabilitiesOf returns what the cluster of run can do. Invalid parameters give nothing.
+func CapabilitiesOf(run *spec.Run, protocol protocols.Protocol) protocols.Capabilities {
+	parameters, err := protocols.ParameterValues(protocol, run.Parameters)
+	if err != nil {
+		return protocols.Capabilities{}
+	}
+	return protocol.Capabilities(protocols.Config{Self: 1, Nodes: run.Cluster.IDs(), Tick: run.Cluster.Tick, Parameters: parameters})
+}
+
 // drawTiming replaces the scenario's link delays and disk latencies with random ones in half of all
 // randomized runs, because constant timing hides bugs that depend on timing.
 func (s *swarm) drawTiming() {

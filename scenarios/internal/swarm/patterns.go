@@ -83,6 +83,7 @@ var patterns = []pattern{
 		name: "interrupted-commit", kinds: []sim.FaultClass{sim.FaultPartition}, needsShards: true, isLeaderless: true, votersMin: 2, weight: 4,
 		draw: (*swarm).drawInterruptedCommit,
 	},
+	{name: Dense, kinds: []sim.FaultClass{sim.FaultPartition}, isLeaderless: true, votersMin: 3, draw: (*swarm).drawDense},
 	{name: SelectiveRounds, kinds: []sim.FaultClass{sim.FaultPartition}, isLeaderless: true, votersMin: 3, draw: (*swarm).drawSelectiveRounds},
 	{
 		name: "isolated-commit", kinds: []sim.FaultClass{sim.FaultPartition}, isLeaderless: true, votersMin: 3, exploitWeight: 4,
@@ -170,12 +171,12 @@ func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error
 	return nil
 }
 
-// FittingPatterns returns the names of the patterns whose needs a run of protocol meets.
-func FittingPatterns(run *spec.Run, protocol protocols.Protocol) []string {
+// fittingPatterns returns the names of the patterns whose needs a run of protocol meets.
+func fittingPatterns(run *spec.Run, protocol protocols.Protocol) []string {
 	return slices.DeleteFunc(PatternNames(), func(name string) bool { return CheckPattern(name, run, protocol) != nil })
 }
 
-// ChoosePatterns returns up to three of the FittingPatterns for a seed. Each pattern draws its own lots, and
+// ChoosePatterns returns up to three of the fittingPatterns for a seed. Each pattern draws its own lots, and
 // the lowest win, so a new pattern changes only the runs that get it (rendezvous hashing).
 func ChoosePatterns(run *spec.Run, protocol protocols.Protocol, seed uint64) []string {
 	return chooseByWeight(run, protocol, seed, func(p *pattern) int { return p.weight })
@@ -189,7 +190,7 @@ func ChooseExploits(run *spec.Run, protocol protocols.Protocol, seed uint64) []s
 
 func chooseByWeight(run *spec.Run, protocol protocols.Protocol, seed uint64, weightOf func(*pattern) int) []string {
 	lots := map[string]uint64{}
-	names := slices.DeleteFunc(FittingPatterns(run, protocol), func(name string) bool { return weightOf(patternNamed(name)) == 0 })
+	names := slices.DeleteFunc(fittingPatterns(run, protocol), func(name string) bool { return weightOf(patternNamed(name)) == 0 })
 	for _, name := range names {
 		random := streamOf(run, seed, "lot of "+name)
 		lots[name] = random.Uint64()

@@ -136,7 +136,7 @@ func (s *swarm) drawTimeline() {
 		return
 	case len(settings.Patterns) > 0:
 		s.drawPatterns(settings.Patterns)
-	case s.run.Program != nil && s.leaderNote() != "" && len(FittingPatterns(s.run, s.protocol)) > 0 && !s.oneIn(4):
+	case s.run.Program != nil && s.leaderNote() != "" && len(fittingPatterns(s.run, s.protocol)) > 0 && !s.oneIn(4):
 		// A seed of a program takes about a second, which leaves too few for independent faults.
 		s.drawFastTiming()
 		s.drawPatterns(ChoosePatterns(s.run, s.protocol, s.seed))

@@ -264,6 +264,8 @@ type Report struct {
 	Untested map[string]uint64 `json:"not_exercised,omitempty"`
 	// Unchecked lists the expectations that were not checked under random faults, and why.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
+	// Hints says which checks a user's protocol does not get, and what it would have to add.
+	Hints []i18n.Message `json:"hints,omitempty"`
 }
 
 // newReport returns an empty report on a sweep, the simulation of many random seeds. Its lists and
@@ -383,6 +385,9 @@ func (r *Report) merge(other *Report) {
 		}
 	}
 	r.addUnchecked("", other.Unchecked)
+	for _, hint := range other.Hints {
+		r.addHint(hint)
+	}
 	r.Steps += other.Steps
 	r.addVirtualSeconds(other.VirtualSeconds)
 	for key, count := range other.Reached {
@@ -448,6 +453,7 @@ func (r *Report) finish(elapsed time.Duration) {
 	slices.SortFunc(r.Unchecked, func(a, b spec.Unchecked) int {
 		return cmp.Or(cmp.Compare(a.Run, b.Run), cmp.Compare(a.Expectation, b.Expectation), cmp.Compare(a.Reason.ID, b.Reason.ID))
 	})
+	slices.SortFunc(r.Hints, func(a, b i18n.Message) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 	r.NeverReached, r.NeverTested = keysWithZeroCount(r.Reached), keysWithZeroCount(r.Tested)
 }
 

@@ -43,6 +43,7 @@ check.liveness.excuse.busy-server: "The server was busy with the requests of oth
 check.liveness.interrupted: "The next fault came before that was shown to last."
 check.liveness.links-degraded: "The links are still degraded when the run ends."
 check.liveness.no-quorum: "The protocol waits by design: after {{.From}}, no set of healthy, connected nodes is sure to form its quorum."
+check.liveness.only-referred: "It may leave them to the leader, but no node has served one. Let a client send them to every node."
 check.liveness.no-request: "After {{.From}}, no client sent a request that the healthy core had to serve."
 check.liveness.not-recovered: "The healthy core has not been seen to work since {{.From}}."
 check.lock.unused: "No application was seen to use a lock."

@@ -43,6 +43,7 @@ check.liveness.excuse.busy-server: "服务器正忙于处理其他应用的请�
 check.liveness.interrupted: "还未证实这种情况会持续，下一个故障就发生了。"
 check.liveness.links-degraded: "运行结束时链路仍未恢复正常。"
 check.liveness.no-quorum: "协议按设计在等待：{{.From}} 之后，健康且连通的节点不一定能构成它所需的法定人数。"
+check.liveness.only-referred: "它可以把这些请求留给领导者，但没有任何节点处理过其中之一。请让客户端把它们发给每个节点。"
 check.liveness.no-request: "{{.From}} 之后，没有客户端发出健康的核心必须处理的请求。"
 check.liveness.not-recovered: "自 {{.From}} 起，没有观察到健康的核心正常工作。"
 check.lock.unused: "没有观察到任何应用使用锁。"

@@ -189,6 +189,9 @@ func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
 	}
 	printGaps(i18n.New("command.sweep.never-occurred", "Count", len(report.NeverReached)), report.NeverReached)
 	printGaps(i18n.New("command.sweep.never-exercised", "Count", len(report.NeverTested)), report.NeverTested)
+	for _, hint := range report.Hints {
+		l.printParagraph(hint)
+	}
 	for _, key := range report.RarelyTested() {
 		l.printParagraph(i18n.New("command.sweep.rarely-exercised", "Name", key, "Exercised", report.Tested[key], "Runs", report.Tested[key]+report.Untested[key]))
 	}

@@ -1,0 +1,147 @@
+package labtest
+
+import (
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/checker/effort"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/testdata/lwt"
+	"quorumlab/scenarios/testdata/shards"
+	"quorumlab/scenarios/testdata/ssr"
+	"quorumlab/scenarios/testdata/synod"
+)
+
+// These protocols were written from the tutorial alone, and differ in their habits from ours and from each other.
+
+func TestStrangersPass(t *testing.T) {
+	for _, protocol := range []protocols.Protocol{
+		lwt.Protocol(""), ssr.Protocol("ssr", true, false), ssr.Protocol("ssr-reporting", true, true), synod.Protocol(synod.Correct), shards.Protocol(shards.Correct),
+	} {
+		t.Run(protocol.Name, func(t *testing.T) {
+			Sweep(t, protocol, SweepOptions{Seeds: uint64(effort.Of(5, 15, 300))})
+			Check(t, Space{Protocol: protocol})
+			if effort.Long() {
+				ModelCheck(t, protocol, 50_000)
+			}
+		})
+	}
+}
+
+// pickyNode is a Raft server that refuses transactions, and ignores requests unless it leads.
+type pickyNode struct{ ssr.Node }
+
+func (n *pickyNode) Unwrap() protocols.Node { return &n.Node }
+
+func (n *pickyNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	request, isRequest := event.(protocols.Requested)
+	if _, isTransaction := request.Command.(kv.Transaction); isTransaction {
+		out.Refuse(request.Client, request.Request, protocols.Unsupported)
+	} else if !isRequest || n.Leader == n.Self {
+		n.Node.Step(now, event, out)
+	}
+}
+
+func (n *pickyNode) CachedResult(client protocols.ClientID, request uint64) (protocols.Result, bool, bool) {
+	return n.Sessions.CachedResult(client, request)
+}
+
+func TestPickyStrangerPasses(t *testing.T) {
+	protocol := ssr.Protocol("picky", true, true)
+	newNode := protocol.New
+	protocol.Types = protocol.Types.With(protocols.Types{"test.Picky": (*pickyNode)(nil)})
+	protocol.Lab.SummaryFields = nil
+	protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return protocols.Guarantees{ServesOnlyAtLeader: true} }
+	protocol.New = func(config protocols.Config) (protocols.Node, error) {
+		node, err := newNode(config)
+		if err != nil {
+			return nil, err
+		}
+		return &pickyNode{*node.(*ssr.Node)}, nil
+	}
+	Sweep(t, protocol, SweepOptions{Seeds: uint64(effort.Of(5, 40, 500))})
+}
+
+// sweepUntilFailure returns the report of a sweep that ends at its first failure.
+func sweepUntilFailure(t *testing.T, lab *scenarios.Lab, protocol string, seeds uint64) *scenarios.SweepReport {
+	t.Helper()
+	report, err := lab.Sweep(t.Context(), scenarios.SweepOptions{Protocols: []string{protocol}, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0), Budget: time.Hour})
+	must(t, err)
+	return report
+}
+
+func TestBugsOfStrangersAreFoundAndShrunk(t *testing.T) {
+	const seedsMax, faultsMax = 8000, 10 // That is about two CPU minutes.
+	for _, test := range []struct {
+		protocol protocols.Protocol
+		// properties lists those that may show the bug first.
+		properties string
+		isRare     bool
+	}{
+		{lwt.Protocol(lwt.RetriesUnknownOutcome), "linearizable", false},
+		{lwt.Protocol(lwt.OneBallot), "linearizable", false},
+		{ssr.Protocol("ssr", false, false), "leader-has-committed", true},
+		{synod.Protocol(synod.VolatilePromise), "promise", false},
+		{synod.Protocol(synod.CountsDuplicates), "p2c committed-by-quorum", false},
+		{synod.Protocol(synod.AdoptsLast), "p2c", false},
+		{shards.Protocol(shards.EarlyVote), "strict-serializable", false},
+		{shards.Protocol(shards.UnilateralAbort), "ac1", false},
+		{shards.Protocol(shards.EarlyCommit), "ac1", false},
+	} {
+		if test.isRare && !effort.Long() {
+			continue
+		}
+		t.Run(test.protocol.Name, func(t *testing.T) {
+			lab := newLab(t, test.protocol)
+			failed := sweepUntilFailure(t, lab, test.protocol.Name, seedsMax).Failed
+			if len(failed) == 0 || !slices.Contains(strings.Fields(test.properties), failed[0].Property) {
+				t.Fatalf("the failures are %+v", failed)
+			}
+			if !effort.Long() {
+				return
+			}
+			shrunk, err := lab.Shrink(t.Context(), failed[0], nil)
+			if must(t, err); shrunk.Faults > faultsMax {
+				t.Errorf("%d faults remain", shrunk.Faults)
+			}
+		})
+	}
+}
+
+// CASSANDRA-6013 needs a second client.
+func TestModelCheckWidensEveryBound(t *testing.T) {
+	message := fatalMessage(t, func(t rapid.TB) {
+		ModelCheck(t, lwt.Protocol(lwt.RetriesUnknownOutcome), uint64(effort.Of(50_000, 50_000, 0)))
+	})
+	if !strings.HasPrefix(message, "violated: linearizable") {
+		t.Errorf("it ends with %q", message)
+	}
+}
+
+func TestSweepsSayWhatToAdd(t *testing.T) {
+	unlisted := synod.Protocol(synod.Correct)
+	unlisted.Name, unlisted.Lab.OtherNotes = "unlisted", []protocols.NoteKind{protocols.Promised, protocols.Proposed, protocols.Accepted}
+	for _, test := range []struct {
+		protocol protocols.Protocol
+		want     string
+	}{
+		{lwt.Protocol(""), "retries rules"},
+		{ssr.Protocol("ssr", true, false), "members retries"},
+		{unlisted, "convergence disk-loss unlisted-note"},
+	} {
+		var got []string
+		for _, hint := range sweepUntilFailure(t, newLab(t, test.protocol), test.protocol.Name, 3).Hints {
+			got = append(got, strings.TrimPrefix(hint.ID, "capability."))
+		}
+		if slices.Sort(got); strings.Join(got, " ") != test.want {
+			t.Errorf("%s gets the hints %v", test.protocol.Name, got)
+		}
+	}
+}

@@ -1,0 +1,6 @@
+capability.retries: "Retries were not exercised: embed kv.Sessions in the node, or set SupportsRetries."
+capability.disk-loss: "Lost disks were not exercised: halt on a damaged or replaced disk, and list the note Halted in Lab.OtherNotes."
+capability.members: "Progress after a change of members was not exercised: emit the note MembershipChanged, and list it in Lab.OtherNotes."
+capability.convergence: "Convergence was not exercised: if idle replicas become equal, list convergence in Guarantees.Extra."
+capability.rules: "No rule for single steps was exercised: emit notes such as Delivered or Promised, and list them in Lab.OtherNotes."
+capability.unlisted-note: "The rules for the note {{.Note}} were not exercised: the nodes emit it, so list it in Lab.OtherNotes."

@@ -1,0 +1,6 @@
+capability.retries: "未检验重试：请在节点中嵌入 kv.Sessions，或设置 SupportsRetries。"
+capability.disk-loss: "未检验磁盘丢失：请在磁盘损坏或被更换时停机，并在 Lab.OtherNotes 中列出 Halted。"
+capability.members: "未检验成员变更后的进展：请发出 MembershipChanged，并在 Lab.OtherNotes 中列出它。"
+capability.convergence: "未检验收敛：如果空闲的副本会变得一致，请在 Guarantees.Extra 中列出 convergence。"
+capability.rules: "未检验任何单步规则：请发出 Delivered 或 Promised 等通知，并在 Lab.OtherNotes 中列出它们。"
+capability.unlisted-note: "未检验通知 {{.Note}} 的规则：节点会发出它，请在 Lab.OtherNotes 中列出它。"
