@@ -11,7 +11,7 @@ import (
 )
 
 // Service describes what clients may ask of a protocol that is not a key-value store, and which answers are
-// correct. All fields are required. Protocol.Types must name the types of the requests and of their results.
+// correct. All fields but MaxLoad are required. Protocol.Types must name the types of the requests and of their results.
 type Service struct {
 	// Requests holds at least one request of each type. The clients of `check PROTOCOL` send them in turn: the first
 	// client begins with the first, the second with the second. A request is a struct that encoding/json can restore.
@@ -21,6 +21,9 @@ type Service struct {
 	Draw func(number int, below func(n int) int) Command
 	// NewModel returns the state of the model before the first request. Config.Self is 0, and Config.Machine nil.
 	NewModel func(Config) Model
+	// MaxLoad, if not 0, limits the requests with which a generated run loads the cluster, for a service that is slow to check.
+	// The few that test the recovery come in addition.
+	MaxLoad int
 }
 
 // Model is one state of the sequential specification of a Service. A run is linearizable if the model can give

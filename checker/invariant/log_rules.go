@@ -140,6 +140,8 @@ type support struct {
 type choice struct {
 	leader protocols.NodeID
 	requestID
+	// isRequest sets a no-op apart from the zero choice.
+	isRequest bool
 }
 
 func (m *quorumMonitor) onRequest(command protocols.Command) {
@@ -175,7 +177,7 @@ func (m *quorumMonitor) appendFacts(f *factList) {
 	f.add(m.result.Property, m.mayHaveOtherMembers)
 	for _, number := range slices.Sorted(maps.Keys(m.supports)) {
 		for _, s := range m.supports[number] {
-			f.add(m.result.Property, number, s.node, s.leader, s.client, s.number)
+			f.add(m.result.Property, number, s.node, s.leader, s.client, s.number, s.isRequest)
 		}
 	}
 }
@@ -208,7 +210,8 @@ func newCommittedMonitor() monitor {
 }
 
 func (m *committedMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	switch entry := (choice{requestID: requestOf(note.Value)}); {
+	_, isRequest := note.Value.(protocols.ClientRequest)
+	switch entry := (choice{requestID: requestOf(note.Value), isRequest: isRequest}); {
 	case note.Slot == 0:
 	case note.Kind == protocols.Accepted:
 		m.add(note.Slot, support{node, entry})

@@ -48,6 +48,7 @@ func TestRulesOfALog(t *testing.T) {
 		"whole batches":         {"committed-by-quorum", []testStep{accepts(1, tx{1, 1, nil}), accepts(2, tx{1, 1, nil}), delivers(3, a, b)}, false},
 		"one node twice":        {"committed-by-quorum", []testStep{accepts(1, a), accepts(1, a), delivers(1, a)}, true},
 		"another entry":         {"committed-by-quorum", []testStep{accepts(1, a), accepts(2, b), delivers(1, a)}, true},
+		"a no-op":               {"committed-by-quorum", []testStep{accepts(1, a), accepts(2, tx{1, 1, protocols.Requested{}}), delivers(1, a)}, true},
 		"a single member":       {"committed-by-quorum", []testStep{change, accepts(1, a), delivers(1, a)}, false},
 		"an ignorant leader":    {"leader-keeps-committed", []testStep{leads(1, 1), delivers(1, a), leads(2, 2), broadcasts(2, b)}, true},
 		"the same entry":        {"leader-keeps-committed", []testStep{leads(1, 1), delivers(1, a), leads(2, 2), broadcasts(2, aAgain)}, false},

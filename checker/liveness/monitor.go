@@ -248,7 +248,7 @@ func (m *monitor) describe(d debt, now time.Duration) i18n.Message {
 // isSuspicious reports whether a debt is more than work in progress, chance, or a failure before the core's recovery.
 func (m *monitor) isSuspicious(d debt, now time.Duration) bool {
 	if d.duty == fallSilent { // Backoffs make the last retries rare.
-		return now-d.since >= min(m.steady.limit, m.recovery.limit)
+		return now-d.since >= m.steady.limit
 	}
 	if d.failures == 0 {
 		return now-d.since >= usualTimeouts*m.timing.timeout

@@ -1,6 +1,7 @@
 package liveness_test
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
@@ -31,22 +32,23 @@ func TestReferralsCountOnlyIfEveryNodeRefers(t *testing.T) {
 		followers  = "[{at: n2, timeout: 400ms}, {at: n3, timeout: 400ms}]"
 	)
 	for _, test := range []struct {
-		protocol, clients string
-		want              verdict.Status
+		protocol, clients, timeline string
+		want                        verdict.Status
 	}{
-		{"referring", everywhere, verdict.Holds},
-		{"referring", followers, verdict.Unknown},
-		{"ignoring", everywhere, verdict.Holds},
-		{"ignoring", followers, verdict.Unknown},
-		{"forwarding", everywhere, verdict.Violated},
-		{"silent", everywhere, verdict.Violated},
-		{"leaderless", everywhere, verdict.Violated},
-		{"read-only", "[{at: n1, timeout: 400ms}]", verdict.Violated},
-		{"read-only", followers, verdict.Unknown},
-		{"dead", everywhere, verdict.Violated},
+		{"referring", everywhere, "", verdict.Holds},
+		{"referring", followers, "", verdict.Unknown},
+		{"referring", everywhere, "{at: 10ms, fire: n2, timer: election}, {at: 3s, partition: {cut: [n1 -> n2, n2 -> n1]}}", verdict.Unknown}, // The leader is outside the core.
+		{"ignoring", everywhere, "", verdict.Holds},
+		{"ignoring", followers, "", verdict.Unknown},
+		{"forwarding", everywhere, "", verdict.Violated},
+		{"silent", everywhere, "", verdict.Violated},
+		{"leaderless", everywhere, "", verdict.Violated},
+		{"read-only", "[{at: n1, timeout: 400ms}]", "", verdict.Violated},
+		{"read-only", followers, "", verdict.Unknown},
+		{"dead", everywhere, "", verdict.Violated},
 	} {
 		text := "{name: referrals, protocol: " + test.protocol + ", clients: " + test.clients + `, until: 15s, liveness: {within: 5s},
-			workload: {random: {rate: 4/s, keys: 1, mix: {write: 1, read: 1}}}, timeline: [{at: 10ms, fire: n1, timer: election}], expect: {all: {final-reads: any}}}`
+			workload: {random: {rate: 4/s, keys: 1, mix: {write: 1, read: 1}}}, timeline: [` + cmp.Or(test.timeline, "{at: 10ms, fire: n1, timer: election}") + `], expect: {all: {final-reads: any}}}`
 		if got := verdictOf(t, lab, strings.ReplaceAll(text, "\t", " "), 1); got.Status != test.want {
 			t.Errorf("%s with the clients %s: %+v", test.protocol, test.clients, got)
 		}

@@ -263,6 +263,9 @@ func (m *monitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
 	if isFinalAnswer && m.isDeclined(a, now) { // No success could settle earlier failures. They stay in the ledger unserved.
 		m.recovery.settle(obligation{duty: m.dutyOf(a.command), node: anyNode})
 	}
+	if (isServed || isFinalAnswer) && !m.can.Forwarding { // The leader has answered, even if it is outside the core.
+		m.recovery.cancel(func(d debt) bool { return d.isReferral && d.duty == m.dutyOf(a.command) })
+	}
 	if a.start < m.start || isFinalAnswer {
 		return
 	}
@@ -421,7 +424,6 @@ func (m *monitor) fail(o obligation, a *attempt, start, now time.Duration) {
 func (m *monitor) serve(o obligation, now time.Duration) {
 	m.settle(o)
 	m.settle(obligation{duty: o.duty, node: anyNode})
-	m.recovery.cancel(func(d debt) bool { return d.isReferral && d.duty == o.duty })
 	if o.duty == serveConnection || o.duty == serveChange {
 		return
 	}

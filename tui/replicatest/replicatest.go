@@ -89,6 +89,7 @@ func (s *subject[C, R, S]) replicate(base protocols.Protocol, commands *rapid.Ge
 			return newRequest(number, commands.Example(below(1<<30)))
 		},
 		NewModel: func(protocols.Config) protocols.Model { return model[C, R, S]{subject: s, state: s.newMachine()} },
+		MaxLoad:  40, // Each is followed by a copy of the whole state.
 	}
 	return p, nil
 }

@@ -69,6 +69,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
 		if slow, ok := d.runner.SlowSwarm(short, d.seed); ok {
 			*run = slow
+			d.limitLoad(run)
 			delete(run.Expect.Properties, property.BoundedCost) // Its sessions outlive the periods in which growth is measured.
 			return true
 		}
@@ -97,6 +98,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	run.Links, run.Cluster.Disk, run.Parameters = before.Links, before.Cluster.Disk, before.Parameters
 	run.Expect, run.Sometimes = before.Expect, nil
 	d.limitDataLoss(run)
+	d.limitLoad(run)
 	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && allowsDrift {
 		d.drawDrift(run)
 	}

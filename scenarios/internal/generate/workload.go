@@ -27,6 +27,9 @@ const (
 	manyKeyCount = 120
 )
 
+// probePrefix begins the names of the clients that test the recovery.
+const probePrefix = "probe"
+
 // lateProbesMax is the most operations that a client spreads over the time for recovery.
 const lateProbesMax = 30
 
@@ -59,7 +62,7 @@ func (d *draft) writeWorkload() {
 		clients = append(clients, d.drawClient(loaders[i], place, clientTimeout*pick[time.Duration](d, 1, 2, 2, 4, 12)/4))
 	}
 	for i, place := range places {
-		probes = append(probes, "probe"+strconv.Itoa(i+1))
+		probes = append(probes, probePrefix+strconv.Itoa(i+1))
 		clients = append(clients, d.drawClient(probes[i], place, 2*clientTimeout))
 	}
 	d.set("clients", clients)
@@ -279,4 +282,21 @@ func numberedKeys(prefix string, count int, value any) (section spec.Mapping) {
 		section = append(section, prefix+strconv.Itoa(i+1), value)
 	}
 	return section
+}
+
+// limitLoad leaves out requests at even distances, if the protocol's service takes only so many.
+func (d *draft) limitLoad(run *spec.Run) {
+	service := d.protocol.Lab.Service
+	if service == nil || service.MaxLoad == 0 || d.isFixed("workload", "clients") {
+		return
+	}
+	isProbe := func(o spec.Operation) bool { return strings.HasPrefix(run.Clients[o.Client-1].Name, probePrefix) }
+	total, seen := len(slices.DeleteFunc(slices.Clone(run.Script), isProbe)), 0
+	run.Script = slices.DeleteFunc(run.Script, func(o spec.Operation) bool {
+		if isProbe(o) {
+			return false
+		}
+		seen++
+		return seen*service.MaxLoad/total == (seen-1)*service.MaxLoad/total
+	})
 }

@@ -60,7 +60,8 @@ const checkHelp = "Check explores every state of a model that is reachable withi
 	"searches where that bug is known to show; with --run it searches exactly that model. A model exists\n" +
 	"for certain situations, such as a second leader, and is undecided if one of them never occurs.\n" +
 	"--deep adds larger models. Most models also check each step of a node against the protocol's step\n" +
-	"rules (rules=on); the output names those that do not.\n\n" +
+	"rules (rules=on); the output names those that do not.\n" +
+	"If a protocol declares no bounds, check raises them step by step, and lists those that it has searched.\n\n" +
 	"Given a scenario, check simulates it up to the first fault (or to --set from=TIME). From that\n" +
 	"state it tries the scenario's faults at any time and at any node, and the clients' first\n" +
 	"operations in every order. --set changes the bounds or the scenario. The verdicts are compared\n" +

@@ -58,7 +58,7 @@ type sweepFlags struct {
 // sweepHelp is the long help text of the command `sweep`.
 const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which its seed determines.\n\n" +
 	"Given a protocol, it generates a run from each seed: the cluster, the parameters, the clients\n" +
-	"and the faults. Most runs are short and dense. Each ends with a healthy period, and must keep\n" +
+	"and the faults. Most runs are short. Each ends with a healthy period, and must keep\n" +
 	"what its configuration promises. --set fixes a value in all of them. `run`, `step` and `shrink`\n" +
 	"repeat one as `generated:PROTOCOL --seed N`. A name that is also a scenario's means the scenario,\n" +
 	"and with --for both; generated:NAME means only the protocol.\n\n" +
