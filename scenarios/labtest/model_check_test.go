@@ -16,7 +16,7 @@ func TestModelCheckPassesOnlyIfThePropertiesHold(t *testing.T) {
 		maxStates uint64
 		want      string
 	}{
-		{skeleton.Protocol(), 500, ""},
+		{skeleton.Protocol(), 2000, ""},
 		{skeleton.Protocol(), 10, "the result is undecided"},
 		{brokenSkeleton(), 500, "violated"},
 	} {

@@ -48,7 +48,7 @@ func (s *swarm) drawMovesInTime(kinds []sim.FaultClass) {
 // drawMovesAtElections heals the network whenever a node has won an election, and cuts off the winner instead. No leader
 // commits its first entry then, so the next one may lack it.
 func (s *swarm) drawMovesAtElections(kinds []sim.FaultClass) {
-	const electionsMax = 6
+	const electionsMax = 3 // A move cannot be removed without shifting all later ones, so more would shrink badly.
 	timeout := s.failureTimeout()
 	longest := 4 * timeout
 	for election := range electionsMax {

@@ -149,7 +149,8 @@ func (s *shrinker) start(run spec.Run) bool {
 	s.original = s.result
 	s.needsControl = s.failure.Mutant != "" && s.violationIn(s.execute(&run, s.seed, "")) == nil
 	if s.stepLimit = cmp.Or(s.reruns, rerunsMin) * s.cost(); s.result.Failure != nil && s.result.Failure.IsStorm {
-		s.stepLimit = stepsMax // Each run with the storm takes all the steps that it may.
+		s.endAtViolation()               // The storm may be only a consequence.
+		s.stepLimit = s.steps + stepsMax // Each run with the storm takes all the steps that it may.
 	} else if run.Program == nil {
 		s.stepLimit = max(s.stepLimit, stepsMax)
 	}
