@@ -13,6 +13,7 @@ var Solo = protocols.Protocol{
 	New: func(c protocols.Config) (protocols.Node, error) {
 		return &Node{Serves: c.Self == c.Nodes[0], Sessions: *kv.NewSessions(c.Machine)}, nil
 	},
+	Lab: protocols.Lab{CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool { return healthy[0] == members[0] }},
 }
 
 // Node executes a request when it is on the disk.
