@@ -29,7 +29,7 @@ func TestStrangersPass(t *testing.T) {
 			Sweep(t, protocol, SweepOptions{Seeds: uint64(effort.Of(5, 15, 300))})
 			Check(t, Space{Protocol: protocol})
 			if effort.Long() {
-				ModelCheck(t, protocol, 50_000)
+				ModelCheck(t, protocol, 100_000) // A crash of synod needs 67,000.
 			}
 		})
 	}
