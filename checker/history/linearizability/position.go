@@ -29,8 +29,8 @@ type entry[I, O any] struct {
 	// bit is the entry's place in the sets of a position. Operations that overlap have different
 	// bits, so the size of a set depends on the concurrency, and not on the length of the history.
 	bit int
-	// twin is the last indeterminate operation before this indeterminate one that has the same input.
-	twin *entry[I, O]
+	// sameInput is the last indeterminate operation before this indeterminate one that has the same input.
+	sameInput *entry[I, O]
 	// hasKeptState is true if the operation has been seen to leave a state as it was.
 	hasKeptState bool
 }
@@ -81,7 +81,7 @@ func newPosition[I, O any](ops []Operation[I, O]) position[I, O] {
 		e.bit = bits + i
 		p.set(e, optional)
 		if reflect.ValueOf(&e.Input).Elem().Comparable() {
-			e.twin, lastWithInput[e.Input] = lastWithInput[e.Input], e
+			e.sameInput, lastWithInput[e.Input] = lastWithInput[e.Input], e
 		}
 	}
 	return p

@@ -110,7 +110,7 @@ func (s *search[S, I, O]) extendByOptional(from stateSet[S]) bool {
 	}
 	var moves []move
 	for e := s.candidateAfter(s.head); e != nil && s.spend(comparisonCost); e = s.candidateAfter(e) {
-		if e.status != optional || e.twin != nil && e.twin.status != removed {
+		if e.status != optional || e.sameInput != nil && e.sameInput.status != removed {
 			continue
 		}
 		if to, fits := s.step(from, e.Operation); fits && !s.areEqual(from, to) {

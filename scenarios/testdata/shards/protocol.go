@@ -82,7 +82,9 @@ type Record struct {
 const booted, prepared, decided, ended = "booted", "prepared", "decided", "ended"
 
 // These are the names of a transaction's timers, and the ticks for which a node awaits votes or an outcome.
-const coordinatorTimer, participantTimer, patience = "coordinator", "participant", 5
+const coordinatorTimer, participantTimer = "coordinator", "participant"
+
+const timeoutTicks = 5
 
 // Node is one server: the participant for its own keys, and the coordinator for its own clients.
 type Node struct {
@@ -206,5 +208,5 @@ func (n *Node) write(r Record, out *protocols.Effects) {
 }
 
 func (n *Node) setTimer(name string, txn uint64, out *protocols.Effects) {
-	out.SetTimer(protocols.Timer{Name: name, Key: txn}, patience*n.Tick, patience*n.Tick)
+	out.SetTimer(protocols.Timer{Name: name, Key: txn}, timeoutTicks*n.Tick, timeoutTicks*n.Tick)
 }

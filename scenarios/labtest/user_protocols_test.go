@@ -21,7 +21,7 @@ import (
 
 // These protocols were written from the tutorial alone, and differ in their habits from ours and from each other.
 
-func TestStrangersPass(t *testing.T) {
+func TestUserProtocolsPass(t *testing.T) {
 	for _, protocol := range []protocols.Protocol{
 		lwt.Protocol(""), ssr.Protocol("ssr", true, false), ssr.Protocol("ssr-reporting", true, true), synod.Protocol(synod.Correct), shards.Protocol(shards.Correct),
 	} {
@@ -53,7 +53,7 @@ func (n *pickyNode) CachedResult(client protocols.ClientID, request uint64) (pro
 	return n.Sessions.CachedResult(client, request)
 }
 
-func TestPickyStrangerPasses(t *testing.T) {
+func TestPickyUserProtocolPasses(t *testing.T) {
 	protocol := ssr.Protocol("picky", true, true)
 	newNode := protocol.New
 	protocol.Types = protocol.Types.With(protocols.Types{"test.Picky": (*pickyNode)(nil)})
@@ -77,7 +77,7 @@ func sweepUntilFailure(t *testing.T, lab *scenarios.Lab, protocol string, seeds 
 	return report
 }
 
-func TestBugsOfStrangersAreFoundAndShrunk(t *testing.T) {
+func TestBugsOfUserProtocolsAreFoundAndShrunk(t *testing.T) {
 	const seedsMax, faultsMax = 8000, 10 // That is about two CPU minutes.
 	for _, test := range []struct {
 		protocol protocols.Protocol
