@@ -73,6 +73,7 @@ type Node struct {
 	Mark, Synced uint64
 	Held         []Held
 	Operations   map[protocols.ClientID]Operation
+	Conflicts    int // since the last answer
 }
 
 var retry = protocols.Timer{Name: "retry"}
@@ -217,9 +218,11 @@ func (n *Node) count(op *Operation, from protocols.NodeID) bool {
 	return len(op.Answered) > len(n.Nodes)/2
 }
 
+// backOff waits the longer, the more rounds were lost. With a fixed wait, six proposers can interrupt each other for ever.
 func (n *Node) backOff(op Operation, seen protocols.Ballot, out *protocols.Effects) {
 	n.Operations[op.Client] = Operation{Client: op.Client, Request: op.Request, Command: op.Command, Phase: "wait", Seen: seen}
-	out.SetTimer(retry, n.Tick/10, 2*n.Tick)
+	n.Conflicts = min(n.Conflicts+1, 4)
+	out.SetTimer(retry, n.Tick/10, 2*n.Tick*time.Duration(n.Conflicts))
 }
 
 func (n *Node) onPromise(op Operation, from protocols.NodeID, r Register, out *protocols.Effects) {
@@ -275,6 +278,7 @@ func (n *Node) onAccept(op Operation, from protocols.NodeID, m Accept, out *prot
 }
 
 func (n *Node) finish(op Operation, out *protocols.Effects) {
+	n.Conflicts = 0
 	out.Reply(op.Client, op.Request, op.Result)
 	delete(n.Operations, op.Client)
 }
