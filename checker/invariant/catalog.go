@@ -190,14 +190,14 @@ var catalog = []definition{
 		"elected-by-quorum",
 		topicList{topicCustom, topicRequests},
 		nil, newElectedMonitor,
-		"When a node becomes the leader, the nodes that have not promised it the term are no quorum.",
+		"Until a change of members is requested, the nodes that have not promised a new leader its term are no quorum.",
 		paxosMadeSimple + ", section 2.2",
 	},
 	{
 		"committed-by-quorum",
 		topicList{topicCustom, topicRequests},
 		nil, newCommittedMonitor,
-		"When a node applies a request, the nodes that have not accepted it are no quorum.",
+		"Until a change of members is requested, the nodes that have not accepted an applied request are no quorum.",
 		paxosMadeSimple + ", section 2.3",
 	},
 	{

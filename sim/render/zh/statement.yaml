@@ -88,6 +88,6 @@ statement.commit-safety: "缺少已提交条目的节点，其日志不足以让
 statement.node-rules: "每个节点都遵守可在其进程内检查的规则，例如按顺序应用条目。"
 statement.final-reads: "故障结束后，健康核心中的每个节点都应答对每个键的读取，或把请求转介给能应答的节点。列表不缺少任何已确认的元素，寄存器也不会变空，或退回到已被其写入者自己取代的值。"
 statement.one-vote-a-term: "即使经过重启，一个节点在一个任期内也至多投票给一个候选者。"
-statement.elected-by-quorum: "节点成为领导者时，没有向它承诺该任期的节点不构成法定人数。"
-statement.committed-by-quorum: "节点应用一个请求时，没有接受该请求的节点不构成法定人数。"
+statement.elected-by-quorum: "在有人请求变更成员之前，节点成为领导者时，没有向它承诺该任期的节点不构成法定人数。"
+statement.committed-by-quorum: "在有人请求变更成员之前，节点应用一个请求时，没有接受该请求的节点不构成法定人数。"
 statement.leader-keeps-committed: "对于已有节点应用过的槽位，更晚任期的领导者不会提议别的内容。"
