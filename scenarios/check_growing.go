@@ -89,7 +89,7 @@ func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, 
 	if g.findSmallest(ctx); !g.isOver {
 		bounds := boundsToRaise(protocol, g.smallest)
 		fitting := slices.DeleteFunc(slices.Clone(bounds), func(b growingBound) bool { return !g.raise(ctx, g.smallest, b) })
-		g.searchElections(ctx)
+		g.searchRecoveries(ctx)
 		g.walk(ctx, bounds)
 		g.raiseTogether(ctx, fitting)
 	}
@@ -189,11 +189,20 @@ func (g *grower) raise(ctx context.Context, settings explore.Values, bound growi
 	return g.searchBeyond(ctx, settings, raised)
 }
 
-// searchElections covers what the other searches skip: the first election, with two candidates and a voter that restarts.
-func (g *grower) searchElections(ctx context.Context) {
-	if g.smallest["start"] == "leader" && g.can.Tolerates(string(sim.FaultCrash)) {
-		settings := maps.Clone(g.smallest)
-		settings["start"], settings["timers"], settings["crashes"] = "rest", "2", "1"
+// searchRecoveries covers what a crash alone cannot show: a write that is missing from a later read, and a vote
+// that is forgotten between two candidates of the first election.
+func (g *grower) searchRecoveries(ctx context.Context) {
+	if !g.can.Tolerates(string(sim.FaultCrash)) {
+		return
+	}
+	settings := maps.Clone(g.smallest)
+	if settings["crashes"] = "1"; settings.Int("operations") == 1 {
+		withRead := maps.Clone(settings)
+		withRead["operations"] = "2"
+		g.searchBeyond(ctx, settings, withRead)
+	}
+	if settings["start"] == "leader" {
+		settings["start"], settings["timers"] = "rest", "2"
 		g.searchBeyond(ctx, g.smallest, settings)
 	}
 }

@@ -115,13 +115,18 @@ func TestBugsOfUserProtocolsAreFoundAndShrunk(t *testing.T) {
 	}
 }
 
-// CASSANDRA-6013 needs a second client.
 func TestModelCheckWidensEveryBound(t *testing.T) {
-	message := fatalMessage(t, func(t rapid.TB) {
-		ModelCheck(t, lwt.Protocol(lwt.RetriesUnknownOutcome), uint64(effort.Of(50_000, 50_000, 0)))
-	})
-	if !strings.HasPrefix(message, "violated: linearizable") {
-		t.Errorf("it ends with %q", message)
+	for _, test := range []struct {
+		protocol protocols.Protocol
+		property string
+	}{
+		{lwt.Protocol(lwt.RetriesUnknownOutcome), "linearizable"},  // It needs a second client.
+		{shards.Protocol(shards.EarlyVote), "strict-serializable"}, // It needs a crash, and then a read.
+	} {
+		message := fatalMessage(t, func(t rapid.TB) { ModelCheck(t, test.protocol, uint64(effort.Of(50_000, 50_000, 0))) })
+		if !strings.HasPrefix(message, "violated: "+test.property) {
+			t.Errorf("%s ends with %q", test.protocol.Name, message)
+		}
 	}
 }
 

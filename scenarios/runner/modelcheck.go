@@ -81,7 +81,11 @@ func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 		if err != nil {
 			return nil, err
 		}
-		return search.ProtocolModel(search.Subject{Protocol: withUsers(protocol), Mutant: m, Codec: codec, History: historyChecks(&spec.Run{})}), nil
+		var workload spec.Run
+		if search.UsesTransactions(protocol) {
+			workload.Script = []spec.Operation{{Kind: spec.Transaction}}
+		}
+		return search.ProtocolModel(search.Subject{Protocol: withUsers(protocol), Mutant: m, Codec: codec, History: historyChecks(&workload)}), nil
 	}
 	scenario, err := r.Parse(m.Name, strings.NewReader(fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.Check.Scenario)))
 	if err != nil {

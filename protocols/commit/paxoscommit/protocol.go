@@ -103,7 +103,7 @@ func checkModels() []protocols.CheckModel {
 		{Name: "faster-fsync", Bounds: "rules=on variant=faster disks=any contacts=own idle=0 losses=0 edits=0"},
 		{Name: "one-acceptor", Bounds: "rules=on nodes=2 faults=0 disks=any timers=1 losses=0 edits=0"},
 		{Name: "five-acceptors", Bounds: "rules=on nodes=5 faults=2 ranges=k2,x,y,z contacts=own disks=any idle=0 losses=0 edits=0"},
-		{Name: "conflicts", Bounds: "rules=on clients=2 contacts=own crashes=0 idle=0 losses=0 edits=0"},
+		{Name: "conflicts", Bounds: "rules=on clients=2 asks=swaps contacts=own crashes=0 idle=0 losses=0 edits=0"},
 	}
 }
 

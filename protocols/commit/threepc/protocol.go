@@ -101,7 +101,7 @@ func checkModels() []protocols.CheckModel {
 		{Name: "e3pc-fsync", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2 timers=1 termination=e3pc"},
 		{Name: "quorum-fsync-3", Bounds: "rules=on cuts=0 crashes=1 disks=any idle=1 termination=quorum"},
 		{Name: "e3pc-fsync-3", Bounds: "rules=on cuts=0 crashes=1 disks=any idle=1 termination=e3pc"},
-		{Name: "conflicts", Bounds: "rules=on nodes=2 clients=2 cuts=0 crashes=1 idle=1"},
+		{Name: "conflicts", Bounds: "rules=on nodes=2 clients=2 asks=swaps cuts=0 crashes=1 idle=1"},
 		{Name: "partition", Bounds: "rules=on"}, // It comes last, because it finds the known violation of ac1.
 	}
 }

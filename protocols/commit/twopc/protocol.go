@@ -76,7 +76,7 @@ func Protocol() protocols.Protocol {
 			CheckModels: []protocols.CheckModel{
 				{Name: "crashes", Bounds: "rules=on losses=0 edits=0"},
 				{Name: "lost-disks", Bounds: "rules=on nodes=2"},
-				{Name: "conflicts", Bounds: "rules=on nodes=2 clients=2 losses=0 edits=0"},
+				{Name: "conflicts", Bounds: "rules=on nodes=2 clients=2 asks=swaps losses=0 edits=0"},
 				{Name: "presumed-commit", Bounds: "rules=on presume=commit inquiry=cooperative links=stream idle=1 losses=0 edits=0"},
 				{Name: "duplicates", Bounds: "rules=on nodes=2 presume=nothing disks=any duplicates=1 losses=0 edits=0"},
 				{Name: "fsync", Bounds: "rules=on inquiry=cooperative disks=any idle=1 links=stream contacts=own losses=0 edits=0"},

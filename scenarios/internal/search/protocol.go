@@ -122,10 +122,11 @@ func newClusterModel(config nodes.Config, values explore.Values) (explore.Model,
 	for i := range values.Int("clients") {
 		config.Clients = append(config.Clients, newClient(i, values, protocol.Lab.Service))
 	}
-	if protocol.HasInvariant("ac1") && protocol.Lab.Service == nil {
-		config.History = nil // The history checkers do not support these transactions.
-		for i := range config.Clients {
-			useTransactions(&config.Clients[i], keyCount)
+	if UsesTransactions(protocol) {
+		for _, client := range config.Clients {
+			for i, command := range client.Commands {
+				client.Commands[i] = spreadOverKeys(command.(kv.Command), keyCount)
+			}
 		}
 	}
 	return newBoundedModel(config, values)
@@ -191,15 +192,22 @@ func newCommand(workload string, client, n int) protocols.Command {
 	return kv.Command{Op: kv.Put, Key: "x", Value: value}
 }
 
-// useTransactions turns each command of c, a client in a model-checked cluster, into a transaction
-// that writes keyCount keys, named k1, k2 and so on. With several keys, an atomic commit protocol
-// has to involve several participants.
-func useTransactions(c *nodes.Client, keyCount int) {
-	for n := range c.Commands {
-		var writes []kv.Command
-		for k := range keyCount {
-			writes = append(writes, kv.Command{Op: kv.Put, Key: keyName(k), Value: fmt.Sprintf("%s.%d", c.Name, n+1)})
+// UsesTransactions reports whether the clients in a ProtocolModel send list-append transactions. Only those
+// involve several nodes of a sharded protocol.
+func UsesTransactions(protocol protocols.Protocol) bool {
+	return protocol.Sharded && protocol.Lab.Service == nil
+}
+
+// spreadOverKeys turns a command into a transaction on the keys k1, k2 and so on. A read reads each of them,
+// a write appends to each, and a compare-and-set does both.
+func spreadOverKeys(command kv.Command, keyCount int) (t kv.Transaction) {
+	for k := range keyCount {
+		if command.Op != kv.Put {
+			t.Commands = append(t.Commands, kv.Command{Op: kv.Get, Key: keyName(k)})
 		}
-		c.Commands[n] = kv.Transaction{Commands: writes}
+		if command.Op != kv.Get {
+			t.Commands = append(t.Commands, kv.Command{Op: kv.Append, Key: keyName(k), Value: command.Value})
+		}
 	}
+	return t
 }

@@ -48,7 +48,7 @@ func clusterSettings(protocol protocols.Protocol) []explore.Parameter {
 		explore.IntParameter("nodes", 3, 1, maxNodes, "number of nodes"),
 		explore.IntParameter("clients", 1, 0, maxClients, "number of clients; each contacts the node after that of the last one first"),
 		explore.IntParameter("first", 1, 1, maxNodes, "the node that client 1 contacts first"),
-		explore.IntParameter("operations", 1, 1, maxOperations, "operations per client, all on one key; for commit protocols, transactions that write to all nodes"),
+		explore.IntParameter("operations", 1, 1, maxOperations, "operations per client, all on one key; for commit protocols, transactions on the keys of all nodes"),
 		{Name: "asks", Default: "turns", Choices: []string{"turns", "writes", "sides", "parts", "swaps"}, Help: "the workload; turns: each client alternates writes and reads, and even clients read first; writes: only writes; sides: odd clients write once, even clients read; parts: odd clients write, even clients read; swaps: write if the key is absent"},
 		{Name: "contacts", Default: "all", Choices: []string{"all", "back", "own"}, Help: "the nodes that a client tries; all: each in turn until one accepts; back: the same in reverse order; own: only its first node"},
 		{Name: "start", Default: "boot", Choices: []string{"boot", "rest", "leader"}, Help: "where the search starts; boot: before any message arrives; rest: after the messages of the boot have arrived in one order; leader: after a leader has also been elected"},
