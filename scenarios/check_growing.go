@@ -15,6 +15,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
 
@@ -26,6 +27,15 @@ func DefaultWalks() explore.WalkOptions {
 	return explore.WalkOptions{Walks: 1000, MaxSteps: 200, Depth: 3}
 }
 
+// GrowingWalks returns DefaultWalks for CheckGrowing with the given limit on states, which may be 0. They are fewer, so
+// that many bounds get their turn.
+func GrowingWalks(maxStates uint64) explore.WalkOptions {
+	const statesPerWalk = 10_000
+	o := DefaultWalks()
+	o.Walks = int(min(uint64(o.Walks), 1+cmp.Or(maxStates, DefaultGrowingStates)/statesPerWalk))
+	return o
+}
+
 // growingBound is a setting of the model checker that CheckGrowing raises.
 type growingBound struct {
 	name    string
@@ -34,6 +44,8 @@ type growingBound struct {
 	fault sim.FaultClass
 	// links is the only kind of link to which the bound applies, or "".
 	links protocols.LinkKind
+	// isTimer is true if the bound lets timers fire regardless of their durations and of the clocks.
+	isTimer bool
 	// isRare is true if most drawn bounds leave it out, so that walks meet few kinds of fault at a time.
 	isRare bool
 }
@@ -41,12 +53,12 @@ type growingBound struct {
 // growingBounds lists the bounds in the order in which they get their turns. Lost datagrams need none of
 // their own, because a search and a walk may leave any datagram in flight.
 var growingBounds = []growingBound{
-	{name: "timers", highest: 4},
+	{name: "timers", highest: 4, isTimer: true},
 	{name: "crashes", highest: 2, fault: sim.FaultCrash, isRare: true},
 	{name: "clients", highest: 3},
 	{name: "operations", highest: 3},
 	{name: "changes", highest: 2, fault: sim.FaultMembership, isRare: true},
-	{name: "idle", highest: 4},
+	{name: "idle", highest: 4, isTimer: true},
 	{name: "breaks", highest: 1, fault: sim.FaultLinks, links: protocols.Stream, isRare: true},
 	{name: "cuts", highest: 1, fault: sim.FaultPartition, isRare: true},
 	{name: "duplicates", highest: 1, fault: sim.FaultLinks, links: protocols.Datagram, isRare: true},
@@ -76,30 +88,40 @@ func (g *Growth) Describe() i18n.Message {
 // can use up the effort before another has had its turn. It then takes random walks within bounds that are too wide for a search.
 // Last, it raises the bounds together, in turn, for as long as a search stays within its limit on states.
 //
-// It returns the first result with a violation, or else that of the last complete search, with the field Growth set. If the protocol
-// must tolerate crashes, and not even the smallest bounds leave room for one, the result is unknown.
+// It returns the first result with a violation, or else that of the last complete search, with the field Growth set. The result
+// is unknown if the limit leaves no room for a second request, or for a crash that the protocol must tolerate.
 func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, options CheckOptions) (*CheckResult, error) {
 	options.Search.MaxStates = cmp.Or(options.Search.MaxStates, DefaultGrowingStates)
-	options.Walk.Walks = min(options.Walk.Walks, 1+int(options.Search.MaxStates/statesPerWalk))
 	protocol, err := l.Catalog.Lookup(definition.Name)
 	if err != nil {
 		return nil, err
 	}
 	g := grower{lab: l, definition: definition, options: options, can: protocol.DefaultCapabilities()}
-	if g.findSmallest(ctx); !g.isOver {
+	if g.findSmallest(ctx, protocol); !g.isOver {
 		bounds := boundsToRaise(protocol, g.smallest)
 		fitting := slices.DeleteFunc(slices.Clone(bounds), func(b growingBound) bool { return !g.raise(ctx, g.smallest, b) })
-		g.searchRecoveries(ctx)
+		g.searchRecoveries(ctx, bounds)
 		g.walk(ctx, bounds)
 		g.raiseTogether(ctx, fitting)
 	}
 	if g.result == nil {
 		return nil, g.err
 	}
-	if g.result.Growth = &g.Growth; !g.isOver && slices.Contains(g.Undecided, "crashes=1") {
-		g.result.OmittedFaults = append(g.result.OmittedFaults, i18n.New("command.check.crashes-too-large"))
+	if g.result.Growth = &g.Growth; !g.isOver {
+		g.result.OmittedFaults = append(g.result.OmittedFaults, g.describeOmissions()...)
 	}
 	return g.result, g.err
+}
+
+// describeOmissions names what was too large to search, and is too basic for the verdict to hold without it.
+func (g *Growth) describeOmissions() (omissions []i18n.Message) {
+	if slices.Contains(g.Undecided, "crashes=1") {
+		omissions = append(omissions, i18n.New("command.check.crashes-too-large"))
+	}
+	if slices.Contains(g.Undecided, "operations=2") && slices.Contains(g.Undecided, "clients=2") {
+		omissions = append(omissions, i18n.New("command.check.reads-too-large"))
+	}
+	return omissions
 }
 
 // boundsToRaise returns the growingBounds that apply to a protocol whose model has the given settings.
@@ -107,8 +129,16 @@ func boundsToRaise(protocol protocols.Protocol, settings explore.Values) []growi
 	can := protocol.DefaultCapabilities()
 	return slices.DeleteFunc(slices.Clone(growingBounds), func(b growingBound) bool {
 		applies := settings[b.name] != "" && cmp.Or(b.links, protocol.Links) == protocol.Links
-		return !applies || b.fault != "" && !can.Tolerates(string(b.fault))
+		isTolerated := b.fault == "" || can.Tolerates(string(b.fault))
+		return !applies || !isTolerated || b.isTimer && trustsTimers(protocol)
 	})
+}
+
+// trustsTimers reports whether a protocol relies on clocks, or on messages that are never late.
+func trustsTimers(protocol protocols.Protocol) bool {
+	can := protocol.DefaultCapabilities()
+	toleratesDelays := can.Tolerates(string(sim.FaultPartition)) || can.Tolerates(string(sim.FaultHold))
+	return !toleratesDelays || runner.DefaultGuarantees(protocol).NeedsClocks
 }
 
 // grower holds the state of CheckGrowing.
@@ -133,7 +163,8 @@ func (g *grower) search(ctx context.Context, settings explore.Values, options Ch
 		return nil
 	}
 	options.Settings = maps.Clone(settings)
-	if options.Settings["contacts"] = "all"; settings.Int("crashes") > 0 && !g.can.Sessions { // Without a crash, only refused requests are repeated.
+	// A client stays at one node while findSmallest looks for a server, and if a crash could make it repeat an executed request.
+	if options.Settings["contacts"] = "all"; g.smallest == nil || settings.Int("crashes") > 0 && !g.can.Sessions {
 		options.Settings["contacts"] = "own"
 	}
 	result, err := g.lab.CheckModel(ctx, g.definition, options)
@@ -148,32 +179,27 @@ func (g *grower) search(ctx context.Context, settings explore.Values, options Ch
 	return result
 }
 
-// findSmallest finds the smallest bounds within which the model reaches its goals, such as an answer to a request. A
-// protocol that does not report its leader needs timers for that.
-func (g *grower) findSmallest(ctx context.Context) {
-	for timers := 0; timers <= maxTimersToServe; timers++ {
-		result := g.search(ctx, explore.Values{"crashes": "0", "timers": strconv.Itoa(timers)}, g.options)
-		if result == nil {
-			return
-		}
-		if g.result, g.smallest = result, result.Settings; result.Status() != verdict.Violated {
-			g.findServer(ctx)
-			return
-		}
-	}
-}
-
-// findServer lets the first client begin at a node that serves it, because without sessions it may try no other after a crash.
-func (g *grower) findServer(ctx context.Context) {
-	options := g.options
-	for node := 1; node <= g.smallest.Int("nodes") && !g.can.Sessions; node++ {
-		options.Settings = maps.Clone(g.smallest)
-		options.Settings["contacts"], options.Settings["first"] = "own", strconv.Itoa(node)
-		if result, err := g.lab.CheckModel(ctx, g.definition, options); err == nil && result.Status() == verdict.Holds {
-			g.smallest = result.Settings
-			return
+// findSmallest finds the smallest bounds within which a request is answered, and a node that answers it. A protocol that
+// does not report its leader needs timers for that. If there are no such bounds, the check ends undecided.
+func (g *grower) findSmallest(ctx context.Context, protocol protocols.Protocol) {
+	for timers := 0; timers == 0 || timers <= maxTimersToServe && !trustsTimers(protocol); timers++ {
+		for node := 1; node == 1 || node <= g.result.Settings.Int("nodes"); node++ {
+			result := g.search(ctx, explore.Values{"crashes": "0", "timers": strconv.Itoa(timers), "first": strconv.Itoa(node)}, g.options)
+			if result == nil {
+				return
+			}
+			if g.result = result; result.Status() != verdict.Violated {
+				g.smallest = result.Settings
+				return
+			}
 		}
 	}
+	for i, f := range g.result.Search.Findings {
+		if f.Verdict == verdict.Unreachable { // Wider bounds may reach it.
+			g.result.Search.Findings[i].Verdict, g.result.Properties[i].Status = verdict.Unknown, verdict.Unknown
+		}
+	}
+	g.result.OmittedFaults, g.isOver = []i18n.Message{i18n.New("command.check.never-answered")}, true
 }
 
 // maxTimersToServe is how many timers may have to fire before a protocol answers a request.
@@ -191,8 +217,11 @@ func (g *grower) raise(ctx context.Context, settings explore.Values, bound growi
 
 // searchRecoveries covers what a crash alone cannot show: a write that is missing from a later read, and a vote
 // that is forgotten between two candidates of the first election.
-func (g *grower) searchRecoveries(ctx context.Context) {
-	if !g.can.Tolerates(string(sim.FaultCrash)) {
+func (g *grower) searchRecoveries(ctx context.Context, bounds []growingBound) {
+	grows := func(name string) bool {
+		return slices.ContainsFunc(bounds, func(b growingBound) bool { return b.name == name })
+	}
+	if !grows("crashes") {
 		return
 	}
 	settings := maps.Clone(g.smallest)
@@ -201,7 +230,7 @@ func (g *grower) searchRecoveries(ctx context.Context) {
 		withRead["operations"] = "2"
 		g.searchBeyond(ctx, settings, withRead)
 	}
-	if settings["start"] == "leader" {
+	if settings["start"] == "leader" && grows("timers") {
 		settings["start"], settings["timers"] = "rest", "2"
 		g.searchBeyond(ctx, g.smallest, settings)
 	}
@@ -262,12 +291,8 @@ func (g *grower) raiseTogether(ctx context.Context, turns []growingBound) {
 	}
 }
 
-const (
-	// statesPerWalk relates the walks after one search to the limit on states. They are few, so that many bounds get their turn.
-	statesPerWalk = 10_000
-	// maxDraws limits how often bounds are drawn, in case the walks are very short.
-	maxDraws = 200
-)
+// maxDraws limits how often bounds are drawn, in case the walks are very short.
+const maxDraws = 200
 
 // walk draws bounds and a workload, as in swarm testing, and takes random walks within them. It repeats that
 // until it has visited half as many states as one search may, since a state of a walk costs far more.

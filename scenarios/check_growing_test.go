@@ -30,16 +30,7 @@ func untunedLab(t *testing.T, tolerated ...string) *scenarios.Lab {
 
 func TestCheckRaisesEachToleratedBound(t *testing.T) {
 	for tolerated, hasCrashes := range map[string]bool{"crash": true, "partition": false} {
-		lab := untunedLab(t, tolerated)
-		models, err := lab.ProtocolModels("")
-		if err != nil {
-			t.Fatal(err)
-		}
-		model := &models[slices.IndexFunc(models, func(d explore.Definition) bool { return d.Name == "skeleton" })]
-		result, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 5000}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		result := checkGrowing(t, untunedLab(t, tolerated), "skeleton", 5000)
 		complete := strings.Fields(strings.Join(result.Growth.Complete, " "))
 		has := func(bound string) bool { return slices.Contains(complete, bound) }
 		if result.Status() != verdict.Holds || !has("clients=2") || !has("operations=2") || has("crashes=1") != hasCrashes || has("cuts=1") == hasCrashes {
@@ -48,57 +39,82 @@ func TestCheckRaisesEachToleratedBound(t *testing.T) {
 	}
 }
 
-func TestGrowingCheckThatCannotAffordACrashIsUnknown(t *testing.T) {
-	lab := untunedLab(t, "crash")
-	model, err := lab.ColdModel("skeleton", "")
+func TestGrowingCheckThatCannotAffordACrashOrAReadIsUnknown(t *testing.T) {
+	for tolerated, tooLarge := range map[string]string{"crash": "crashes=1", "partition": "operations=2"} {
+		result := checkGrowing(t, untunedLab(t, tolerated), "skeleton", 30)
+		if !result.Search.IsComplete() || !slices.Contains(result.Growth.Undecided, tooLarge) || result.Status() != verdict.Unknown {
+			t.Errorf("%s: %s after %+v", tolerated, result.Status(), result.Growth)
+		}
+	}
+}
+
+func checkGrowing(t *testing.T, lab *scenarios.Lab, protocol string, maxStates uint64) *scenarios.CheckResult {
+	t.Helper()
+	model, err := lab.ColdModel(protocol, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 100}})
-	if err != nil || !result.Search.IsComplete() || !slices.Contains(result.Growth.Undecided, "crashes=1") || result.Status() != verdict.Unknown {
-		t.Errorf("%s after %+v; error: %v", result.Status(), result.Growth, err)
+	result, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: maxStates}})
+	if err != nil {
+		t.Fatal(err)
 	}
+	return result
 }
 
-// sleeper is a node that serves only once its timer has fired, like one that must first be elected.
+// sleeper is a node that keeps its data in memory and ignores requests until it is awake.
 type sleeper struct {
-	IsAwake  bool
-	Sessions kv.Sessions
+	IsAwake, HasAlarm bool
+	Sessions          kv.Sessions
 }
 
-// Step implements protocols.Node. It answers only writes, which no history can contradict.
+// Step implements protocols.Node.
 func (n *sleeper) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
-		out.SetTimer(protocols.Timer{Name: "election"}, time.Second, time.Second)
+		if n.HasAlarm {
+			out.SetTimer(protocols.Timer{Name: "election"}, time.Second, time.Second)
+		}
 	case protocols.TimerFired:
 		n.IsAwake = true
 	case protocols.Requested:
-		if command, _ := e.Command.(kv.Command); n.IsAwake && command.Op == kv.Put {
+		if n.IsAwake {
 			result, _ := n.Sessions.Apply(e.Client, e.Request, e.Command)
 			out.Reply(e.Client, e.Request, result)
 		}
 	}
 }
 
-func TestCheckRaisesTheBoundsUntilARequestIsAnswered(t *testing.T) {
-	lab, err := scenarios.NewLab(protocols.Protocol{
-		Name: "sleeper", Links: protocols.Stream, Types: protocols.Types{"sleeper.Node": (*sleeper)(nil)},
-		New: func(c protocols.Config) (protocols.Node, error) {
-			read := c.ReadParameters(nil)
-			return read.Result(&sleeper{Sessions: kv.SessionsFromConfig(read)})
-		},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	model, err := lab.ColdModel("sleeper", "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	result, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: 500}})
-	if err != nil || result.Status() != verdict.Holds || result.Settings.Int("timers") == 0 {
-		t.Errorf("%s with %s: %v", result.Status(), result.FormatSettings(), err)
+func TestGrowingCheckFitsTheProtocol(t *testing.T) {
+	noCrashes := []string{"partition"}
+	for name, test := range map[string]struct {
+		// awake serves from the start, and alarmed once its timer has fired.
+		awake, alarmed []protocols.NodeID
+		guarantees     protocols.Guarantees
+		want           verdict.Status
+	}{
+		"an election":           {nil, []protocols.NodeID{1}, protocols.Guarantees{ToleratedFaults: noCrashes}, verdict.Holds},
+		"silent followers":      {[]protocols.NodeID{3}, nil, protocols.Guarantees{ToleratedFaults: noCrashes}, verdict.Holds},
+		"no server":             {nil, nil, protocols.Guarantees{}, verdict.Unknown},
+		"two servers":           {[]protocols.NodeID{1, 2}, nil, protocols.Guarantees{}, verdict.Violated},
+		"no promise":            {[]protocols.NodeID{1, 2}, nil, protocols.Guarantees{Waived: []string{"linearizable"}}, verdict.Holds},
+		"an early takeover":     {[]protocols.NodeID{1}, []protocols.NodeID{2}, protocols.Guarantees{ToleratedFaults: noCrashes}, verdict.Violated},
+		"trusted timers":        {[]protocols.NodeID{1}, []protocols.NodeID{2}, protocols.Guarantees{ToleratedFaults: noCrashes, NeedsClocks: true}, verdict.Holds},
+		"a lease before it all": {nil, []protocols.NodeID{1}, protocols.Guarantees{NeedsClocks: true}, verdict.Unknown},
+	} {
+		lab, err := scenarios.NewLab(protocols.Protocol{
+			Name: "sleeper", Links: protocols.Stream, Types: protocols.Types{"sleeper.Node": (*sleeper)(nil)},
+			New: func(c protocols.Config) (protocols.Node, error) {
+				read := c.ReadParameters(nil)
+				return read.Result(&sleeper{slices.Contains(test.awake, c.Self), slices.Contains(test.alarmed, c.Self), kv.SessionsFromConfig(read)})
+			},
+			Lab: protocols.Lab{Guarantees: func(protocols.Config) protocols.Guarantees { return test.guarantees }},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if result := checkGrowing(t, lab, "sleeper", 500); result.Status() != test.want {
+			t.Errorf("%s: %s with %s", name, result.Status(), result.FormatSettings())
+		}
 	}
 }
 

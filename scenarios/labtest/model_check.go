@@ -26,7 +26,7 @@ func ModelCheck(t rapid.TB, protocol protocols.Protocol, maxStates uint64) {
 	lab := newLab(t, protocol)
 	model, err := lab.ColdModel(protocol.Name, "")
 	must(t, err)
-	result, err := lab.CheckGrowing(context.Background(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: maxStates}, Walk: scenarios.DefaultWalks()})
+	result, err := lab.CheckGrowing(context.Background(), model, scenarios.CheckOptions{Search: explore.Options{MaxStates: maxStates}, Walk: scenarios.GrowingWalks(maxStates)})
 	must(t, err)
 	switch covered := render.English(result.Growth.Describe()); result.Status() {
 	case verdict.Violated:
@@ -34,6 +34,6 @@ func ModelCheck(t rapid.TB, protocol protocols.Protocol, maxStates uint64) {
 	case verdict.Holds:
 		t.Logf("%s", covered)
 	default:
-		t.Fatalf("the result is undecided; raise maxStates. %s", covered)
+		t.Fatalf("the result is undecided. %s\nfor the reason, run: check %s --max-states %d", covered, protocol.Name, maxStates)
 	}
 }

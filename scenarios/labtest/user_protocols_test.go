@@ -29,7 +29,7 @@ func TestUserProtocolsPass(t *testing.T) {
 			Sweep(t, protocol, SweepOptions{Seeds: uint64(effort.Of(5, 15, 300))})
 			Check(t, Space{Protocol: protocol})
 			if effort.Long() {
-				ModelCheck(t, protocol, 100_000) // A crash of synod needs 67,000.
+				ModelCheck(t, protocol, 150_000) // A read after a write needs 132,000 in lwt.
 			}
 		})
 	}

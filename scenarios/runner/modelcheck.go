@@ -81,11 +81,7 @@ func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 		if err != nil {
 			return nil, err
 		}
-		var workload spec.Run
-		if search.UsesTransactions(protocol) {
-			workload.Script = []spec.Operation{{Kind: spec.Transaction}}
-		}
-		return search.ProtocolModel(search.Subject{Protocol: withUsers(protocol), Mutant: m, Codec: codec, History: historyChecks(&workload)}), nil
+		return search.ProtocolModel(search.Subject{Protocol: withUsers(protocol), Mutant: m, Codec: codec, History: protocolHistoryChecks(protocol)}), nil
 	}
 	scenario, err := r.Parse(m.Name, strings.NewReader(fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.Check.Scenario)))
 	if err != nil {

@@ -15,14 +15,27 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
+// protocolHistoryChecks returns the historyChecks of a protocol's own model. A user's protocol is asked only for what it
+// promises. The built-in stores are also checked for what they waive, to show where they break it.
+func protocolHistoryChecks(protocol protocols.Protocol) *nodes.HistoryChecks {
+	var run spec.Run
+	if search.UsesTransactions(protocol) {
+		run.Script = []spec.Operation{{Kind: spec.Transaction}}
+	}
+	if ReliesOnStepRules(protocol) {
+		return historyChecks(&run)
+	}
+	return historyChecks(&run, DefaultGuarantees(protocol).Waived...)
+}
+
 // historyChecks returns the checks, such as linearizability, that the model checker applies to the
-// client history in every state. They follow from the expectations and the workload of run. To
-// check a protocol without a scenario, pass an empty Run.
-func historyChecks(run *spec.Run) *nodes.HistoryChecks {
+// client history in every state. They follow from the expectations and the workload of run, which may be empty.
+func historyChecks(run *spec.Run, waived ...string) *nodes.HistoryChecks {
 	expected := Expectations(run)
 	models, levels := expected.SafetyModels(), []string(nil)
 	if HasTransactions(run) {
@@ -31,6 +44,8 @@ func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 			models = nil
 		}
 	}
+	isWaived := func(name string) bool { return slices.Contains(waived, name) }
+	models, levels = slices.DeleteFunc(models, isWaived), slices.DeleteFunc(levels, isWaived)
 	checks := &nodes.HistoryChecks{Initial: checker.InitialValues(run.Initial)}
 	for _, name := range slices.Concat(models, levels) {
 		checks.Properties = append(checks.Properties, findProperty(property.All(), name))
@@ -42,7 +57,7 @@ func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 	}
 	checks.Check = func(setup *sim.Setup, ops history.History) (results []nodes.HistoryVerdict) {
 		verdicts := checker.CheckPrefix(ops, checks.Initial, models, levels)
-		if setup.Protocol.Lab.Service != nil { // Linearizability is the first model.
+		if setup.Protocol.Lab.Service != nil && !isWaived(property.Linearizable) { // Linearizability is the first model.
 			verdicts[0] = checker.CheckService(context.Background(), setup, ops, history.Options{Clock: history.StepNumbers})
 		}
 		for _, v := range verdicts {

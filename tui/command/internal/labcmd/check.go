@@ -29,6 +29,8 @@ import (
 type checkFlags struct {
 	explore.Options
 	walk explore.WalkOptions
+	// hasWalks is true if --walks was given.
+	hasWalks bool
 	// sets holds the arguments of --set, each of which overrides a setting of the model or the
 	// scenario.
 	sets []string
@@ -95,7 +97,7 @@ func newCheck(l *lab) *cobra.Command {
 		Args:              flags.validateArgs,
 		ValidArgsFunction: cli.CompleteFrom(func() []string { return append(l.modelNames(), l.BuiltinNames()...) }),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if flags.mutant == allMutants {
+			if flags.hasWalks = cmd.Flags().Changed("walks"); flags.mutant == allMutants {
 				return l.checkMutants(cmd.Context(), args, flags)
 			}
 			return l.check(cmd.Context(), args[0], flags)
@@ -171,6 +173,9 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	if scenario != nil {
 		result, err = l.Check(ctx, scenario, options)
 	} else if l.declaresNoBounds(name) && !flags.describesOneSearch() {
+		if !flags.hasWalks {
+			options.Walk.Walks = scenarios.GrowingWalks(options.Search.MaxStates).Walks
+		}
 		result, err = l.CheckGrowing(ctx, model, options)
 	} else {
 		result, err = l.CheckModel(ctx, model, options)

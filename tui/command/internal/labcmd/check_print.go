@@ -93,6 +93,9 @@ func (c *checkPrinter) print(report *checkReport) {
 	}
 	if len(report.OmittedFaults) > 0 { // This comes last, because it may be the reason for the exit code.
 		text := i18n.New("command.check.omitted-faults", "Faults", i18n.Clauses(report.OmittedFaults...))
+		if report.Growth != nil {
+			text = i18n.New("command.check.unexplored", "Gaps", i18n.Clauses(report.OmittedFaults...))
+		}
 		labcli.PrintParagraph(l.Out, verdict.SymbolUnknown+" ", continuationIndent, l.Text(text))
 	}
 }
