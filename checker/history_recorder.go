@@ -195,6 +195,9 @@ func SetResponse(op *history.Operation, reply protocols.Result) (ok bool) {
 			op.Out = history.Some(result.Value)
 		}
 		op.Swapped = op.Kind == history.CAS && result.Swapped
+		if op.Kind == history.CAS && !op.Swapped && result.Found {
+			op.Found = history.Some(result.Value)
+		}
 		return result.Error == ""
 	}
 	return false

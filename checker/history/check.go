@@ -149,6 +149,7 @@ func checkProperty(ctx context.Context, history History, model Model, options Op
 	if err := cmp.Or(history.Validate(), model.validateHistory(history)); err != nil {
 		return Result{}, err
 	}
+	history = history.withFoundValuesAsReads()
 	result := Result{Status: verdict.Holds}
 	total := newBudget(ctx, options)
 	pending := withoutEasyKeys(history, total).splitByObject()

@@ -275,6 +275,8 @@ func (o *Operation) DescribeResponse() i18n.Message {
 		return i18n.New("history.response.cas-missing-key")
 	case o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire && o.Out.Present:
 		return o.Out.describe()
+	case o.Found.Present:
+		return i18n.New("history.response.found-other", "Value", o.Found.describe())
 	case (o.Kind == CAS || o.Kind == Transfer) && !o.Swapped:
 		return i18n.New("history.response.not-done")
 	case o.hasReadThirdKey():

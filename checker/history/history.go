@@ -129,6 +129,9 @@ type Operation struct {
 	// comparison failed has the outcome OK with Swapped false, which shows that the key had a
 	// different value. The outcome Fail, in contrast, shows only that nothing changed.
 	Swapped bool
+	// Found is the value with which a failed comparison says that it failed, or absent if its response names none.
+	// Only the check of linearizability uses it.
+	Found Value
 	// Invoke is the time at which the client sent the request. See [Clock] for the unit.
 	Invoke int64
 	// Return is the time at which the client received the response. If the outcome is Info
@@ -345,7 +348,7 @@ func (o *Operation) Validate() error {
 	case o.Outcome != OK && o.Swapped:
 		return fmt.Errorf("a %s with outcome %s has taken effect", o.Kind, o.Outcome)
 	}
-	for _, text := range [...]string{o.Client, o.Node, o.Side, o.Key, o.To, o.ReadKey, o.Expected.Text, o.In.Text, o.Out.Text, o.Error} {
+	for _, text := range [...]string{o.Client, o.Node, o.Side, o.Key, o.To, o.ReadKey, o.Expected.Text, o.In.Text, o.Out.Text, o.Found.Text, o.Error} {
 		if text != "" && !utf8.ValidString(text) {
 			return fmt.Errorf("%q is not UTF-8", text)
 		}

@@ -55,6 +55,24 @@ func (h History) observedValues() map[Value]bool {
 	return observed
 }
 
+// withFoundValuesAsReads replaces each failed comparison that names the value that it found by a read of that value,
+// which says more. It does not change h.
+func (h History) withFoundValuesAsReads() History {
+	isRead := func(op *Operation) bool {
+		return op.isFailedComparison() && op.Found.Present && op.Found != op.Expected
+	}
+	if !h.contains(isRead) {
+		return h
+	}
+	h = slices.Clone(h)
+	for i := range h {
+		if op := &h[i]; isRead(op) {
+			op.Kind, op.Out, op.Expected, op.In, op.Found = Read, op.Found, Value{}, Value{}, Value{}
+		}
+	}
+	return h
+}
+
 // isFailedComparison reports whether the operation is a CAS that was executed and found a value
 // other than the expected one.
 func (o *Operation) isFailedComparison() bool {

@@ -47,7 +47,7 @@ func visualize(ctx context.Context, w io.Writer, history History, result Result,
 	for i := range ops {
 		byID[ops[i].ID] = &ops[i]
 	}
-	searched := prepare(ops)
+	searched := prepare(ops.withFoundValuesAsReads())
 	for i := range searched {
 		// Show the recorded intervals instead of the narrowed ones. An indeterminate operation
 		// keeps the time by which it must have taken effect.

@@ -423,7 +423,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestRoundTrip encodes and decodes the transfers and transactions that no file in testdata has.
+// TestRoundTrip encodes and decodes the operations that no file in testdata has.
 func TestRoundTrip(t *testing.T) {
 	transfer := history.Operation{Kind: history.Transfer, Key: "a", To: "b", Amount: 4, Return: 1, Outcome: history.OK, Swapped: true}
 	readsValue, readsAbsent, refused := transfer, transfer, transfer
@@ -433,6 +433,7 @@ func TestRoundTrip(t *testing.T) {
 	microOps := []history.MicroOp{{Key: "x", Read: true, Out: []string{"1"}}, {Key: "y", In: "2"}, {Key: "y", Read: true}}
 	roundTrip(t, history.History{
 		transfer, readsValue, readsAbsent, refused,
+		{Kind: history.CAS, Key: "x", In: history.Some("1"), Found: history.Some("2"), Return: 1, Outcome: history.OK},
 		{Session: 2, Client: "b", Kind: history.Txn, MicroOps: microOps, Invoke: 5, Return: 9, Outcome: history.OK},
 		{Session: 2, Kind: history.Txn, MicroOps: microOps[2:], Invoke: 9, Return: history.Never, Outcome: history.Info, Error: "timeout"},
 	})

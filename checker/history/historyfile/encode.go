@@ -39,6 +39,8 @@ type eventJSON struct {
 	Key     *string      `json:"key,omitempty"`
 	Value   any          `json:"value"`
 	Refused bool         `json:"refused,omitempty"`
+	// Found is the value that a refused cas has found, if its response names one.
+	Found *string `json:"found,omitempty"`
 	// Invoke and Return are the times at which the operation began and ended.
 	Invoke int64  `json:"invoke"`
 	Return *int64 `json:"return"`
@@ -136,7 +138,7 @@ func toEvent(o *history.Operation) eventJSON {
 		event.Key, event.F, event.Value = nil, "txn", microOpsJSON(o)
 	}
 	if (o.Kind == history.CAS || o.Kind == history.Transfer) && o.Outcome == history.OK && !o.Swapped {
-		event.Type, event.Refused = history.Fail, true
+		event.Type, event.Refused, event.Found = history.Fail, true, textOrNil(o.Found)
 	}
 	if o.Return != history.Never {
 		event.Return = &o.Return

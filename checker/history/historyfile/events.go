@@ -145,7 +145,7 @@ func (d *decoder) inferInvocation(completed form) error {
 // affectsVerdict reports whether a verdict can depend on the named field of an event.
 func affectsVerdict(field string) bool {
 	switch field {
-	case "process", "type", "f", "value", "time", "key", "invoke", "return", "refused":
+	case "process", "type", "f", "value", "time", "key", "invoke", "return", "refused", "found":
 		return true
 	}
 	return false

@@ -136,7 +136,11 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 	if op.Outcome == history.OK && in.isPresent() && out.isPresent() && !in.equals(&out) {
 		return out.syntaxError("another value, "+quote(out.String()), fmt.Sprintf("that invoked in line %d, %s", invoked.line, quote(in.String())))
 	}
-	return d.readUpdate(op, f, argument, completed.field("refused").text == "true")
+	refused := completed.field("refused").text == "true"
+	if refused && op.Kind == history.CAS {
+		op.Found = completed.field("found").value()
+	}
+	return d.readUpdate(op, f, argument, refused)
 }
 
 // isFencingToken reports whether text is a 64-bit decimal integer without a plus sign.
