@@ -139,7 +139,7 @@ func (c *runChecker) finalViews() (views []finalView) {
 					view.values[access.Key] = access.Out
 				}
 			case op.Error == kv.ResultTooLarge: // The network has duplicated the read. The node serves, but the key stays unread.
-			case op.Error == protocols.Unsupported && op.Kind == history.Txn: // So does a node without transactions.
+			case op.Error == protocols.Unsupported: // So does a node that lacks this kind of read.
 			case op.Return != history.Never:
 				view.failed = op
 			}

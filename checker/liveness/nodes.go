@@ -345,7 +345,8 @@ func (m *monitor) sampleNode(id protocols.NodeID, now time.Duration) bool {
 	// A snapshot that took long to arrive is out of date, so a node that gets nothing else never catches up.
 	isOutdated := n.restoredAt > n.targetAt && now-n.targetAt > usualTimeouts*m.timing.timeout && n.applied < newest
 	isAdvancing := mayBeSlow && n.appliedAt > m.sampledAt
-	m.recovery.update(obligation{duty: catchUp, node: id}, isExempt || isAdvancing || hasReachedTarget && !isOutdated, now, now)
+	mayLag := isExempt || !m.can.Convergence && !m.can.Emits(protocols.Leading) // In a chain, only the tail need apply entries.
+	m.recovery.update(obligation{duty: catchUp, node: id}, mayLag || isAdvancing || hasReachedTarget && !isOutdated, now, now)
 	if hasReachedTarget {
 		n.target, n.targetAt = newest, now
 	}

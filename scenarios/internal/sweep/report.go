@@ -307,8 +307,8 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 		r.Tested[expectationKey(scenario.Name, run.Name, property.Happens, checker.NoOperations)]++
 	}
 	for _, v := range result.Verdicts {
-		if !v.IsVacuous() && (v.Named || !v.Invariant) {
-			r.Tested[expectationKey(scenario.Name, run.Name, v.Property, v.Subject)]++
+		if (v.Named || !v.Invariant) && (mode == Generated || !v.IsVacuous()) {
+			countIf(r.Tested, expectationKey(scenario.Name, run.Name, v.Property, v.Subject), !v.IsVacuous())
 		}
 		if v.Status == verdict.Unknown && (mode == Generated || isUnaskedLiveness(scenario, run.Name, v)) {
 			continue // Nobody promised that this run exercises the property. Tested shows if none does.
