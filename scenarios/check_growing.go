@@ -64,6 +64,9 @@ var growingBounds = []growingBound{
 	{name: "duplicates", highest: 1, fault: sim.FaultLinks, links: protocols.Datagram, isRare: true},
 }
 
+// drawnChoices lists the settings that CheckGrowing varies although they are no bounds.
+var drawnChoices = []string{"start", "asks", "keys"}
+
 // Growth says what CheckGrowing has covered. Bounds are written as they differ from the smallest, as in "timers=2 crashes=1".
 type Growth struct {
 	// Complete lists the bounds of the complete searches, except those that a later one has raised.
@@ -100,7 +103,7 @@ func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, 
 	if g.findSmallest(ctx, protocol); !g.isOver {
 		bounds := boundsToRaise(protocol, g.smallest)
 		fitting := slices.DeleteFunc(slices.Clone(bounds), func(b growingBound) bool { return !g.raise(ctx, g.smallest, b) })
-		g.searchRecoveries(ctx, bounds)
+		g.searchCombinations(ctx, bounds)
 		g.walk(ctx, bounds)
 		g.raiseTogether(ctx, fitting)
 	}
@@ -215,24 +218,26 @@ func (g *grower) raise(ctx context.Context, settings explore.Values, bound growi
 	return g.searchBeyond(ctx, settings, raised)
 }
 
-// searchRecoveries covers what a crash alone cannot show: a write that is missing from a later read, and a vote
-// that is forgotten between two candidates of the first election.
-func (g *grower) searchRecoveries(ctx context.Context, bounds []growingBound) {
-	grows := func(name string) bool {
-		return slices.ContainsFunc(bounds, func(b growingBound) bool { return b.name == name })
-	}
-	if !grows("crashes") {
-		return
-	}
-	settings := maps.Clone(g.smallest)
-	if settings["crashes"] = "1"; settings.Int("operations") == 1 {
-		withRead := maps.Clone(settings)
-		withRead["operations"] = "2"
-		g.searchBeyond(ctx, settings, withRead)
-	}
-	if settings["start"] == "leader" && grows("timers") {
-		settings["start"], settings["timers"] = "rest", "2"
-		g.searchBeyond(ctx, g.smallest, settings)
+// combinations lists the searches for what no bound shows alone.
+var combinations = []string{
+	"crashes=1 operations=2",        // A write is missing from a read after a crash.
+	"start=rest timers=2 crashes=1", // A voter restarts between two candidates of the first election.
+	"clients=2 asks=swaps",
+	"operations=2 keys=one",
+}
+
+// searchCombinations searches each of the combinations that applies to the protocol, and differs from the smallest bounds in every setting.
+func (g *grower) searchCombinations(ctx context.Context, bounds []growingBound) {
+	for _, combination := range combinations {
+		settings, applies := maps.Clone(g.smallest), true
+		for name, value := range protocols.ParseSettings(combination) {
+			isNamed := func(b growingBound) bool { return b.name == name }
+			mayChange := slices.Contains(drawnChoices, name) && settings[name] != "" || slices.ContainsFunc(bounds, isNamed)
+			applies, settings[name] = applies && mayChange && settings[name] != value, value
+		}
+		if applies {
+			g.searchBeyond(ctx, g.smallest, settings)
+		}
 	}
 }
 
@@ -268,7 +273,7 @@ func (g *grower) adopt(result *CheckResult) {
 	g.result = result
 }
 
-// describe returns the growingBounds in which settings differs from the smallest.
+// describe returns the bounds and choices in which settings differs from the smallest.
 func (g *grower) describe(settings explore.Values) string {
 	var pairs []string
 	for _, b := range growingBounds {
@@ -276,8 +281,10 @@ func (g *grower) describe(settings explore.Values) string {
 			pairs = append(pairs, b.name+"="+settings[b.name])
 		}
 	}
-	if settings["start"] != g.smallest["start"] {
-		pairs = append(pairs, "start="+settings["start"])
+	for _, name := range drawnChoices {
+		if settings[name] != g.smallest[name] {
+			pairs = append(pairs, name+"="+settings[name])
+		}
 	}
 	return strings.Join(pairs, " ")
 }
@@ -316,6 +323,9 @@ func (g *grower) walk(ctx context.Context, bounds []growingBound) {
 		}
 		if settings["asks"] != "" { // A service has its own requests.
 			settings["asks"] = []string{"turns", "parts", "swaps"}[draw(3)]
+		}
+		if settings["keys"] != "" && draw(4) == 0 {
+			settings["keys"] = "one"
 		}
 		g.search(ctx, settings, options)
 	}

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/effort"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios"
@@ -69,6 +70,62 @@ func TestPickyUserProtocolPasses(t *testing.T) {
 	Sweep(t, protocol, SweepOptions{Seeds: uint64(effort.Of(5, 40, 500))})
 }
 
+// relayNode reports no applied entries, like a node of a chain other than its tail.
+type relayNode struct{ Inner protocols.Node }
+
+func (n *relayNode) Unwrap() protocols.Node { return n.Inner }
+
+func (n *relayNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	n.Inner.Step(now, event, out)
+	*out = slices.DeleteFunc(*out, func(effect protocols.Effect) bool {
+		note, _ := effect.(protocols.Note)
+		return note.Kind == protocols.Delivered
+	})
+}
+
+func TestNotEveryNodeMustApplyEntries(t *testing.T) {
+	protocol := synod.Protocol(synod.Correct)
+	newNode := protocol.New
+	protocol.Types = protocol.Types.With(protocols.Types{"test.Relay": (*relayNode)(nil)})
+	protocol.New = func(config protocols.Config) (protocols.Node, error) {
+		node, err := newNode(config)
+		if config.Self == 1 {
+			node = &relayNode{node}
+		}
+		return node, err
+	}
+	Sweep(t, protocol, SweepOptions{Seeds: 5})
+}
+
+// hastyNode answers one kind of command at once, and wrongly.
+type hastyNode struct {
+	Inner  protocols.Node
+	Op     kv.Op
+	Result kv.Result
+}
+
+func (n *hastyNode) Unwrap() protocols.Node { return n.Inner }
+
+func (n *hastyNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	request, _ := event.(protocols.Requested)
+	if command, _ := request.Command.(kv.Command); command.Op == n.Op {
+		out.Reply(request.Client, request.Request, n.Result)
+	} else {
+		n.Inner.Step(now, event, out)
+	}
+}
+
+func hastyShards(op kv.Op, result kv.Result) protocols.Protocol {
+	protocol := shards.Protocol(shards.Correct)
+	newNode := protocol.New
+	protocol.Name, protocol.Types = "hasty-"+string(op), protocol.Types.With(protocols.Types{"test.Hasty": (*hastyNode)(nil)})
+	protocol.New = func(config protocols.Config) (protocols.Node, error) {
+		node, err := newNode(config)
+		return &hastyNode{node, op, result}, err
+	}
+	return protocol
+}
+
 // sweepUntilFailure returns the report of a sweep that ends at its first failure.
 func sweepUntilFailure(t *testing.T, lab *scenarios.Lab, protocol string, seeds uint64) *scenarios.SweepReport {
 	t.Helper()
@@ -122,11 +179,39 @@ func TestModelCheckWidensEveryBound(t *testing.T) {
 	}{
 		{lwt.Protocol(lwt.RetriesUnknownOutcome), "linearizable"},  // It needs a second client.
 		{shards.Protocol(shards.EarlyVote), "strict-serializable"}, // It needs a crash, and then a read.
+		{hastyShards(kv.Put, kv.Result{}), "linearizable"},         // It needs commands on one key.
 	} {
 		message := fatalMessage(t, func(t rapid.TB) { ModelCheck(t, test.protocol, uint64(effort.Of(50_000, 50_000, 0))) })
 		if !strings.HasPrefix(message, "violated: "+test.property) {
 			t.Errorf("%s ends with %q", test.protocol.Name, message)
 		}
+	}
+}
+
+// A comparison with a value that the key does not have may fail, but it must not report a value that nobody wrote.
+func TestValueOfFailedComparisonIsChecked(t *testing.T) {
+	const text = `{name: found, protocol: hasty-cas, until: 3s, clients: [{name: a, at: n1}],
+  workload: {script: [{at: 1s, client: a, write: x, value: A}, {at: 2s, client: a, cas: x, from: B, to: C}]}}`
+	for found, want := range map[string]verdict.Status{"A": verdict.Holds, "invented": verdict.Violated} {
+		lab := newLab(t, hastyShards(kv.CAS, kv.Result{Found: true, Value: found}))
+		scenario, err := lab.Parse("found.yaml", strings.NewReader(text))
+		must(t, err)
+		report, err := lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: 1})
+		must(t, err)
+		at := slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == "linearizable" })
+		if got := report.Verdicts[at]; got.Status != want {
+			t.Errorf("with %s: %+v", found, got)
+		}
+	}
+}
+
+func TestFairCyclesNeedSessions(t *testing.T) {
+	lab := newLab(t, lwt.Protocol(""))
+	model, err := lab.ColdModel("lwt-fixed", "")
+	must(t, err)
+	_, err = lab.CheckModel(t.Context(), model, scenarios.CheckOptions{Settings: map[string]string{"eventually": "on"}})
+	if err == nil || !strings.Contains(err.Error(), "sessions") {
+		t.Errorf("the error is %v", err)
 	}
 }
 

@@ -25,7 +25,7 @@ import (
 func protocolHistoryChecks(protocol protocols.Protocol) *nodes.HistoryChecks {
 	var run spec.Run
 	if search.UsesTransactions(protocol) {
-		run.Script = []spec.Operation{{Kind: spec.Transaction}}
+		run.Script = []spec.Operation{{Kind: spec.Transaction}, {Kind: spec.Read}}
 	}
 	if ReliesOnStepRules(protocol) {
 		return historyChecks(&run)

@@ -3,6 +3,7 @@ package nodes
 import (
 	"slices"
 
+	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -32,13 +33,24 @@ func (m *Model) describeCluster() []i18n.Message {
 		bounds = append(bounds, i18n.New("model.bound.members", "Members", m.listNames(m.config.Members)))
 	}
 	commands := 0
+	var kinds []i18n.Message
 	for _, client := range m.config.Clients[:m.clientCount()] {
 		commands = max(commands, len(client.Commands))
+		for _, command := range client.Commands {
+			kind := m.newOperation(0, client.id, command, 0).Kind
+			if name := i18n.Lookup("model.bound.kind."+string(kind), string(kind)); kind != history.Request && !slices.ContainsFunc(kinds, name.Equal) {
+				kinds = append(kinds, name)
+			}
+		}
 	}
 	if commands == 0 {
 		return append(bounds, i18n.New("model.bound.no-clients"))
 	}
-	return append(bounds, i18n.New("model.bound.clients", "Count", m.clientCount(), "Commands", i18n.New("model.bound.commands", "Count", commands)))
+	bounds = append(bounds, i18n.New("model.bound.clients", "Count", m.clientCount(), "Commands", i18n.New("model.bound.commands", "Count", commands)))
+	if kinds == nil {
+		return bounds
+	}
+	return append(bounds, i18n.New("model.bound.kinds", "Kinds", i18n.List(kinds...)))
 }
 
 // describeFaultBudgets describes each kind of fault that the search injects, and how often it may

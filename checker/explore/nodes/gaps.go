@@ -109,7 +109,7 @@ func (c *CommonGaps) Add(m *Model, r *explore.Result) {
 func (c *CommonGaps) List() (gaps []Gap) {
 	timers := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(c.setTimers))), func(name string) bool { return slices.Contains(c.firedTimers, name) })
 	if len(timers) > 0 {
-		gaps = append(gaps, Gap{Kind: "timer", Text: describeTimerGap(timers), Budget: "fires"})
+		gaps = append(gaps, Gap{Kind: "timer", Text: describeTimerGap(timers)})
 	}
 	return append(gaps, slices.DeleteFunc(slices.Clone(c.missed), func(gap Gap) bool { return slices.Contains(c.occurred, gap.Kind) })...)
 }

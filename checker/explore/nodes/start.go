@@ -30,8 +30,8 @@ const (
 const maxWarmUpSteps = 20000
 
 // maxElectionTimers is how many timers may fire before the model gives up on electing a leader for
-// the start of the search.
-const maxElectionTimers = 1000
+// the start of the search. Failed elections may lengthen the logs, so the cost grows with the square of this.
+const maxElectionTimers = 200
 
 // warmUpModel is the model as it behaves during the warm-up, the run from boot to the start of the
 // search. It has no faults, allows every order of events, and lets any number of timers fire.

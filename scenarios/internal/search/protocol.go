@@ -116,13 +116,17 @@ func newClusterModel(config nodes.Config, values explore.Values) (explore.Model,
 	if values.Int("first") > nodeCount {
 		return nil, &protocols.ParameterError{Name: "first", Value: values["first"], Must: fmt.Sprintf("one of the %d nodes", nodeCount)}
 	}
+	repeatsRequests := values["eventually"] != "off" && values.Int("clients") > 0 && !protocol.Sharded
+	if repeatsRequests && !protocol.DefaultCapabilities().Sessions {
+		return nil, &protocols.ParameterError{Name: "eventually", Value: values["eventually"], Must: "off, because its clients repeat requests, and the protocol declares no sessions"}
+	}
 	for i := range nodeCount {
 		config.Names = append(config.Names, "n"+strconv.Itoa(i+1))
 	}
 	for i := range values.Int("clients") {
 		config.Clients = append(config.Clients, newClient(i, values, protocol.Lab.Service))
 	}
-	if UsesTransactions(protocol) {
+	if values["keys"] == "all" && UsesTransactions(protocol) {
 		for _, client := range config.Clients {
 			for i, command := range client.Commands {
 				client.Commands[i] = spreadOverKeys(command.(kv.Command), keyCount)
@@ -192,7 +196,7 @@ func newCommand(workload string, client, n int) protocols.Command {
 	return kv.Command{Op: kv.Put, Key: "x", Value: value}
 }
 
-// UsesTransactions reports whether the clients in a ProtocolModel send list-append transactions. Only those
+// UsesTransactions reports whether the clients in a ProtocolModel can send list-append transactions. Only those
 // involve several nodes of a sharded protocol.
 func UsesTransactions(protocol protocols.Protocol) bool {
 	return protocol.Sharded && protocol.Lab.Service == nil

@@ -48,8 +48,8 @@ func clusterSettings(protocol protocols.Protocol) []explore.Parameter {
 		explore.IntParameter("nodes", 3, 1, maxNodes, "number of nodes"),
 		explore.IntParameter("clients", 1, 0, maxClients, "number of clients; each contacts the node after that of the last one first"),
 		explore.IntParameter("first", 1, 1, maxNodes, "the node that client 1 contacts first"),
-		explore.IntParameter("operations", 1, 1, maxOperations, "operations per client, all on one key; for commit protocols, transactions on the keys of all nodes"),
-		{Name: "asks", Default: "turns", Choices: []string{"turns", "writes", "sides", "parts", "swaps"}, Help: "the workload; turns: each client alternates writes and reads, and even clients read first; writes: only writes; sides: odd clients write once, even clients read; parts: odd clients write, even clients read; swaps: write if the key is absent"},
+		explore.IntParameter("operations", 1, 1, maxOperations, "operations per client"),
+		{Name: "asks", Default: "turns", Choices: []string{"turns", "writes", "sides", "parts", "swaps"}, Help: "the workload, all on the same keys; turns: each client alternates writes and reads, and even clients read first; writes: only writes; sides: odd clients write once, even clients read; parts: odd clients write, even clients read; swaps: write if the key is absent"},
 		{Name: "contacts", Default: "all", Choices: []string{"all", "back", "own"}, Help: "the nodes that a client tries; all: each in turn until one accepts; back: the same in reverse order; own: only its first node"},
 		{Name: "start", Default: "boot", Choices: []string{"boot", "rest", "leader"}, Help: "where the search starts; boot: before any message arrives; rest: after the messages of the boot have arrived in one order; leader: after a leader has also been elected"},
 		{Name: "links", Default: string(protocol.Links), Choices: linkKinds, Help: "datagram: messages arrive in any order; stream: in the order sent"},
@@ -58,6 +58,9 @@ func clusterSettings(protocol protocols.Protocol) []explore.Parameter {
 		settings = slices.DeleteFunc(settings, func(p explore.Parameter) bool { return p.Name == "asks" })
 		at := slices.IndexFunc(settings, func(p explore.Parameter) bool { return p.Name == "operations" })
 		settings[at] = explore.IntParameter("operations", min(len(service.Requests), maxOperations), 1, maxOperations, "operations per client, taken from Service.Requests in turn")
+	}
+	if UsesTransactions(protocol) {
+		settings = append(settings, explore.Parameter{Name: "keys", Default: "all", Choices: []string{"all", "one"}, Help: "all: each operation is a transaction on the keys of all nodes; one: it is a command on one key"})
 	}
 	if protocol.SupportsLearners {
 		settings = append(settings, explore.IntParameter("members", 0, 0, maxNodes, "number of initial voters, which are the first nodes; 0: all nodes"))
@@ -93,7 +96,7 @@ func boundSettingsWith(canReconfigure, hasSpec bool) []explore.Parameter {
 		{Name: "hints", Default: "any", Choices: []string{"any", "prompt", "all"}, Help: "prompt: messages that do not affect safety (votes in an election) arrive before all others, in one order; all: every message does, so only timers and faults are explored"},
 		{Name: "calls", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: client requests and replies arrive at once, which hides no violation of linearizability"},
 		budget("timers", "how many timers may fire at any time"),
-		budget("idle", "how many timers may fire while nothing is in flight"),
+		budget("idle", "how many timers may fire while nothing is in flight and no client can begin a command"),
 		{Name: "fires", IsFreeForm: true, Help: "the names of the timers that may fire, separated by commas, such as finalize (the end of a zab election); default: all"},
 		budget("crashes", "how many times a node may crash"),
 		budget("losses", "how many times a node may restart with an empty disk, or with a copy from before its last fsync"),

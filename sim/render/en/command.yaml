@@ -224,7 +224,7 @@ command.check.never-answered: "wider bounds, because no node serves the first re
 command.check.unexplored: "Not explored: {{.Gaps}}."
 command.check.gap: "add --set {{.Setting}} to explore {{.Text}}"
 command.check.selected-run: "checking the run {{.Run}}; use --run to check {{.Others}} instead"
-command.check.grown: "The protocol declares no bounds, so several searches raised them step by step. Searched completely: {{.Complete}}. Undecided within --max-states: {{.Undecided}}. Random walks beyond the complete searches, which prove nothing: {{.Walks}}."
+command.check.grown: "The protocol declares no bounds, so several searches raised them step by step. Searched completely: {{.Complete}}. Undecided, for too many states or no answer: {{.Undecided}}. Random walks beyond the complete searches, which prove nothing: {{.Walks}}."
 command.reduction.symmetry: "symmetry"
 command.collisions.one-state: "Fingerprints cannot collide, because there is only one state."
 command.collisions.exact: "Fingerprints cannot collide, because they correspond one to one to states."

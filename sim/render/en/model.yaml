@@ -36,8 +36,14 @@ model.bound.endless-retries: "clients retry until they are answered, and the sea
 model.bound.endless-timers: "any number of timers fire while nothing is in flight"
 model.bound.fixed-order: "all messages arrive in one order, unless a timer or a fault comes first"
 model.bound.idle-timers:
-  one: "up to 1 timer fires while nothing is in flight"
-  other: "up to {{.Count}} timers fire while nothing is in flight"
+  one: "up to 1 timer fires while nothing is in flight and no client can begin a command"
+  other: "up to {{.Count}} timers fire while nothing is in flight and no client can begin a command"
+model.bound.kinds: "clients send only {{.Kinds}}"
+model.bound.kind.read: "reads"
+model.bound.kind.write: "writes"
+model.bound.kind.cas: "compare-and-sets"
+model.bound.kind.transaction: "transactions"
+model.bound.kind.transfer: "transfers"
 model.bound.members: "the initial voters are {{.Members}}"
 model.bound.membership-changes:
   one: "up to 1 membership change, which adds or removes any one node"

@@ -176,7 +176,7 @@ command.check.crashes-too-large: "崩溃，因为含一次崩溃的最小搜索�
 command.check.unexplored: "未探索：{{.Gaps}}。"
 command.check.gap: "加上 --set {{.Setting}} 可探索{{.Text}}"
 command.check.selected-run: "正在检查运行 {{.Run}}；可用 --run 改为检查 {{.Others}}"
-command.check.grown: "协议没有声明界限，因此通过多次搜索逐步放宽。已完整搜索：{{.Complete}}。在 --max-states 之内未能判定：{{.Undecided}}。完整搜索之外的随机游走（不能证明什么）：{{.Walks}} 次。"
+command.check.grown: "协议没有声明界限，因此通过多次搜索逐步放宽。已完整搜索：{{.Complete}}。因状态过多或没有应答而未能判定：{{.Undecided}}。完整搜索之外的随机游走（不能证明什么）：{{.Walks}} 次。"
 command.reduction.symmetry: "对称性"
 command.collisions.one-state: "只有一个状态，指纹不可能冲突。"
 command.collisions.exact: "指纹与状态一一对应，不可能冲突。"
