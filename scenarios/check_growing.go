@@ -92,7 +92,8 @@ func (g *Growth) Describe() i18n.Message {
 // Last, it raises the bounds together, in turn, for as long as a search stays within its limit on states.
 //
 // It returns the first result with a violation, or else that of the last complete search, with the field Growth set. The result
-// is unknown if the limit leaves no room for a second request, or for a crash that the protocol must tolerate.
+// is unknown if the limit leaves no room for a second request, or for a crash that the protocol must tolerate,
+// and if the protocol relies on how long its timers last.
 func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, options CheckOptions) (*CheckResult, error) {
 	options.Search.MaxStates = cmp.Or(options.Search.MaxStates, DefaultGrowingStates)
 	protocol, err := l.Catalog.Lookup(definition.Name)
@@ -111,13 +112,16 @@ func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, 
 		return nil, g.err
 	}
 	if g.result.Growth = &g.Growth; !g.isOver {
-		g.result.OmittedFaults = append(g.result.OmittedFaults, g.describeOmissions()...)
+		g.result.OmittedFaults = append(g.result.OmittedFaults, g.describeOmissions(protocol)...)
 	}
 	return g.result, g.err
 }
 
-// describeOmissions names what was too large to search, and is too basic for the verdict to hold without it.
-func (g *Growth) describeOmissions() (omissions []i18n.Message) {
+// describeOmissions names what was not searched, and is too basic for the verdict to hold without it.
+func (g *grower) describeOmissions(protocol protocols.Protocol) (omissions []i18n.Message) {
+	if g.hasTimers && trustsTimers(protocol) {
+		omissions = append(omissions, i18n.New("command.check.timers-trusted"))
+	}
 	if slices.Contains(g.Undecided, "crashes=1") {
 		omissions = append(omissions, i18n.New("command.check.crashes-too-large"))
 	}
@@ -133,15 +137,16 @@ func boundsToRaise(protocol protocols.Protocol, settings explore.Values) []growi
 	return slices.DeleteFunc(slices.Clone(growingBounds), func(b growingBound) bool {
 		applies := settings[b.name] != "" && cmp.Or(b.links, protocol.Links) == protocol.Links
 		isTolerated := b.fault == "" || can.Tolerates(string(b.fault))
+		if b.name == "timers" { // Unlike an idle one, such a timer overtakes messages.
+			isTolerated = can.Tolerates(string(sim.FaultPartition)) || can.Tolerates(string(sim.FaultHold))
+		}
 		return !applies || !isTolerated || b.isTimer && trustsTimers(protocol)
 	})
 }
 
-// trustsTimers reports whether a protocol relies on clocks, or on messages that are never late.
+// trustsTimers reports whether a protocol relies on how long its timers last, which a search ignores.
 func trustsTimers(protocol protocols.Protocol) bool {
-	can := protocol.DefaultCapabilities()
-	toleratesDelays := can.Tolerates(string(sim.FaultPartition)) || can.Tolerates(string(sim.FaultHold))
-	return !toleratesDelays || runner.DefaultGuarantees(protocol).NeedsClocks
+	return runner.DefaultGuarantees(protocol).NeedsClocks
 }
 
 // grower holds the state of CheckGrowing.
@@ -158,6 +163,8 @@ type grower struct {
 	gaps   nodes.CommonGaps
 	err    error
 	isOver bool
+	// hasTimers is true if a node has set a timer in some search.
+	hasTimers bool
 }
 
 // search runs one search, and counts its cost. It returns nil if the check is over, because of a counterexample or an error.
@@ -174,6 +181,8 @@ func (g *grower) search(ctx context.Context, settings explore.Values, options Ch
 	if result != nil {
 		g.Walks += result.Search.Walks
 		g.States += result.Search.Distinct + result.Search.WalkStates
+		cluster, isCluster := result.Model.(*nodes.Model)
+		g.hasTimers = g.hasTimers || isCluster && len(cluster.TimerNames()) > 0
 	}
 	if err != nil || result.Counterexample() != nil {
 		g.result, g.err, g.isOver = result, err, true

@@ -97,8 +97,9 @@ func TestGrowingCheckFitsTheProtocol(t *testing.T) {
 		"no server":             {nil, nil, protocols.Guarantees{}, verdict.Unknown},
 		"two servers":           {[]protocols.NodeID{1, 2}, nil, protocols.Guarantees{}, verdict.Violated},
 		"no promise":            {[]protocols.NodeID{1, 2}, nil, protocols.Guarantees{Waived: []string{"linearizable"}}, verdict.Holds},
+		"a weaker promise":      {[]protocols.NodeID{1}, nil, protocols.Guarantees{Waived: []string{"linearizable"}, Extra: []string{"read-your-writes"}}, verdict.Violated},
 		"an early takeover":     {[]protocols.NodeID{1}, []protocols.NodeID{2}, protocols.Guarantees{ToleratedFaults: noCrashes}, verdict.Violated},
-		"trusted timers":        {[]protocols.NodeID{1}, []protocols.NodeID{2}, protocols.Guarantees{ToleratedFaults: noCrashes, NeedsClocks: true}, verdict.Holds},
+		"trusted timers":        {[]protocols.NodeID{1}, []protocols.NodeID{2}, protocols.Guarantees{ToleratedFaults: noCrashes, NeedsClocks: true}, verdict.Unknown},
 		"a lease before it all": {nil, []protocols.NodeID{1}, protocols.Guarantees{NeedsClocks: true}, verdict.Unknown},
 	} {
 		lab, err := scenarios.NewLab(protocols.Protocol{
@@ -114,6 +115,28 @@ func TestGrowingCheckFitsTheProtocol(t *testing.T) {
 		}
 		if result := checkGrowing(t, lab, "sleeper", 500); result.Status() != test.want {
 			t.Errorf("%s: %s with %s", name, result.Status(), result.FormatSettings())
+		}
+	}
+}
+
+func TestModelChecksWhatItsParametersPromise(t *testing.T) {
+	protocol := skeleton.Protocol()
+	protocol.Parameters = append(protocol.Parameters, protocols.Parameter{Name: "waives", Default: "linearizable", Choices: []string{"linearizable", "liveness"}, Help: "a property"})
+	protocol.Lab.Guarantees = func(c protocols.Config) protocols.Guarantees {
+		return protocols.Guarantees{Waived: []string{c.Parameters["waives"]}}
+	}
+	lab, err := scenarios.NewLab(protocol)
+	if err != nil {
+		t.Fatal(err)
+	}
+	definition, err := lab.ColdModel(protocol.Name, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for waived, isChecked := range map[string]bool{"linearizable": false, "liveness": true} {
+		model, _, err := definition.Build(map[string]string{"waives": waived})
+		if err != nil || explore.PropertyIndex(model, "linearizable") >= 0 != isChecked {
+			t.Errorf("with waives=%s, linearizable must be checked: %v; error: %v", waived, isChecked, err)
 		}
 	}
 }

@@ -24,6 +24,7 @@ type Classification struct {
 // memory. initial holds the keys' initial values; other keys start absent. It is meant for histories of up to
 // a few dozen operations. It returns an error if the history is invalid or mixes the two.
 func Classify(ctx context.Context, history History, initial map[string]Value, options Options) (c Classification, err error) {
+	history = history.withFoundValuesAsReads()
 	all := slices.Concat(InitialWrites(initial, history), history)
 	model := KV()
 	if isQueueOrLock(history) {

@@ -130,7 +130,7 @@ type Operation struct {
 	// different value. The outcome Fail, in contrast, shows only that nothing changed.
 	Swapped bool
 	// Found is the value with which a failed comparison says that it failed, or absent if its response names none.
-	// Only the check of linearizability uses it.
+	// Only the check of linearizability and Classify use it.
 	Found Value
 	// Invoke is the time at which the client sent the request. See [Clock] for the unit.
 	Invoke int64

@@ -21,16 +21,23 @@ import (
 )
 
 // protocolHistoryChecks returns the historyChecks of a protocol's own model. A user's protocol is asked only for what it
-// promises. The built-in stores are also checked for what they waive, to show where they break it.
-func protocolHistoryChecks(protocol protocols.Protocol) *nodes.HistoryChecks {
+// promises with those parameters. The built-in stores are also checked for what they waive, to show where they break it.
+func protocolHistoryChecks(protocol protocols.Protocol, parameters map[string]string) *nodes.HistoryChecks {
 	var run spec.Run
 	if search.UsesTransactions(protocol) {
 		run.Script = []spec.Operation{{Kind: spec.Transaction}, {Kind: spec.Read}}
 	}
-	if ReliesOnStepRules(protocol) {
+	if protocol.Lab.Guarantees == nil || ReliesOnStepRules(protocol) {
 		return historyChecks(&run)
 	}
-	return historyChecks(&run, DefaultGuarantees(protocol).Waived...)
+	config := protocol.DefaultConfig()
+	config.Parameters = parameters
+	guarantees := protocol.Lab.Guarantees(config)
+	run.Expect.Properties = map[string]string{}
+	for _, name := range guarantees.Extra {
+		run.Expect.Properties[name] = expect.Holds
+	}
+	return historyChecks(&run, guarantees.Waived...)
 }
 
 // historyChecks returns the checks, such as linearizability, that the model checker applies to the

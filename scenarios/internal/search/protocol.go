@@ -26,15 +26,15 @@ type Subject struct {
 	// Codec encodes model states. It must know all types of the protocol, the simulator and the
 	// model.
 	Codec *codec.Codec
-	// History holds the checks of the client history.
-	History *nodes.HistoryChecks
+	// History, if not nil, returns the checks of the client history for the given parameters of the protocol.
+	History func(parameters map[string]string) *nodes.HistoryChecks
 }
 
-// config returns a partial configuration for the model checker. Only the protocol, the planted bug,
-// the codec and the consistency checks on client operations are set.
+// config returns a partial configuration for the model checker. Only the protocol, the planted bug
+// and the codec are set.
 func (s *Subject) config() nodes.Config {
 	return nodes.Config{
-		Protocol: s.Protocol, Codec: s.Codec, History: s.History,
+		Protocol: s.Protocol, Codec: s.Codec,
 		Wrap: s.Mutant.Wrap, SkipConfigCheck: s.Mutant.Wrap != nil && s.Mutant.SkipConfigCheck,
 	}
 }
@@ -66,7 +66,7 @@ func ProtocolModel(s Subject) *explore.Definition {
 	}
 	return &explore.Definition{
 		Name: name, Summary: s.Protocol.Summary, Parameters: withDefaults(AllSettings(s.Protocol), defaults...),
-		New: func(values explore.Values) (explore.Model, error) { return newClusterModel(s.config(), values) },
+		New: func(values explore.Values) (explore.Model, error) { return s.newClusterModel(values) },
 	}
 }
 
@@ -87,9 +87,9 @@ func fittingDefaults(protocol protocols.Protocol) map[string]string {
 var starts = map[string]nodes.Start{"boot": nodes.StartAtBoot, "rest": nodes.StartAtRest, "leader": nodes.StartWithLeader}
 
 // newClusterModel returns a model of a cluster and its clients for the model checker to explore.
-// values holds the model's settings, such as the numbers of nodes and clients. They are used to
-// fill in the rest of config.
-func newClusterModel(config nodes.Config, values explore.Values) (explore.Model, error) {
+// values holds the model's settings, such as the numbers of nodes and clients.
+func (s *Subject) newClusterModel(values explore.Values) (explore.Model, error) {
+	config := s.config()
 	protocol, nodeCount, given := config.Protocol, values.Int("nodes"), map[string]string{}
 	for _, p := range protocolSettings(protocol) {
 		given[p.Name] = values[p.Name]
@@ -101,6 +101,9 @@ func newClusterModel(config nodes.Config, values explore.Values) (explore.Model,
 	var err error
 	if config.Parameters, err = protocols.ParameterValues(protocol, given); err != nil {
 		return nil, err
+	}
+	if s.History != nil {
+		config.History = s.History(config.Parameters)
 	}
 	config.Protocol.Links, config.Tick = protocols.LinkKind(values["links"]), 200*time.Millisecond
 	config.NewStateMachine, config.Start = kv.Factory(protocol, nil), starts[values["start"]]

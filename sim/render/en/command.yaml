@@ -221,6 +221,7 @@ command.check.omitted-faults: "Not explored: {{.Faults}}. `quorumlab run` inject
 command.check.crashes-too-large: "crashes, because the smallest search with one is undecided within --max-states"
 command.check.reads-too-large: "reads, because the smallest search with one is undecided within --max-states"
 command.check.never-answered: "wider bounds, because no node serves the first request within the smallest; see that one supports it, or set Lab.CheckBounds"
+command.check.timers-trusted: "timeouts, because the protocol relies on their durations, which a search ignores; use sweep, or add them with --set idle=1"
 command.check.unexplored: "Not explored: {{.Gaps}}."
 command.check.gap: "add --set {{.Setting}} to explore {{.Text}}"
 command.check.selected-run: "checking the run {{.Run}}; use --run to check {{.Others}} instead"

@@ -172,6 +172,7 @@ command.check.missed-situations: "结果未定：该模型要检查的情形从�
 command.check.omitted-faults: "未探索：{{.Faults}}。`quorumlab run` 会注入这些故障。"
 command.check.reads-too-large: "读操作，因为含一次读操作的最小搜索在 --max-states 之内未能判定"
 command.check.never-answered: "更宽的界限，因为在最小界限内没有节点处理第一个请求；请确认有节点支持该请求，或设置 Lab.CheckBounds"
+command.check.timers-trusted: "超时，因为协议依赖其时长，而搜索忽略时长；请使用 sweep，或用 --set idle=1 加入超时"
 command.check.crashes-too-large: "崩溃，因为含一次崩溃的最小搜索在 --max-states 之内未能判定"
 command.check.unexplored: "未探索：{{.Gaps}}。"
 command.check.gap: "加上 --set {{.Setting}} 可探索{{.Text}}"
