@@ -146,6 +146,8 @@ func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 			all[i].SwarmValues = []string{"16"}
 		case "part": // A tree is large, and must arrive before the next snapshot replaces it.
 			all[i].SwarmValues = []string{"2000"}
+		case "snapChunk": // Tiny parts go one in each round trip, so a real client's megabyte would take half a minute.
+			all[i].SwarmValues = []string{"65536"}
 		}
 	}
 	return all
