@@ -197,9 +197,8 @@ func SetResponse(op *history.Operation, reply protocols.Result) (ok bool) {
 		op.Swapped = op.Kind == history.CAS && result.Swapped
 		if op.Kind == history.CAS && !op.Swapped && result.Found {
 			op.Found = history.Some(result.Value)
-			return op.Found != op.Expected
 		}
-		return result.Error == ""
+		return result.Error == "" && (!op.Found.Present || op.Found != op.Expected)
 	}
 	return false
 }

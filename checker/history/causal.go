@@ -33,7 +33,7 @@ func CheckCausal(history History, initial map[string]Value, clock Clock) (Result
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
 		return unsupportedKind(other), err
 	}
-	c := newCausalChecker(history, initial, clock)
+	c := newCausalChecker(history.withFoundValuesAsReads(), initial, clock)
 	result := Result{Status: verdict.Holds, Exercised: len(c.reads)}
 	if len(c.ops) > maxCausalOps {
 		result.Status = verdict.Unknown

@@ -130,7 +130,7 @@ type Operation struct {
 	// different value. The outcome Fail, in contrast, shows only that nothing changed.
 	Swapped bool
 	// Found is the value with which a failed comparison says that it failed, or absent if its response names none.
-	// Only the check of linearizability and Classify use it.
+	// The checks take such a comparison for a read of that value.
 	Found Value
 	// Invoke is the time at which the client sent the request. See [Clock] for the unit.
 	Invoke int64
@@ -345,6 +345,8 @@ func (o *Operation) Validate() error {
 		return fmt.Errorf("a transfer from %q to %q reads %q, expected a third key", o.Key, o.To, o.ReadKey)
 	case (!o.returnsValue() && !o.hasReadThirdKey() || o.Outcome != OK) && o.Out != Value{}:
 		return fmt.Errorf("a %s with outcome %s has an output, %v", o.Kind, o.Outcome, o.Out)
+	case o.Found.Present && o.Found == o.Expected:
+		return fmt.Errorf("a cas has failed, although it found the expected value, %v", o.Found)
 	case o.Outcome != OK && o.Swapped:
 		return fmt.Errorf("a %s with outcome %s has taken effect", o.Kind, o.Outcome)
 	}

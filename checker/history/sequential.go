@@ -23,7 +23,7 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 		return unsupportedKind(other), err
 	}
 	b := newBudget(ctx, options)
-	ops := sortByInvocation(slices.Clone(history))
+	ops := sortByInvocation(slices.Clone(history.withFoundValuesAsReads()))
 	options.reportProgress("search", 0, 0)
 	order, status := findSequentialOrder(ops, initial, b)
 	switch status {

@@ -80,7 +80,7 @@ func CheckSessions(history History, guarantee Guarantee, initial map[string]Valu
 		return unsupportedKind(other), err
 	}
 	s := &sessionChecker{
-		valueIndex: newValueIndex(history, initial), clock: clock, guarantee: guarantee,
+		valueIndex: newValueIndex(history.withFoundValuesAsReads(), initial), clock: clock, guarantee: guarantee,
 		states: map[uint64]*sessionState{}, impliedBy: map[int][]seenValue{}, writeConstraints: constraintSet{},
 	}
 	for i := range s.ops {
