@@ -7,6 +7,7 @@ package liveness
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -332,6 +333,8 @@ func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 		return i18n.New("check.liveness.no-quorum", "From", m.start)
 	case isUnserved:
 		return i18n.Sentences(m.describeExcused(oldest, now), i18n.New(unfinishedID))
+	case slices.Contains(slices.Collect(maps.Values(m.isSupported)), false):
+		return i18n.New("check.liveness.excused", "Excuse", i18n.New("check.liveness.excuse.declined"))
 	case referred >= 0:
 		return i18n.Sentences(m.describe(m.recovery.debts[referred], now), i18n.New("check.liveness.only-referred"))
 	case m.hasRecovered(now):

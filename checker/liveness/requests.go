@@ -63,7 +63,7 @@ type requestTracker struct {
 	keys     map[string]*keyUse
 	// valueBytes holds the size of the largest write to each key, if that is large.
 	valueBytes map[string]int
-	// isSupported holds the duties of which the cluster has served a request.
+	// isSupported is true for a duty of which the cluster has served a request, and false for one that it has only called unsupported.
 	isSupported map[duty]bool
 	// busyUntil is when the links and disks would have carried all requests so far, one after another.
 	busyUntil time.Duration
@@ -115,6 +115,8 @@ func (m *monitor) checkSupport(a *attempt, isServed bool) {
 		m.isSupported[duty] = true
 	} else if a.refusal == protocols.Unsupported && m.isSupported[duty] {
 		a.refusal = protocols.Aborted
+	} else if a.refusal == protocols.Unsupported && isPlain(a.command) {
+		m.isSupported[duty] = false
 	}
 }
 

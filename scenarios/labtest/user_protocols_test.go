@@ -97,6 +97,46 @@ func TestNotEveryNodeMustApplyEntries(t *testing.T) {
 	Sweep(t, protocol, SweepOptions{Seeds: 5})
 }
 
+// readOnlyNode refuses everything but reads.
+type readOnlyNode struct{ Inner protocols.Node }
+
+func (n *readOnlyNode) Unwrap() protocols.Node { return n.Inner }
+
+func (n *readOnlyNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	request, isRequest := event.(protocols.Requested)
+	if command, _ := request.Command.(kv.Command); isRequest && command.Op != kv.Get {
+		out.Refuse(request.Client, request.Request, protocols.Unsupported)
+	} else {
+		n.Inner.Step(now, event, out)
+	}
+}
+
+func TestReadsAloneShowNoLivenessIfWritesAreUnsupported(t *testing.T) {
+	const text = `{name: reads, protocol: synod, until: 10s, liveness: {within: 5s}, clients: [{name: a, at: n1}],
+  workload: {script: [{at: 1s, client: a, write: x, value: A}, {at: 2s, client: a, read: x}]}}`
+	protocol := synod.Protocol(synod.Correct)
+	newNode := protocol.New
+	protocol.Types = protocol.Types.With(protocols.Types{"test.ReadOnly": (*readOnlyNode)(nil)})
+	protocol.New = func(config protocols.Config) (protocols.Node, error) {
+		node, err := newNode(config)
+		return &readOnlyNode{node}, err
+	}
+	if got := verdictOn(t, protocol, text, "liveness"); got.Status != verdict.Unknown {
+		t.Errorf("%+v", got)
+	}
+}
+
+// verdictOn runs the scenario with the given text, and returns its verdict on a property.
+func verdictOn(t *testing.T, protocol protocols.Protocol, text, property string) verdict.Verdict {
+	t.Helper()
+	lab := newLab(t, protocol)
+	scenario, err := lab.Parse("test.yaml", strings.NewReader(text))
+	must(t, err)
+	report, err := lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: 1})
+	must(t, err)
+	return report.Verdicts[slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == property })]
+}
+
 // hastyNode answers one kind of command at once, and wrongly.
 type hastyNode struct {
 	Inner  protocols.Node
@@ -193,13 +233,7 @@ func TestValueOfFailedComparisonIsChecked(t *testing.T) {
 	const text = `{name: found, protocol: hasty-cas, until: 3s, clients: [{name: a, at: n1}],
   workload: {script: [{at: 1s, client: a, write: x, value: A}, {at: 2s, client: a, cas: x, from: B, to: C}]}}`
 	for found, want := range map[string]verdict.Status{"A": verdict.Holds, "invented": verdict.Violated} {
-		lab := newLab(t, hastyShards(kv.CAS, kv.Result{Found: true, Value: found}))
-		scenario, err := lab.Parse("found.yaml", strings.NewReader(text))
-		must(t, err)
-		report, err := lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: 1})
-		must(t, err)
-		at := slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == "linearizable" })
-		if got := report.Verdicts[at]; got.Status != want {
+		if got := verdictOn(t, hastyShards(kv.CAS, kv.Result{Found: true, Value: found}), text, "linearizable"); got.Status != want {
 			t.Errorf("with %s: %+v", found, got)
 		}
 	}
