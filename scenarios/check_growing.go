@@ -231,8 +231,8 @@ func (g *grower) raise(ctx context.Context, settings explore.Values, bound growi
 var combinations = []string{
 	"crashes=1 operations=2",        // A write is missing from a read after a crash.
 	"start=rest timers=2 crashes=1", // A voter restarts between two candidates of the first election.
-	"clients=2 asks=swaps",
-	"operations=2 keys=one",
+	"clients=2 asks=swaps",          // Two compare-and-sets both succeed.
+	"operations=2 keys=one",         // A sharded protocol treats single commands worse than transactions.
 }
 
 // searchCombinations searches each of the combinations that applies to the protocol, and differs from the smallest bounds in every setting.

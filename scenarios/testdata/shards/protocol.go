@@ -81,9 +81,10 @@ type Record struct {
 // These are the kinds of record. A participant also logs protocols.Commit and protocols.Abort.
 const booted, prepared, decided, ended = "booted", "prepared", "decided", "ended"
 
-// These are the names of a transaction's timers, and the ticks for which a node awaits votes or an outcome.
+// These are the names of a transaction's timers.
 const coordinatorTimer, participantTimer = "coordinator", "participant"
 
+// timeoutTicks is how long a node awaits votes or an outcome.
 const timeoutTicks = 5
 
 // Node is one server: the participant for its own keys, and the coordinator for its own clients.
