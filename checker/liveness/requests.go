@@ -63,8 +63,9 @@ type requestTracker struct {
 	keys     map[string]*keyUse
 	// valueBytes holds the size of the largest write to each key, if that is large.
 	valueBytes map[string]int
-	// isSupported is true for a duty of which the cluster has served a request, and false for one that it has only called unsupported.
-	isSupported map[duty]bool
+	// isEverServed holds the duties of which the cluster has served a request. isSupported counts only the requests
+	// that checkSupport examines.
+	isEverServed, isSupported map[duty]bool
 	// busyUntil is when the links and disks would have carried all requests so far, one after another.
 	busyUntil time.Duration
 	// abandonedUntil is when the requests that clients have given up would be done, one after another.
@@ -80,7 +81,8 @@ type requestTracker struct {
 
 func newRequestTracker(setup *sim.Setup) requestTracker {
 	return requestTracker{
-		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{}, valueBytes: map[string]int{}, isSupported: map[duty]bool{},
+		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{}, valueBytes: map[string]int{},
+		isEverServed: map[duty]bool{}, isSupported: map[duty]bool{},
 		hasClients: slices.ContainsFunc(setup.Clients, func(c sim.Client) bool { return len(c.Script) > 0 }),
 	}
 }
@@ -115,8 +117,6 @@ func (m *monitor) checkSupport(a *attempt, isServed bool) {
 		m.isSupported[duty] = true
 	} else if a.refusal == protocols.Unsupported && m.isSupported[duty] {
 		a.refusal = protocols.Aborted
-	} else if a.refusal == protocols.Unsupported && isPlain(a.command) {
-		m.isSupported[duty] = false
 	}
 }
 
@@ -296,12 +296,26 @@ func (m *monitor) restartOptimisticWrites(now time.Duration) {
 
 // updateUnserved records the end of an attempt in the ledger unserved, whatever the cause of a failure.
 func (m *monitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
+	if _, isTransfer := a.command.(protocols.TransferLeadership); isTransfer {
+		return
+	}
+	serveOnce := obligation{duty: m.dutyOf(a.command), node: anyNode}
+	if isServed && !isAnswer(a) {
+		m.isEverServed[serveOnce.duty] = true
+		m.unserved.settle(serveOnce)
+	}
 	if isServed {
 		m.unserved.settle(m.obligationOf(a))
 		return
 	}
+	if m.isExcused(unserved, a, now) {
+		return
+	}
+	if !m.isOutsideCore(a, now) && !m.isEverServed[serveOnce.duty] {
+		m.unserved.owe(serveOnce, a.start, now).failures++
+	}
 	couldServe := a.isOwed && m.mustServe(a.node) || m.reachesLeaderOfCore(a)
-	if !couldServe || m.isReferral(a) || m.isExcused(unserved, a, now) {
+	if !couldServe || m.isReferral(a) {
 		return
 	}
 	d := m.unserved.owe(m.obligationOf(a), max(a.start, a.overtakenAt), now)

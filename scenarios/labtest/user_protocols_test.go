@@ -98,31 +98,36 @@ func TestNotEveryNodeMustApplyEntries(t *testing.T) {
 }
 
 // readOnlyNode refuses everything but reads.
-type readOnlyNode struct{ Inner protocols.Node }
+type readOnlyNode struct {
+	Inner  protocols.Node
+	Reason string
+}
 
 func (n *readOnlyNode) Unwrap() protocols.Node { return n.Inner }
 
 func (n *readOnlyNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	request, isRequest := event.(protocols.Requested)
 	if command, _ := request.Command.(kv.Command); isRequest && command.Op != kv.Get {
-		out.Refuse(request.Client, request.Request, protocols.Unsupported)
+		out.Refuse(request.Client, request.Request, n.Reason)
 	} else {
 		n.Inner.Step(now, event, out)
 	}
 }
 
-func TestReadsAloneShowNoLivenessIfWritesAreUnsupported(t *testing.T) {
+func TestReadsAloneShowNoLivenessIfNoWriteIsServed(t *testing.T) {
 	const text = `{name: reads, protocol: synod, until: 10s, liveness: {within: 5s}, clients: [{name: a, at: n1}],
   workload: {script: [{at: 1s, client: a, write: x, value: A}, {at: 2s, client: a, read: x}]}}`
-	protocol := synod.Protocol(synod.Correct)
-	newNode := protocol.New
-	protocol.Types = protocol.Types.With(protocols.Types{"test.ReadOnly": (*readOnlyNode)(nil)})
-	protocol.New = func(config protocols.Config) (protocols.Node, error) {
-		node, err := newNode(config)
-		return &readOnlyNode{node}, err
-	}
-	if got := verdictOn(t, protocol, text, "liveness"); got.Status != verdict.Unknown {
-		t.Errorf("%+v", got)
+	for _, reason := range []string{protocols.Unsupported, protocols.Declined, protocols.Aborted, protocols.NotLeader} {
+		protocol := synod.Protocol(synod.Correct)
+		newNode := protocol.New
+		protocol.Types = protocol.Types.With(protocols.Types{"test.ReadOnly": (*readOnlyNode)(nil)})
+		protocol.New = func(config protocols.Config) (protocols.Node, error) {
+			node, err := newNode(config)
+			return &readOnlyNode{node, reason}, err
+		}
+		if got := verdictOn(t, protocol, text, "liveness"); got.Status != verdict.Unknown {
+			t.Errorf("%s: %+v", reason, got)
+		}
 	}
 }
 
