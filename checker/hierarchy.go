@@ -183,7 +183,7 @@ func malformedResult(err error) ModelResult {
 func keysReadTwice(ops history.History, startTime int64) history.History {
 	reads := map[string]int{}
 	for i := range ops {
-		if op := &ops[i]; op.Kind == history.Read && op.Outcome == history.OK && op.Invoke >= startTime {
+		if op := &ops[i]; (op.Kind == history.Read || op.Found.Present) && op.Outcome == history.OK && op.Invoke >= startTime {
 			reads[op.Key]++
 		}
 	}

@@ -40,9 +40,7 @@ func CheckCausal(history History, initial map[string]Value, clock Clock) (Result
 		result.Explanation = i18n.New("history.unknown.too-long", "Operations", len(c.ops), "Limit", maxCausalOps)
 		return result, nil
 	}
-	if i := slices.IndexFunc(c.ops, c.readsUnwrittenValue); i >= 0 {
-		result.Status, result.Counterexample = verdict.Violated, History{c.ops[i]}
-		result.Explanation = withDistinctTimes(i18n.New("history.unwritten-value", "Event", c.describe(i)))
+	if c.refuteByUnwrittenValue(&result, clock) {
 		return result, nil
 	}
 	if found := c.findContradiction(); found != nil {
@@ -97,15 +95,6 @@ func newCausalChecker(history History, initial map[string]Value, clock Clock) *c
 	}
 	c.addSessionEdges()
 	return c
-}
-
-// readsUnwrittenValue reports whether op observed a value that no operation wrote and that is not
-// the key's initial value.
-func (c *causalChecker) readsUnwrittenValue(op Operation) bool {
-	return slices.ContainsFunc(c.returnedValues(&op), func(v Value) bool {
-		_, known := c.ids[keyValue{op.Key, v}]
-		return !known
-	})
 }
 
 // addSessionEdges adds each client's program order to the causal order. It adds an edge from each

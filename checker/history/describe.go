@@ -232,6 +232,10 @@ func (o *Operation) DescribeRequest() i18n.Message {
 	switch o.Kind {
 	case Request:
 		return i18n.Plain(o.In.Text)
+	case Read:
+		if o.Found.Present {
+			return i18n.New("history.request.read-by-cas", "Key", key)
+		}
 	case Write:
 		if !o.In.Present {
 			return i18n.New("history.request.delete", "Key", key)

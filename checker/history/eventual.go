@@ -34,7 +34,7 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 		return Result{}, err
 	}
 	result := Result{Status: verdict.Holds}
-	for _, part := range history.splitByObject() {
+	for _, part := range history.withFoundValuesAsReads().splitByObject() {
 		if options.checkObject(sortByInvocation(part), &result); result.Status == verdict.Violated {
 			return result, nil
 		}

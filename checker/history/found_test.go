@@ -21,11 +21,26 @@ func TestWeakerModelsTakeAFoundValueForARead(t *testing.T) {
 		"causal":           func(h History) (Result, error) { return CheckCausal(h, initial, StepNumbers) },
 		"read-your-writes": func(h History) (Result, error) { return CheckSessions(h, ReadYourWrites, initial, StepNumbers) },
 	} {
-		for found, want := range map[string]verdict.Status{"A": verdict.Holds, "old": verdict.Violated} {
+		for found, want := range map[string]verdict.Status{"A": verdict.Holds, "old": verdict.Violated, "invented": verdict.Violated} {
 			if result, err := check(writeThenCompare(found)); err != nil || result.Status != want {
 				t.Errorf("%s with %s: %s; error: %v", model, found, result.Status, err)
 			}
 		}
+	}
+}
+
+func TestLateComparisonMustFindAWrittenValue(t *testing.T) {
+	for found, want := range map[string]verdict.Status{"A": verdict.Holds, "invented": verdict.Violated} {
+		if result, err := CheckEventual(writeThenCompare(found), EventualOptions{}); err != nil || result.Status != want {
+			t.Errorf("with %s: %s; error: %v", found, result.Status, err)
+		}
+	}
+}
+
+func TestOnlyAFailedComparisonFindsAValue(t *testing.T) {
+	h := writeThenCompare("A")
+	if h[1].Swapped = true; h.Validate() == nil {
+		t.Error("the history is valid")
 	}
 }
 

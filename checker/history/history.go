@@ -345,8 +345,10 @@ func (o *Operation) Validate() error {
 		return fmt.Errorf("a transfer from %q to %q reads %q, expected a third key", o.Key, o.To, o.ReadKey)
 	case (!o.returnsValue() && !o.hasReadThirdKey() || o.Outcome != OK) && o.Out != Value{}:
 		return fmt.Errorf("a %s with outcome %s has an output, %v", o.Kind, o.Outcome, o.Out)
+	case o.Found.Present && !o.isFailedComparison() && (o.Kind != Read || o.Out != o.Found):
+		return fmt.Errorf("%s has found %v, which only a failed comparison can", o.Kind.withArticle(), o.Found)
 	case o.Found.Present && o.Found == o.Expected:
-		return fmt.Errorf("a cas has failed, although it found the expected value, %v", o.Found)
+		return fmt.Errorf("a cas has failed on %v, the very value that it asked for", o.Found)
 	case o.Outcome != OK && o.Swapped:
 		return fmt.Errorf("a %s with outcome %s has taken effect", o.Kind, o.Outcome)
 	}

@@ -56,7 +56,7 @@ func (h History) observedValues() map[Value]bool {
 }
 
 // withFoundValuesAsReads replaces each failed comparison that names the value that it found by a read of that value,
-// which says more. It does not change h.
+// which says more. The read keeps Found, so that it is not described as one that the client has sent. It does not change h.
 func (h History) withFoundValuesAsReads() History {
 	isRead := func(op *Operation) bool {
 		return op.isFailedComparison() && op.Found.Present && op.Found != op.Expected
@@ -67,7 +67,7 @@ func (h History) withFoundValuesAsReads() History {
 	h = slices.Clone(h)
 	for i := range h {
 		if op := &h[i]; isRead(op) {
-			op.Kind, op.Out, op.Expected, op.In, op.Found = Read, op.Found, Value{}, Value{}, Value{}
+			op.Kind, op.Out, op.Expected, op.In = Read, op.Found, Value{}, Value{}
 		}
 	}
 	return h

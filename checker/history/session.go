@@ -70,8 +70,8 @@ func (v Value) Siblings() []Value {
 }
 
 // CheckSessions checks that a history satisfies one session guarantee, such as read-your-writes.
-// initial holds the keys' initial values; other keys start absent. A read is ignored if its write
-// cannot be identified, because the value was written twice, never, or only after the read.
+// initial holds the keys' initial values; other keys start absent. A value that was never written violates every
+// guarantee. A read is ignored if its write cannot be identified, because the value was written twice, or only after the read.
 //
 // The status is Unknown if the history has operations other than Read, Write and CAS. CheckSessions
 // returns an error if the history is invalid.
@@ -87,6 +87,9 @@ func CheckSessions(history History, guarantee Guarantee, initial map[string]Valu
 		s.onInvoke(i)
 	}
 	result := Result{Status: verdict.Holds, Exercised: s.exercised}
+	if s.refuteByUnwrittenValue(&result, clock) {
+		return result, nil
+	}
 	if cycle := s.findCycle(); cycle != nil {
 		result.Status = verdict.Violated
 		result.Counterexample, result.Explanation = s.counterexample(cycle), s.explain(cycle)
@@ -570,6 +573,22 @@ func (x *valueIndex) returnedValues(op *Operation) []Value {
 		return []Value{v}
 	}
 	return v.Siblings()
+}
+
+// refuteByUnwrittenValue makes result a violation, and returns true, if an operation has observed a value that none wrote
+// and that is not its key's initial value.
+func (x *valueIndex) refuteByUnwrittenValue(result *Result, clock Clock) bool {
+	for i := range x.ops {
+		op := &x.ops[i]
+		for _, v := range x.returnedValues(op) {
+			if _, isKnown := x.ids[keyValue{op.Key, v}]; !isKnown {
+				result.Status, result.Counterexample = verdict.Violated, History{*op}
+				result.Explanation = withDistinctTimes(i18n.New("history.unwritten-value", "Event", clock.describe(op)))
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // identifiedValues returns the indices in x.values of those values that op observed and whose

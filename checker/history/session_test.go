@@ -257,7 +257,14 @@ func TestSessionsAgreeWithTheOracle(t *testing.T) {
 	}
 }
 
-func compareWithOracle(t *rapid.T, history History, g Guarantee) (violated bool) {
+func compareWithOracle(t *rapid.T, all History, g Guarantee) (violated bool) {
+	// A read of an unwritten value is a violation by itself, and would hide the cycles among the other operations.
+	history := all.filter(func(read *Operation) bool {
+		return !read.Out.Present || all.contains(func(w *Operation) bool { return w.Outcome != Fail && w.Key == read.Key && w.In == read.Out })
+	})
+	if result, err := CheckSessions(all, g, nil, Nanoseconds); len(history) < len(all) && (err != nil || result.Status != verdict.Violated) {
+		t.Fatalf("%s: %s with an unwritten value in %+v; error: %v", g, result.Status, all, err)
+	}
 	result, err := CheckSessions(history, g, nil, Nanoseconds)
 	if err != nil {
 		t.Fatal(err)

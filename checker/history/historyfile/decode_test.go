@@ -349,6 +349,24 @@ func TestAmbiguousScalars(t *testing.T) {
 	}
 }
 
+func TestFoundValueIsDecodedLikeARead(t *testing.T) {
+	for completion, want := range map[string]verdict.Status{
+		":type :fail, :refused true, :found 1":   verdict.Holds,
+		`:type :fail, :refused true, :found "1"`: verdict.Violated,
+		":type :fail, :found 7":                  verdict.Violated,
+		":type :ok, :refused true, :found 1":     verdict.Holds,
+	} {
+		ops, _, err := Decode(strings.NewReader("{:process 0, :type :invoke, :f :write, :value 1}{:process 0, :type :ok, :f :write}"+
+			"{:process 0, :type :invoke, :f :cas, :value [2 3]}{:process 0, :f :cas, "+completion+"}"), DecodeOptions{Model: mustModel("cas")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if result, err := history.Check(t.Context(), ops, mustModel("cas"), history.Options{}); err != nil || result.Status != want {
+			t.Errorf("%s: %s; error: %v", completion, result.Status, err)
+		}
+	}
+}
+
 // TestUnusualValidInput decodes variants of the formats that occur in histories from other tools.
 func TestUnusualValidInput(t *testing.T) {
 	for name, input := range map[string]string{

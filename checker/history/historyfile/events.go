@@ -91,7 +91,7 @@ func (d *decoder) addEvent(event form) error {
 	}
 	for i := 0; i < len(event.items); i += 2 {
 		switch name := event.items[i].text; {
-		case name == "value":
+		case name == "value", name == "found":
 			d.disambiguate(&event.items[i+1])
 		case !affectsVerdict(name) && !isDescriptive(name):
 			d.unused[name]++

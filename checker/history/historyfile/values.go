@@ -136,11 +136,10 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 	if op.Outcome == history.OK && in.isPresent() && out.isPresent() && !in.equals(&out) {
 		return out.syntaxError("another value, "+quote(out.String()), fmt.Sprintf("that invoked in line %d, %s", invoked.line, quote(in.String())))
 	}
-	refused := completed.field("refused").text == "true"
-	if refused && op.Kind == history.CAS {
+	if op.Kind == history.CAS {
 		op.Found = completed.field("found").value()
 	}
-	return d.readUpdate(op, f, argument, refused)
+	return d.readUpdate(op, f, argument, completed.field("refused").text == "true" || op.Found.Present && op.Outcome == history.Fail)
 }
 
 // isFencingToken reports whether text is a 64-bit decimal integer without a plus sign.
@@ -257,7 +256,7 @@ func (d *decoder) readUpdate(o *history.Operation, f, value form, refused bool) 
 		}
 		return nil
 	}
-	if refused && o.Outcome == history.Fail {
+	if refused && o.Outcome != history.Info {
 		o.Outcome = history.OK
 	} else {
 		o.Swapped = o.Outcome == history.OK

@@ -87,8 +87,8 @@ func (t *Timeline) operation(id int) *history.Operation {
 func label(op *history.Operation) string {
 	key := cmp.Or(shorten(op.Key), "x")
 	switch {
-	case op.Found.Present:
-		return "CAS(" + key + "," + valueText(op.Expected) + "," + valueText(op.In) + ")" + valueText(op.Found)
+	case op.Kind == history.CAS && op.Found.Present:
+		return "CAS(" + key + "," + valueText(op.Expected) + "," + valueText(op.In) + ")false:" + valueText(op.Found)
 	case op.Kind == history.CAS && op.Outcome == history.OK && !op.Swapped:
 		return "CAS(" + key + "," + valueText(op.Expected) + "," + valueText(op.In) + ")false"
 	case op.Kind == history.CAS:

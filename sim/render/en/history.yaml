@@ -28,6 +28,7 @@ history.state.empty-or-free: "empty or free"
 
 # Short labels for requests and responses.
 history.request.read: "read{{if .Key}} {{.Key}}{{end}}"
+history.request.read-by-cas: "read{{if .Key}} {{.Key}}{{end}} by a failed compare-and-set"
 history.request.write: "write {{if .Key}}{{.Key}}={{end}}{{.Value}}"
 history.request.delete: "delete{{if .Key}} {{.Key}}{{end}}"
 history.request.cas: "cas{{if .Key}} {{.Key}}{{end}} from {{.Expected}} to {{.Value}}"

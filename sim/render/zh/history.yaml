@@ -28,6 +28,7 @@ history.state.empty-or-free: "为空或未被持有"
 
 # Short labels for requests and responses.
 history.request.read: "读取{{if .Key}} {{.Key}}{{end}}"
+history.request.read-by-cas: "通过失败的 CAS 读取{{if .Key}} {{.Key}}{{end}}"
 history.request.write: "写入 {{if .Key}}{{.Key}}={{end}}{{.Value}}"
 history.request.delete: "删除{{if .Key}} {{.Key}}{{end}}"
 history.request.cas: "把{{if .Key}} {{.Key}} {{else}}值{{end}}从 {{.Expected}} 改为 {{.Value}}（CAS）"
