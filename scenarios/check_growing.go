@@ -44,8 +44,6 @@ type growingBound struct {
 	fault sim.FaultClass
 	// links is the only kind of link to which the bound applies, or "".
 	links protocols.LinkKind
-	// isTimer is true if the bound lets timers fire regardless of their durations and of the clocks.
-	isTimer bool
 	// isRare is true if most drawn bounds leave it out, so that walks meet few kinds of fault at a time.
 	isRare bool
 }
@@ -53,12 +51,12 @@ type growingBound struct {
 // growingBounds lists the bounds in the order in which they get their turns. Lost datagrams need none of
 // their own, because a search and a walk may leave any datagram in flight.
 var growingBounds = []growingBound{
-	{name: "timers", highest: 4, isTimer: true},
+	{name: "timers", highest: 4},
 	{name: "crashes", highest: 2, fault: sim.FaultCrash, isRare: true},
 	{name: "clients", highest: 3},
 	{name: "operations", highest: 3},
 	{name: "changes", highest: 2, fault: sim.FaultMembership, isRare: true},
-	{name: "idle", highest: 4, isTimer: true},
+	{name: "idle", highest: 4},
 	{name: "breaks", highest: 1, fault: sim.FaultLinks, links: protocols.Stream, isRare: true},
 	{name: "cuts", highest: 1, fault: sim.FaultPartition, isRare: true},
 	{name: "duplicates", highest: 1, fault: sim.FaultLinks, links: protocols.Datagram, isRare: true},
@@ -118,8 +116,8 @@ func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, 
 }
 
 // describeOmissions names what was not searched, and is too basic for the verdict to hold without it.
-func (g *grower) describeOmissions(protocol protocols.Protocol) (omissions []i18n.Message) {
-	if g.hasTimers && trustsTimers(protocol) {
+func (g *Growth) describeOmissions(protocol protocols.Protocol) (omissions []i18n.Message) {
+	if trustsTimers(protocol) {
 		omissions = append(omissions, i18n.New("command.check.timers-trusted"))
 	}
 	if slices.Contains(g.Undecided, "crashes=1") {
@@ -137,11 +135,14 @@ func boundsToRaise(protocol protocols.Protocol, settings explore.Values) []growi
 	return slices.DeleteFunc(slices.Clone(growingBounds), func(b growingBound) bool {
 		applies := settings[b.name] != "" && cmp.Or(b.links, protocol.Links) == protocol.Links
 		isTolerated := b.fault == "" || can.Tolerates(string(b.fault))
-		if b.name == "timers" { // Unlike an idle one, such a timer overtakes messages.
-			isTolerated = can.Tolerates(string(sim.FaultPartition)) || can.Tolerates(string(sim.FaultHold))
-		}
-		return !applies || !isTolerated || b.isTimer && trustsTimers(protocol)
+		return !applies || !isTolerated || b.name == "timers" && !toleratesEarlyTimers(protocol) || b.name == "idle" && trustsTimers(protocol)
 	})
+}
+
+// toleratesEarlyTimers reports whether a timer may fire while messages are in flight, as the bound "timers" lets it.
+func toleratesEarlyTimers(protocol protocols.Protocol) bool {
+	can := protocol.DefaultCapabilities()
+	return !trustsTimers(protocol) && (can.Tolerates(string(sim.FaultPartition)) || can.Tolerates(string(sim.FaultHold)))
 }
 
 // trustsTimers reports whether a protocol relies on how long its timers last, which a search ignores.
@@ -163,8 +164,6 @@ type grower struct {
 	gaps   nodes.CommonGaps
 	err    error
 	isOver bool
-	// hasTimers is true if a node has set a timer in some search.
-	hasTimers bool
 }
 
 // search runs one search, and counts its cost. It returns nil if the check is over, because of a counterexample or an error.
@@ -181,8 +180,6 @@ func (g *grower) search(ctx context.Context, settings explore.Values, options Ch
 	if result != nil {
 		g.Walks += result.Search.Walks
 		g.States += result.Search.Distinct + result.Search.WalkStates
-		cluster, isCluster := result.Model.(*nodes.Model)
-		g.hasTimers = g.hasTimers || isCluster && len(cluster.TimerNames()) > 0
 	}
 	if err != nil || result.Counterexample() != nil {
 		g.result, g.err, g.isOver = result, err, true
@@ -194,7 +191,7 @@ func (g *grower) search(ctx context.Context, settings explore.Values, options Ch
 // findSmallest finds the smallest bounds within which a request is answered, and a node that answers it. A protocol that
 // does not report its leader needs timers for that. If there are no such bounds, the check ends undecided.
 func (g *grower) findSmallest(ctx context.Context, protocol protocols.Protocol) {
-	for timers := 0; timers == 0 || timers <= maxTimersToServe && !trustsTimers(protocol); timers++ {
+	for timers := 0; timers == 0 || timers <= maxTimersToServe && toleratesEarlyTimers(protocol); timers++ {
 		for node := 1; node == 1 || node <= g.result.Settings.Int("nodes"); node++ {
 			result := g.search(ctx, explore.Values{"crashes": "0", "timers": strconv.Itoa(timers), "first": strconv.Itoa(node)}, g.options)
 			if result == nil {

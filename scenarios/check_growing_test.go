@@ -100,6 +100,8 @@ func TestGrowingCheckFitsTheProtocol(t *testing.T) {
 		"a weaker promise":      {[]protocols.NodeID{1}, nil, protocols.Guarantees{Waived: []string{"linearizable"}, Extra: []string{"read-your-writes"}}, verdict.Violated},
 		"an early takeover":     {[]protocols.NodeID{1}, []protocols.NodeID{2}, protocols.Guarantees{ToleratedFaults: noCrashes}, verdict.Violated},
 		"trusted timers":        {[]protocols.NodeID{1}, []protocols.NodeID{2}, protocols.Guarantees{ToleratedFaults: noCrashes, NeedsClocks: true}, verdict.Unknown},
+		"clocks without timers": {[]protocols.NodeID{1}, nil, protocols.Guarantees{ToleratedFaults: noCrashes, NeedsClocks: true}, verdict.Unknown},
+		"no late messages":      {nil, []protocols.NodeID{1, 2}, protocols.Guarantees{ToleratedFaults: []string{"disk"}}, verdict.Unknown},
 		"a lease before it all": {nil, []protocols.NodeID{1}, protocols.Guarantees{NeedsClocks: true}, verdict.Unknown},
 	} {
 		lab, err := scenarios.NewLab(protocols.Protocol{
@@ -141,13 +143,43 @@ func TestModelChecksWhatItsParametersPromise(t *testing.T) {
 	}
 }
 
-func TestMisspeltToleratedFaultIsRefused(t *testing.T) {
+func TestModelChecksWhatItsClusterPromises(t *testing.T) {
 	protocol := skeleton.Protocol()
-	protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
-		return protocols.Guarantees{ToleratedFaults: []string{"crashes"}}
+	protocol.Lab.Guarantees = func(c protocols.Config) protocols.Guarantees {
+		if len(c.Nodes) < 5 {
+			return protocols.Guarantees{Waived: []string{"linearizable"}}
+		}
+		return protocols.Guarantees{Extra: []string{"eventual"}}
 	}
-	if _, err := scenarios.NewLab(protocol); err == nil || !strings.Contains(err.Error(), `"crashes"`) {
-		t.Errorf("the error is %v", err)
+	lab, err := scenarios.NewLab(protocol)
+	if err != nil {
+		t.Fatal(err)
+	}
+	definition, err := lab.ColdModel(protocol.Name, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := lab.CheckModel(t.Context(), definition, scenarios.CheckOptions{Settings: map[string]string{"nodes": "5"}, Search: explore.Options{MaxStates: 10}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if explore.PropertyIndex(result.Model, "linearizable") < 0 {
+		t.Error("linearizable is not checked")
+	}
+	if len(result.Unchecked) != 1 || result.Unchecked[0].Expectation != "eventual" {
+		t.Errorf("listed as not checked: %v", result.Unchecked)
+	}
+}
+
+func TestMisspeltGuaranteeIsRefused(t *testing.T) {
+	for name, guarantees := range map[string]protocols.Guarantees{
+		`"crashes"`: {ToleratedFaults: []string{"crashes"}}, `"read-your-write"`: {Extra: []string{"read-your-write"}},
+	} {
+		protocol := skeleton.Protocol()
+		protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return guarantees }
+		if _, err := scenarios.NewLab(protocol); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("with %s, the error is %v", name, err)
+		}
 	}
 }
 

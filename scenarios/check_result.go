@@ -45,7 +45,7 @@ type CheckResult struct {
 	OmittedFaults []i18n.Message
 	// Growth says what the other searches of CheckGrowing have covered. It is nil for a single search.
 	Growth *Growth
-	// Unchecked lists the expectations of Run that the model checker cannot check, with reasons.
+	// Unchecked lists the expectations of Run, or the promises of the protocol, that the model checker cannot check, with reasons.
 	Unchecked []spec.Unchecked
 	// Simulated names the properties that were checked by simulating the rest of the scenario from
 	// explored states.
@@ -143,6 +143,9 @@ func (r *CheckResult) FormatSettings() string {
 func (r *CheckResult) describeSearch(options explore.Options) {
 	if cluster, ok := r.Model.(*nodes.Model); ok {
 		r.Bounds, r.Unexplored = cluster.Bounds(), cluster.Unexplored(r.Search)
+		for _, name := range cluster.UncheckedPromises() {
+			r.Unchecked = append(r.Unchecked, spec.Unchecked{Expectation: name, Reason: i18n.New("run.unchecked.model-has-no-time")})
+		}
 		for timer := range strings.SplitSeq(r.Settings["fires"], ",") {
 			if timer != "" && !slices.Contains(cluster.TimerNames(), timer) {
 				r.UnknownTimers = append(r.UnknownTimers, timer)

@@ -81,9 +81,7 @@ func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 		if err != nil {
 			return nil, err
 		}
-		checks := func(parameters map[string]string) *nodes.HistoryChecks {
-			return protocolHistoryChecks(protocol, parameters)
-		}
+		checks := func(config protocols.Config) *nodes.HistoryChecks { return protocolHistoryChecks(protocol, config) }
 		return search.ProtocolModel(search.Subject{Protocol: withUsers(protocol), Mutant: m, Codec: codec, History: checks}), nil
 	}
 	scenario, err := r.Parse(m.Name, strings.NewReader(fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.Check.Scenario)))
@@ -134,7 +132,7 @@ func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 	if err != nil {
 		return nil, err
 	}
-	subject := search.Subject{Protocol: setup.Protocol, Codec: codec, History: func(map[string]string) *nodes.HistoryChecks { return historyChecks(run) }}
+	subject := search.Subject{Protocol: setup.Protocol, Codec: codec, History: func(protocols.Config) *nodes.HistoryChecks { return historyChecks(run) }}
 	if wrap != nil {
 		subject.Mutant, _ = r.findMutant(mutant) // mutantWrapper has already found the mutant.
 	}

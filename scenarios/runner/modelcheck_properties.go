@@ -21,8 +21,8 @@ import (
 )
 
 // protocolHistoryChecks returns the historyChecks of a protocol's own model. A user's protocol is asked only for what it
-// promises with those parameters. The built-in stores are also checked for what they waive, to show where they break it.
-func protocolHistoryChecks(protocol protocols.Protocol, parameters map[string]string) *nodes.HistoryChecks {
+// promises with that configuration. The built-in stores are also checked for what they waive, to show where they break it.
+func protocolHistoryChecks(protocol protocols.Protocol, config protocols.Config) *nodes.HistoryChecks {
 	var run spec.Run
 	if search.UsesTransactions(protocol) {
 		run.Script = []spec.Operation{{Kind: spec.Transaction}, {Kind: spec.Read}}
@@ -30,14 +30,14 @@ func protocolHistoryChecks(protocol protocols.Protocol, parameters map[string]st
 	if protocol.Lab.Guarantees == nil || ReliesOnStepRules(protocol) {
 		return historyChecks(&run)
 	}
-	config := protocol.DefaultConfig()
-	config.Parameters = parameters
 	guarantees := protocol.Lab.Guarantees(config)
 	run.Expect.Properties = map[string]string{}
 	for _, name := range guarantees.Extra {
 		run.Expect.Properties[name] = expect.Holds
 	}
-	return historyChecks(&run, guarantees.Waived...)
+	checks := historyChecks(&run, guarantees.Waived...)
+	checks.Unchecked = slices.DeleteFunc(slices.Clone(guarantees.Extra), func(name string) bool { return !property.NeedsEnd(name) })
+	return checks
 }
 
 // historyChecks returns the checks, such as linearizability, that the model checker applies to the

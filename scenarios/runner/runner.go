@@ -15,6 +15,7 @@ import (
 
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/version"
@@ -61,7 +62,7 @@ func New(known catalog.Catalog) (*Runner, error) {
 	}
 	known = slices.Clone(known)
 	for i, protocol := range known {
-		if err := cmp.Or(search.ValidateCheckBounds(protocol), validateToleratedFaults(protocol)); err != nil {
+		if err := cmp.Or(search.ValidateCheckBounds(protocol), validateGuarantees(protocol)); err != nil {
 			return nil, err
 		}
 		if !ReliesOnStepRules(protocol) {
@@ -83,9 +84,16 @@ func DefaultGuarantees(protocol protocols.Protocol) protocols.Guarantees {
 	return protocol.Lab.Guarantees(protocol.DefaultConfig())
 }
 
-// validateToleratedFaults returns an error for a misspelt kind of fault, which the searches would otherwise leave out.
-func validateToleratedFaults(protocol protocols.Protocol) error {
-	for _, name := range DefaultGuarantees(protocol).ToleratedFaults {
+// validateGuarantees returns an error for a misspelt promise or kind of fault, which the searches would otherwise leave out.
+func validateGuarantees(protocol protocols.Protocol) error {
+	guarantees := DefaultGuarantees(protocol)
+	for _, name := range guarantees.Extra {
+		isNamed := func(d invariant.Description) bool { return d.Name == name }
+		if !slices.ContainsFunc(append(invariant.All(protocol), property.All()...), isNamed) {
+			return fmt.Errorf("protocol %s: its Extra guarantees name %q, but there is no such property\n  hint: `quorumlab list invariants` names them", protocol.Name, name)
+		}
+	}
+	for _, name := range guarantees.ToleratedFaults {
 		if !slices.Contains(sim.FaultClasses(), sim.FaultClass(name)) {
 			return fmt.Errorf("protocol %s: its ToleratedFaults name %q, but the kinds of fault are %v", protocol.Name, name, sim.FaultClasses())
 		}

@@ -176,3 +176,11 @@ func (m *Model) fillOperation(op *history.Operation, command protocols.Command, 
 		op.Out = history.Some(m.narrator.Value(result))
 	}
 }
+
+// UncheckedPromises returns the field Unchecked of the model's HistoryChecks.
+func (m *Model) UncheckedPromises() []string {
+	if m.config.History == nil {
+		return nil
+	}
+	return m.config.History.Unchecked
+}

@@ -26,8 +26,8 @@ type Subject struct {
 	// Codec encodes model states. It must know all types of the protocol, the simulator and the
 	// model.
 	Codec *codec.Codec
-	// History, if not nil, returns the checks of the client history for the given parameters of the protocol.
-	History func(parameters map[string]string) *nodes.HistoryChecks
+	// History, if not nil, returns the checks of the client history for a cluster whose nodes have the given configuration.
+	History func(protocols.Config) *nodes.HistoryChecks
 }
 
 // config returns a partial configuration for the model checker. Only the protocol, the planted bug
@@ -102,9 +102,6 @@ func (s *Subject) newClusterModel(values explore.Values) (explore.Model, error) 
 	if config.Parameters, err = protocols.ParameterValues(protocol, given); err != nil {
 		return nil, err
 	}
-	if s.History != nil {
-		config.History = s.History(config.Parameters)
-	}
 	config.Protocol.Links, config.Tick = protocols.LinkKind(values["links"]), 200*time.Millisecond
 	config.NewStateMachine, config.Start = kv.Factory(protocol, nil), starts[values["start"]]
 	if protocol.SupportsLearners {
@@ -123,8 +120,12 @@ func (s *Subject) newClusterModel(values explore.Values) (explore.Model, error) 
 	if repeatsRequests && !protocol.DefaultCapabilities().Sessions {
 		return nil, &protocols.ParameterError{Name: "eventually", Value: values["eventually"], Must: "off, because its clients repeat requests, and the protocol declares no sessions"}
 	}
+	first := protocols.Config{Self: 1, Members: config.Members, Tick: config.Tick, Parameters: config.Parameters}
 	for i := range nodeCount {
-		config.Names = append(config.Names, "n"+strconv.Itoa(i+1))
+		config.Names, first.Nodes = append(config.Names, "n"+strconv.Itoa(i+1)), append(first.Nodes, protocols.NodeID(i+1))
+	}
+	if s.History != nil {
+		config.History = s.History(first)
 	}
 	for i := range values.Int("clients") {
 		config.Clients = append(config.Clients, newClient(i, values, protocol.Lab.Service))

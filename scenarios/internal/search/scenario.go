@@ -77,7 +77,7 @@ func ScenarioModel(subject Subject, s Scenario) *explore.Definition {
 				return nil, errors.New("to check another scenario or run, name it instead of using --set")
 			}
 			config := subject.config()
-			config.History = subject.History(nil) // The scenario says what it expects.
+			config.History = subject.History(protocols.Config{}) // The scenario says what it expects.
 			config.Parameters = maps.Clone(s.Setup.Parameters)
 			for _, p := range overridden {
 				config.Parameters[p.Name] = values[p.Name]

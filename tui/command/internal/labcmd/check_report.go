@@ -43,7 +43,7 @@ type checkReport struct {
 	OmittedFaults []i18n.Message `json:"omitted_faults,omitempty"`
 	// Growth says what the other searches have covered, if the protocol declares no bounds.
 	Growth *scenarios.Growth `json:"growth,omitempty"`
-	// Unchecked lists the scenario's expectations that the model checker cannot check, with reasons.
+	// Unchecked lists the expectations or promises that the model checker cannot check, with reasons.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 	// Unexplored lists the kinds of event and the message types that never occurred in the search.
 	Unexplored []checkGap `json:"unexplored,omitempty"`
