@@ -52,6 +52,8 @@ type obligation struct {
 	subject uint64
 	// isReferral is true if the node may leave the duty to the leader.
 	isReferral bool
+	// isPlain is true if only a plain read or write meets it.
+	isPlain bool
 }
 
 // debt is an obligation that has not been met yet.

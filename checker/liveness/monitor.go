@@ -77,7 +77,6 @@ type monitor struct {
 	traffic ledger
 	// unserved holds the failed requests with or without a cause, of nodes that have not left the core. No
 	// cause is evidence of service, so liveness is unknown if one of these debts outlasts the limit or the run.
-	// A debt of anyNode is a kind of request that has never been served. One failure is enough for that.
 	unserved ledger
 	// unservedCore holds the nodes of the core when that was last checked.
 	unservedCore []protocols.NodeID
@@ -175,7 +174,7 @@ func (m *monitor) currentCore() *checker.Core {
 		}
 		if !slices.Equal(m.unservedCore, m.core.Nodes) {
 			m.unservedCore = m.core.Nodes
-			m.unserved.cancel(func(d debt) bool { return d.node != anyNode && !slices.Contains(m.core.Nodes, d.node) })
+			m.unserved.cancel(func(d debt) bool { return !slices.Contains(m.core.Nodes, d.node) })
 		}
 	}
 	return &m.core
@@ -318,10 +317,7 @@ func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 			return i18n.Sentences(m.describe(d, now), i18n.New(unfinishedID))
 		}
 	}
-	oldest, isUnserved := m.unserved.findBinding(&m.core, func(d debt) bool {
-		return d.node != anyNode && d.failures >= steadyFailures && m.isSuspicious(d, now)
-	})
-	neverServed := slices.IndexFunc(m.unserved.debts, func(d debt) bool { return d.node == anyNode })
+	oldest, isUnserved := m.unserved.findBinding(&m.core, func(d debt) bool { return d.failures >= steadyFailures && m.isSuspicious(d, now) })
 	referred := slices.IndexFunc(m.recovery.debts, func(d debt) bool {
 		return d.isReferral && d.failures >= steadyFailures && now-d.since >= min(m.steady.limit, m.recovery.limit)
 	})
@@ -338,8 +334,8 @@ func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 		return i18n.Sentences(m.describeExcused(oldest, now), i18n.New(unfinishedID))
 	case referred >= 0:
 		return i18n.Sentences(m.describe(m.recovery.debts[referred], now), i18n.New("check.liveness.only-referred"))
-	case neverServed >= 0:
-		return i18n.Sentences(m.describe(m.unserved.debts[neverServed], now), i18n.New(unfinishedID))
+	case len(m.neverServed.debts) > 0:
+		return i18n.Sentences(m.describe(m.neverServed.debts[0], now), i18n.New(unfinishedID))
 	case m.hasRecovered(now):
 		return i18n.Message{}
 	case m.hasClients && !m.isRequested:

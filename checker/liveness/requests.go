@@ -63,9 +63,10 @@ type requestTracker struct {
 	keys     map[string]*keyUse
 	// valueBytes holds the size of the largest write to each key, if that is large.
 	valueBytes map[string]int
-	// isEverServed holds the duties of which the cluster has served a request. isSupported counts only the requests
-	// that checkSupport examines.
-	isEverServed, isSupported map[duty]bool
+	// isEverServed holds the results of kindOf for the requests that the cluster has served.
+	isEverServed map[obligation]bool
+	// neverServed holds the other kinds of request, if one has failed. Liveness is unknown until they are served.
+	neverServed ledger
 	// busyUntil is when the links and disks would have carried all requests so far, one after another.
 	busyUntil time.Duration
 	// abandonedUntil is when the requests that clients have given up would be done, one after another.
@@ -81,8 +82,7 @@ type requestTracker struct {
 
 func newRequestTracker(setup *sim.Setup) requestTracker {
 	return requestTracker{
-		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{}, valueBytes: map[string]int{},
-		isEverServed: map[duty]bool{}, isSupported: map[duty]bool{},
+		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{}, valueBytes: map[string]int{}, isEverServed: map[obligation]bool{},
 		hasClients: slices.ContainsFunc(setup.Clients, func(c sim.Client) bool { return len(c.Script) > 0 }),
 	}
 }
@@ -97,7 +97,7 @@ func (m *monitor) observeClient(c *sim.ClientStep, now time.Duration) {
 		if (c.Returned || m.run.Real) && c.Reason != sim.TimedOut {
 			a.refusal = c.Reason
 		}
-		m.checkSupport(a, c.Outcome == sim.OK)
+		m.checkSupport(a)
 		m.endAttempt(a, c.Outcome == sim.OK || isAnswer(a), now)
 	}
 	if c.Returned {
@@ -109,14 +109,34 @@ func (m *monitor) observeClient(c *sim.ClientStep, now time.Duration) {
 
 // checkSupport makes it an ordinary failure if a cluster calls a kind of request unsupported that it has served before. A
 // store may support only some of the commands that write, and a server none of those that its applications take.
-func (m *monitor) checkSupport(a *attempt, isServed bool) {
+func (m *monitor) checkSupport(a *attempt) {
 	if _, isForProgram := a.command.(external.Request); !isForProgram && (!isPlain(a.command) || m.run.Setup.Protocol.Lab.Applications > 0) {
 		return
 	}
-	if duty := m.dutyOf(a.command); isServed {
-		m.isSupported[duty] = true
-	} else if a.refusal == protocols.Unsupported && m.isSupported[duty] {
+	if a.refusal == protocols.Unsupported && m.isEverServed[m.kindOf(a.command)] {
 		a.refusal = protocols.Aborted
+	}
+}
+
+// kindOf returns the obligation to serve some request like command, at some time. A store that deletes has not shown that it writes.
+func (m *monitor) kindOf(command protocols.Command) obligation {
+	o := obligation{duty: m.dutyOf(command), node: anyNode, isPlain: isPlain(command)}
+	if o.duty == serveLargeWrite { // That duty ends with the fault, so no later write could meet it.
+		o.duty = serveWrite
+	}
+	return o
+}
+
+// updateNeverServed records the end of an attempt in isEverServed and neverServed.
+func (m *monitor) updateNeverServed(a *attempt, isServed bool, now time.Duration) {
+	_, isTransfer := a.command.(protocols.TransferLeadership)
+	switch kind := m.kindOf(a.command); {
+	case m.isEverServed[kind], isTransfer, kind.duty == serveChange, m.isUnsupported(a, now):
+	case isServed:
+		m.isEverServed[kind] = true
+		m.neverServed.settle(kind)
+	case m.isDeclined(a, now) || !m.isOutsideCore(a, now):
+		m.neverServed.owe(kind, a.start, now).failures++
 	}
 }
 
@@ -258,6 +278,7 @@ func (m *monitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
 		use.lockedUntil = max(use.lockedUntil, lockedUntil)
 	}
 	m.updateUnserved(a, isServed, now)
+	m.updateNeverServed(a, isServed, now)
 	if isServed && m.isOptimisticWrite(a) {
 		m.restartOptimisticWrites(now)
 	}
@@ -296,26 +317,12 @@ func (m *monitor) restartOptimisticWrites(now time.Duration) {
 
 // updateUnserved records the end of an attempt in the ledger unserved, whatever the cause of a failure.
 func (m *monitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
-	if _, isTransfer := a.command.(protocols.TransferLeadership); isTransfer {
-		return
-	}
-	serveOnce := obligation{duty: m.dutyOf(a.command), node: anyNode}
-	if isServed && !isAnswer(a) {
-		m.isEverServed[serveOnce.duty] = true
-		m.unserved.settle(serveOnce)
-	}
 	if isServed {
 		m.unserved.settle(m.obligationOf(a))
 		return
 	}
-	if m.isExcused(unserved, a, now) {
-		return
-	}
-	if !m.isOutsideCore(a, now) && !m.isEverServed[serveOnce.duty] {
-		m.unserved.owe(serveOnce, a.start, now).failures++
-	}
 	couldServe := a.isOwed && m.mustServe(a.node) || m.reachesLeaderOfCore(a)
-	if !couldServe || m.isReferral(a) {
+	if !couldServe || m.isReferral(a) || m.isExcused(unserved, a, now) {
 		return
 	}
 	d := m.unserved.owe(m.obligationOf(a), max(a.start, a.overtakenAt), now)

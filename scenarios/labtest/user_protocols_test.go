@@ -97,7 +97,7 @@ func TestNotEveryNodeMustApplyEntries(t *testing.T) {
 	Sweep(t, protocol, SweepOptions{Seeds: 5})
 }
 
-// readOnlyNode refuses everything but reads.
+// readOnlyNode refuses to write a value.
 type readOnlyNode struct {
 	Inner  protocols.Node
 	Reason string
@@ -107,7 +107,7 @@ func (n *readOnlyNode) Unwrap() protocols.Node { return n.Inner }
 
 func (n *readOnlyNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	request, isRequest := event.(protocols.Requested)
-	if command, _ := request.Command.(kv.Command); isRequest && command.Op != kv.Get {
+	if command, _ := request.Command.(kv.Command); isRequest && command.Op == kv.Put {
 		out.Refuse(request.Client, request.Request, n.Reason)
 	} else {
 		n.Inner.Step(now, event, out)
@@ -116,7 +116,7 @@ func (n *readOnlyNode) Step(now time.Duration, event protocols.Event, out *proto
 
 func TestReadsAloneShowNoLivenessIfNoWriteIsServed(t *testing.T) {
 	const text = `{name: reads, protocol: synod, until: 10s, liveness: {within: 5s}, clients: [{name: a, at: n1}],
-  workload: {script: [{at: 1s, client: a, write: x, value: A}, {at: 2s, client: a, read: x}]}}`
+  workload: {script: [{at: 1s, client: a, write: x, value: A}, {at: 2s, client: a, delete: y}, {at: 3s, client: a, read: x}]}}`
 	for _, reason := range []string{protocols.Unsupported, protocols.Declined, protocols.Aborted, protocols.NotLeader} {
 		protocol := synod.Protocol(synod.Correct)
 		newNode := protocol.New
