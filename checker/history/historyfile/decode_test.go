@@ -354,6 +354,8 @@ func TestFoundValueIsDecodedLikeARead(t *testing.T) {
 		":type :fail, :refused true, :found 1":   verdict.Holds,
 		`:type :fail, :refused true, :found "1"`: verdict.Violated,
 		":type :fail, :found 7":                  verdict.Violated,
+		":type :fail, :found 2":                  verdict.Holds,
+		":type :info, :found 7":                  verdict.Holds,
 		":type :ok, :refused true, :found 1":     verdict.Holds,
 	} {
 		ops, _, err := Decode(strings.NewReader("{:process 0, :type :invoke, :f :write, :value 1}{:process 0, :type :ok, :f :write}"+

@@ -44,6 +44,6 @@
 //
 // The field "return" is null if the client never got a response. A cas or transfer whose condition
 // was false has the type fail and "refused":true. Checks must explain such a response, whereas
-// they ignore other failures. Such a cas may name the value that it has "found", which implies "refused".
+// they ignore other failures. Such a cas may name the value that it has "found".
 // If the request was repeated, "tried" lists the nodes that got it before "node".
 package historyfile

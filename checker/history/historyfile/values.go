@@ -136,10 +136,16 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 	if op.Outcome == history.OK && in.isPresent() && out.isPresent() && !in.equals(&out) {
 		return out.syntaxError("another value, "+quote(out.String()), fmt.Sprintf("that invoked in line %d, %s", invoked.line, quote(in.String())))
 	}
-	if op.Kind == history.CAS {
-		op.Found = completed.field("found").value()
+	refused := completed.field("refused").text == "true"
+	if err := d.readUpdate(op, f, argument, refused); err != nil {
+		return err
 	}
-	return d.readUpdate(op, f, argument, completed.field("refused").text == "true" || op.Found.Present && op.Outcome == history.Fail)
+	// A client may log the previous value of every cas. If that is the expected one, it says nothing new.
+	found := completed.field("found").value()
+	if op.Kind == history.CAS && op.Outcome != history.Info && found.Present && (refused || found != op.Expected) {
+		op.Found, op.Outcome = found, history.OK
+	}
+	return nil
 }
 
 // isFencingToken reports whether text is a 64-bit decimal integer without a plus sign.
