@@ -149,7 +149,7 @@ func TestModelChecksWhatItsClusterPromises(t *testing.T) {
 		if len(c.Nodes) < 5 {
 			return protocols.Guarantees{Waived: []string{"linearizable"}}
 		}
-		return protocols.Guarantees{Extra: []string{"eventual"}}
+		return protocols.Guarantees{Extra: []string{"monotonic-reads", "serializable"}}
 	}
 	lab, err := scenarios.NewLab(protocol)
 	if err != nil {
@@ -166,7 +166,7 @@ func TestModelChecksWhatItsClusterPromises(t *testing.T) {
 	if explore.PropertyIndex(result.Model, "linearizable") < 0 {
 		t.Error("linearizable is not checked")
 	}
-	if len(result.Unchecked) != 1 || result.Unchecked[0].Expectation != "eventual" {
+	if len(result.Unchecked) != 1 || result.Unchecked[0].Expectation != "serializable" {
 		t.Errorf("listed as not checked: %v", result.Unchecked)
 	}
 }

@@ -144,7 +144,7 @@ func (r *CheckResult) describeSearch(options explore.Options) {
 	if cluster, ok := r.Model.(*nodes.Model); ok {
 		r.Bounds, r.Unexplored = cluster.Bounds(), cluster.Unexplored(r.Search)
 		for _, name := range cluster.UncheckedPromises() {
-			r.Unchecked = append(r.Unchecked, spec.Unchecked{Expectation: name, Reason: i18n.New("run.unchecked.model-has-no-time")})
+			r.Unchecked = append(r.Unchecked, spec.Unchecked{Expectation: name, Reason: i18n.New("run.unchecked.model-lacks-promise")})
 		}
 		for timer := range strings.SplitSeq(r.Settings["fires"], ",") {
 			if timer != "" && !slices.Contains(cluster.TimerNames(), timer) {

@@ -36,7 +36,7 @@ func protocolHistoryChecks(protocol protocols.Protocol, config protocols.Config)
 		run.Expect.Properties[name] = expect.Holds
 	}
 	checks := historyChecks(&run, guarantees.Waived...)
-	checks.Unchecked = slices.DeleteFunc(slices.Clone(guarantees.Extra), func(name string) bool { return !property.NeedsEnd(name) })
+	checks.Promises = guarantees.Extra
 	return checks
 }
 

@@ -77,8 +77,8 @@ type Config struct {
 
 // HistoryChecks describes how the client history is checked in each state.
 type HistoryChecks struct {
-	// Unchecked names the protocol's promises that only the end of a run can show.
-	Unchecked []string
+	// Promises names what the protocol promises beyond the default, whether or not a search can check it.
+	Promises []string
 	// Initial holds the values that the keys have before the first operation.
 	Initial map[string]history.Value
 	// Record fills in an operation's request from a command and, unless result is nil, its response.

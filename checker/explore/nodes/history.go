@@ -177,10 +177,10 @@ func (m *Model) fillOperation(op *history.Operation, command protocols.Command, 
 	}
 }
 
-// UncheckedPromises returns the field Unchecked of the model's HistoryChecks.
+// UncheckedPromises returns those of HistoryChecks.Promises that are not among the model's properties.
 func (m *Model) UncheckedPromises() []string {
 	if m.config.History == nil {
 		return nil
 	}
-	return m.config.History.Unchecked
+	return slices.DeleteFunc(slices.Clone(m.config.History.Promises), func(name string) bool { return explore.PropertyIndex(m, name) >= 0 })
 }

@@ -21,7 +21,7 @@ run.unchecked.random-faults: "it was written for the scenario's own faults, and 
 run.unchecked.model-counts-nothing: "the model checker does not count events; `quorumlab run` does, and `quorumlab ask` finds a run to a goal"
 run.unchecked.model-moves-faults: "the model checker moves the faults to any node; `quorumlab run` requires it"
 run.unchecked.model-needs-liveness: "the model checker checks it only if `expect` names liveness; `quorumlab run` always does"
-run.unchecked.model-has-no-time: "a search has no real time, and its runs have no end; use `quorumlab sweep`"
+run.unchecked.model-lacks-promise: "this model cannot check it; use `quorumlab sweep`"
 run.unchecked.shrunk: "a shrunk run only has to reproduce the failure"
 run.unchecked.no-swarm: "the run has no `swarm` section, so this mode skips it"
 run.sweep.failure: "{{.Scenario}}/{{.Run}}, seed {{.Seed}}, {{.Mode}}: {{.Verdict}}"

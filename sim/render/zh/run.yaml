@@ -19,7 +19,7 @@ run.unchecked.random-faults: "它是针对场景自带的故障写的，而种�
 run.unchecked.model-counts-nothing: "模型检查不统计事件次数；`quorumlab run` 会统计，`quorumlab ask` 能找到通往某个目标的运行"
 run.unchecked.model-moves-faults: "模型检查会把故障移到任意节点；`quorumlab run` 会作要求"
 run.unchecked.model-needs-liveness: "只有 `expect` 中列出 liveness 时模型检查才会检查它；`quorumlab run` 总会检查"
-run.unchecked.model-has-no-time: "搜索没有真实时间，其运行也没有终点；请使用 `quorumlab sweep`"
+run.unchecked.model-lacks-promise: "此模型无法检查该性质；请使用 `quorumlab sweep`"
 run.unchecked.shrunk: "缩减后的运行只需重现该失败"
 run.unchecked.no-swarm: "该运行没有 `swarm` 部分，因此此模式跳过它"
 run.sweep.failure: "{{.Scenario}}/{{.Run}}，种子 {{.Seed}}，{{.Mode}}：{{.Verdict}}"
