@@ -12,8 +12,10 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"quorumlab/network/tcp"
@@ -89,9 +91,12 @@ func (r request) send(ctx context.Context, address string) error {
 		text, _ := json.Marshal(r.body) // The bodies are plain data.
 		body = bytes.NewReader(text)
 	}
+	var mayHaveArrived atomic.Bool
 	if !r.unsafeToRepeat {
-		// With this header, even without a value, net/http resends a request on a stale idle connection.
+		// With this header, even without a value, net/http resends a request if a reused connection breaks.
+		// Its error is then that of the last attempt only.
 		header[IdempotencyHeader] = strings.Fields(r.idempotencyKey)
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { mayHaveArrived.Store(true) }})
 	}
 	if !strings.HasPrefix(address, "http://") && !strings.HasPrefix(address, "https://") {
 		address = "http://" + address
@@ -107,7 +112,7 @@ func (r request) send(ctx context.Context, address string) error {
 	}
 	client, _ := ctx.Value(clientKey{}).(*http.Client)
 	response, err := cmp.Or(client, httpClient).Do(httpRequest)
-	if opError, ok := errors.AsType[*net.OpError](err); ok && opError.Op == "dial" {
+	if opError, ok := errors.AsType[*net.OpError](err); ok && opError.Op == "dial" && !mayHaveArrived.Load() {
 		return notSentError{err}
 	} else if err != nil {
 		return err
