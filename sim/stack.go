@@ -32,10 +32,24 @@ func PanicStack(recovered any) []StackFrame {
 	stack := nodeStack()
 	switch recovered.(type) {
 	case protocols.ContractError, protocols.AssertionError:
-		caller := slices.IndexFunc(stack, func(f StackFrame) bool { return packageOf(f.Function) != packageOf(stack[0].Function) })
-		return stack[max(0, caller):]
+		return stack[callerIndex(stack):]
 	}
 	return stack
+}
+
+// callerIndex returns the index of the call into the package of the innermost frame, or 0 if there is none.
+func callerIndex(stack []StackFrame) int {
+	for i := 0; i < len(stack); i++ {
+		if packageOf(stack[i].Function) != packageOf(stack[0].Function) {
+			return i
+		}
+		// The body of a loop in F is named F-range1. Its iterator calls it, perhaps from another package.
+		folder, name := path.Split(stack[i].Function)
+		if function, _, isLoopBody := strings.Cut(name, "-range"); isLoopBody {
+			i += max(0, slices.IndexFunc(stack[i:], func(f StackFrame) bool { return f.Function == folder+function }))
+		}
+	}
+	return 0
 }
 
 // packageOf returns the import path in the qualified name of a function.

@@ -22,7 +22,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           # The version in go.mod is only the oldest that works, and its standard library has known vulnerabilities.
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
       - run: go run golang.org/x/vuln/cmd/govulncheck@latest ./...

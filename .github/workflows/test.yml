@@ -12,7 +12,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container: # Some phases install Debian's packages, and create namespaces.
-      image: golang:1.26
+      image: golang:1.27
       options: --privileged --init
     strategy:
       fail-fast: false

@@ -114,8 +114,7 @@ func parseSpec(text string) (s ServerSpec, ok bool) {
 		}
 	}
 	for one := range strings.SplitSeq(address, "|") {
-		at := strings.LastIndexByte(one, ':')
-		if at < 0 || !isPort(one[at+1:]) || !isAddress(one[:at]) {
+		if quorum, electionPort, _ := strings.CutLast(one, ":"); !isPort(electionPort) || !isAddress(quorum) {
 			return s, false
 		}
 	}
@@ -141,11 +140,10 @@ func isPort(text string) bool {
 
 // isAddress reports whether a text is host:port, with an IPv6 address in brackets.
 func isAddress(text string) bool {
-	at := strings.LastIndexByte(text, ':')
-	if at <= 0 || !isPort(text[at+1:]) {
+	host, port, _ := strings.CutLast(text, ":")
+	if host == "" || !isPort(port) {
 		return false
 	}
-	host := text[:at]
 	if inner, ok := strings.CutPrefix(host, "["); ok {
 		return strings.HasSuffix(inner, "]")
 	}

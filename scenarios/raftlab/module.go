@@ -5,7 +5,6 @@ import (
 	"embed"
 	"fmt"
 	"go/ast"
-	"go/version"
 	"io/fs"
 	"path"
 	"slices"
@@ -159,9 +158,6 @@ func (s *Solution) addModuleFiles(files map[string][]byte) {
 	module.Path = solutionModule
 	files[solutionModule+"/go.mod"] = module.File()
 	files["go.mod"] = fmt.Appendf(nil, "module %s\ngo %s\nrequire %s v0.0.0\nreplace %[3]s => ./%[3]s\n", strings.TrimSuffix(harnessPackage, "/scenarios/raftlab/harness"), gobuild.Language, solutionModule)
-	if version.Compare("go"+module.Language, "go1.23") < 0 { // The channel of a timer then keeps a stale value.
-		files["go.mod"] = append(files["go.mod"], "godebug asynctimerchan=1\n"...)
-	}
 }
 
 // withImports returns the file's text with other imports. replace returns the path to import in place of one, and the

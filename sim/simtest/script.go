@@ -107,7 +107,7 @@ func executeScript(protocol protocols.Protocol, file string, content []byte) (ou
 			continue
 		}
 		lines := strings.SplitAfter(p.text.String(), "\n")
-		problems = append(problems, fmt.Errorf("%s:%d: %q: %w\n%s", file, i+1, line, failure, strings.Join(lines[max(0, len(lines)-13):], "")))
+		problems = append(problems, fmt.Errorf("%s:%d: %q: %w\n%s", file, i+1, line, failure.error, strings.Join(lines[max(0, len(lines)-13):], "")))
 		if !failure.canContinue {
 			return "", "", problems
 		}

@@ -45,7 +45,7 @@ func TestFixtures(t *testing.T) {
 				t.Fatal(err)
 			}
 			want, stated := "", false
-			files := map[string]string{"go.mod": "module example\n\ngo 1.26\n"}
+			files := map[string]string{"go.mod": "module example\n\ngo 1.27\n"}
 			for _, file := range archive.Files {
 				if file.Name == "want" {
 					want, stated = string(file.Data), true
@@ -130,7 +130,7 @@ func TestSizes(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			got := check(t, map[string]string{
-				"go.mod":                  "module example\n\ngo 1.26\n",
+				"go.mod":                  "module example\n\ngo 1.27\n",
 				"protocols/zab/" + c.file: c.text,
 			})
 			if got != c.want {
@@ -146,7 +146,7 @@ func TestUnreadable(t *testing.T) {
 	t.Parallel()
 	empty := t.TempDir()
 	nameless := t.TempDir()
-	if err := os.WriteFile(filepath.Join(nameless, "go.mod"), []byte("go 1.26\n"), 0o666); err != nil {
+	if err := os.WriteFile(filepath.Join(nameless, "go.mod"), []byte("go 1.27\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
 	for _, dir := range []string{empty, nameless, filepath.Join(empty, "absent")} {

@@ -4,7 +4,7 @@
 #
 # Mount the configuration at /conf/zoo.cfg, and a volume that the user 1000 can write to at /data. The
 # configuration needs dataDir=/data, and the volume a file myid with the server's number.
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /source
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -tags nomutants -o /quorumlab ./tui/command/quorumlab-server

@@ -93,12 +93,13 @@ var permissionLetters = map[rune]tree.Permissions{
 // Its errors do not quote the text, in which a user may have put a password by mistake.
 func ParseACL(text string) (acl []tree.ACL, err error) {
 	for i, entry := range strings.Split(text, ",") {
-		first, last := strings.Index(entry, ":"), strings.LastIndex(entry, ":")
-		if first < 1 || first == last || last == len(entry)-1 {
+		scheme, rest, _ := strings.Cut(entry, ":")
+		id, letters, _ := strings.CutLast(rest, ":")
+		if scheme == "" || letters == "" {
 			return nil, fmt.Errorf("entry %d is not of the form SCHEME:ID:PERMISSIONS", i+1)
 		}
-		grant := tree.ACL{Identity: tree.Identity{Scheme: entry[:first], ID: entry[first+1 : last]}}
-		for _, letter := range entry[last+1:] {
+		grant := tree.ACL{Identity: tree.Identity{Scheme: scheme, ID: id}}
+		for _, letter := range letters {
 			if permissionLetters[letter] == 0 {
 				return nil, fmt.Errorf("the permissions of entry %d are not among the letters cdrwa", i+1)
 			}

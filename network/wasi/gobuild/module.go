@@ -13,7 +13,7 @@ import (
 )
 
 // Language is the version of Go in quorumlab's own go.mod.
-const Language = "1.26.0"
+const Language = "1.27.0"
 
 // fileBytesMax limits each file that ReadFile reads.
 const fileBytesMax = 1 << 20

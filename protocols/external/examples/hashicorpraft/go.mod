@@ -1,9 +1,9 @@
 module quorumlab/protocols/external/examples/hashicorpraft
 
-go 1.26.0
+go 1.27.0
 
 require (
-	github.com/hashicorp/go-hclog v1.6.2
+	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/raft v1.7.3
 	quorumlab v0.0.0
 )
@@ -17,7 +17,7 @@ require (
 	github.com/hashicorp/golang-lru v0.5.0 // indirect
 	github.com/mattn/go-colorable v0.1.12 // indirect
 	github.com/mattn/go-isatty v0.0.14 // indirect
-	golang.org/x/sys v0.49.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 )
 
 replace quorumlab => ../../../..

@@ -10,7 +10,7 @@
 static char buffer[sizeof(Json)];
 static size_t buffered;
 
-int64_t now_ms(void) {
+int64_t now_ms() {
 	struct timespec now;
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
@@ -19,7 +19,7 @@ int64_t now_ms(void) {
 // take_line removes the first line from the buffer, and returns false if that is incomplete.
 static bool take_line(Json *line) {
 	char *end = memchr(buffer, '\n', buffered);
-	if (end == NULL) {
+	if (end == nullptr) {
 		require(buffered < sizeof buffer, "a message is too long; enlarge Json in node.h");
 		return false;
 	}

@@ -48,7 +48,7 @@ static Json next_value(const char **position) {
 
 Json json_field(Json object, const char *name) {
 	const char *position = strchr(object.text, '{');
-	require(position != NULL, "expected a JSON object");
+	require(position != nullptr, "expected a JSON object");
 	position++;
 	for (Json key = next_value(&position); key.text[0]; key = next_value(&position)) {
 		Json value = next_value(&position);
@@ -66,7 +66,7 @@ Json json_first(Json array) {
 }
 
 int64_t json_integer(Json number) {
-	return strtoll(number.text, NULL, 10);
+	return strtoll(number.text, nullptr, 10);
 }
 
 bool json_equal(Json a, Json b) {

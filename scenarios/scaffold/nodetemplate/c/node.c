@@ -29,13 +29,13 @@ static void send_message(Json dest, Json body) {
 
 // find_client returns the client with a name, and adds it if it is new.
 static Client *find_client(Json name) {
-	for (Client *client = clients; client != NULL; client = client->next) {
+	for (Client *client = clients; client != nullptr; client = client->next) {
 		if (json_equal(client->name, name)) {
 			return client;
 		}
 	}
 	Client *client = malloc(sizeof *client);
-	require(client != NULL, "out of memory");
+	require(client != nullptr, "out of memory");
 	*client = (Client){.next = clients, .name = name, .retry_at = NO_TIMER};
 	clients = client;
 	return client;
@@ -90,9 +90,9 @@ static void on_message(Json src, Json body) {
 	}
 }
 
-static int64_t next_timer(void) {
+static int64_t next_timer() {
 	int64_t earliest = NO_TIMER;
-	for (Client *client = clients; client != NULL; client = client->next) {
+	for (Client *client = clients; client != nullptr; client = client->next) {
 		if (client->retry_at < earliest) {
 			earliest = client->retry_at;
 		}
@@ -101,14 +101,14 @@ static int64_t next_timer(void) {
 }
 
 static void on_timer(int64_t now) {
-	for (Client *client = clients; client != NULL; client = client->next) {
+	for (Client *client = clients; client != nullptr; client = client->next) {
 		if (client->retry_at <= now) {
 			forward(client);
 		}
 	}
 }
 
-int main(void) {
+int main() {
 	for (;;) {
 		Json message;
 		switch (input_wait(next_timer(), &message)) {

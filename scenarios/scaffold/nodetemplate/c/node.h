@@ -2,7 +2,6 @@
 #ifndef NODE_H
 #define NODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 // json.c: just enough JSON for well-formed messages. A value stays in its JSON form, so a string
@@ -13,7 +12,7 @@ typedef struct {
 	char text[1024];
 } Json;
 
-__attribute__((format(printf, 1, 2))) Json json_format(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] Json json_format(const char *format, ...);
 // json_field returns a field of an object, or null.
 Json json_field(Json object, const char *name);
 // json_first returns the first element of an array.
@@ -31,7 +30,7 @@ void require(bool condition, const char *message);
 typedef enum { EVENT_MESSAGE, EVENT_TIMER, EVENT_END } Event;
 
 // now_ms returns the time of the monotonic clock.
-int64_t now_ms(void);
+int64_t now_ms();
 // input_wait returns the next event. A due timer comes first, so that messages cannot starve it.
 Event input_wait(int64_t timer_ms, Json *message);
 

@@ -18,7 +18,7 @@ static Entry *values;
 static Entry *sessions;
 
 static Entry *find(Entry *map, Json key) {
-	while (map != NULL && !json_equal(map->key, key)) {
+	while (map != nullptr && !json_equal(map->key, key)) {
 		map = map->next;
 	}
 	return map;
@@ -26,9 +26,9 @@ static Entry *find(Entry *map, Json key) {
 
 static void put(Entry **map, Json key, Json value) {
 	Entry *entry = find(*map, key);
-	if (entry == NULL) {
+	if (entry == nullptr) {
 		entry = malloc(sizeof *entry);
-		require(entry != NULL, "out of memory");
+		require(entry != nullptr, "out of memory");
 		*entry = (Entry){.next = *map, .key = key};
 		*map = entry;
 	}
@@ -48,7 +48,7 @@ static Json execute(Json request) {
 		return json_format("{\"type\":\"write_ok\",\"in_reply_to\":%s}", msg_id.text);
 	}
 	Entry *entry = find(values, key);
-	if (entry == NULL) {
+	if (entry == nullptr) {
 		return error_reply(msg_id, KEY_DOES_NOT_EXIST);
 	}
 	if (json_is_string(type, "read")) {
@@ -65,7 +65,7 @@ static Json execute(Json request) {
 Json store_apply(Json client, Json request) {
 	Json msg_id = json_field(request, "msg_id");
 	Entry *session = find(sessions, client);
-	if (session != NULL) {
+	if (session != nullptr) {
 		int64_t latest = json_integer(json_field(session->value, "in_reply_to"));
 		if (json_integer(msg_id) == latest) {
 			return session->value;

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -43,11 +42,6 @@ func FlagError(cmd *cobra.Command, err error) error {
 	if usage, ok := errors.AsType[*ExitError](err); ok {
 		return usage
 	}
-	invalid, isInvalid := errors.AsType[*pflag.InvalidValueError](err)
-	if number, ok := errors.AsType[*strconv.NumError](err); ok && isInvalid {
-		return UsageError(HelpHint(cmd), "invalid argument %q for \"--%s\" flag: expected %s",
-			invalid.GetValue(), invalid.GetFlag().Name, cmp.Or(expectedInput[number.Func], "a number"))
-	}
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	switch {
 	case !ok || unknown.GetSpecifiedShortnames() != "":
@@ -64,10 +58,6 @@ func FlagError(cmd *cobra.Command, err error) error {
 	name := "--" + unknown.GetSpecifiedName()
 	return UsageError(HelpHint(cmd), "%s has no flag %s; %s", cmd.CommandPath(), name, hint.For(name, known))
 }
-
-// expectedInput maps the name of a function in package strconv to a description of the input that
-// it accepts.
-var expectedInput = map[string]string{"ParseUint": "a whole number from 0", "ParseInt": "a whole number", "ParseBool": "true or false"}
 
 // RejectTogether returns a usage error if the user combined the given flag with one of
 // excludedFlags. The argument `reason` is appended to the error. The argument `flag` is the flag's

@@ -1,6 +1,6 @@
 name: emptied-log
 title: A follower deletes entries beyond a snapshot, and panics when they are committed
-about: Use --seed 4, which gives n1 a small TrailingLogs and a large MaxAppendEntries.
+about: Use --seed 9, which gives n1 a small TrailingLogs and a large MaxAppendEntries.
 protocol: {program: ../node.wasm, disk: true, streams: true, consensus: true, reconfigure: true, log: true, settings: {store: monotonic}}
 cluster: {nodes: 3}
 clients: [{name: c1, at: n1, timeout: 2ms}]

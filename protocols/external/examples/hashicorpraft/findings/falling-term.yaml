@@ -1,6 +1,6 @@
 name: falling-term
 title: A node handles messages of two terms at once, and stores the lower term last
-about: Use --seed 3. The order in which n3 handles the messages depends on the seed.
+about: Use --seed 5. The order in which n3 handles the messages depends on the seed.
 protocol: {program: ../node.wasm, disk: true, streams: true, consensus: true, reconfigure: true, log: true, settings: {heartbeats: fast-path}}
 cluster: {nodes: 3}
 timeline:

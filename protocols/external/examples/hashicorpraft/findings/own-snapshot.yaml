@@ -1,6 +1,6 @@
 name: own-snapshot
 title: A follower rejects the entry that follows its own snapshot, and never catches up
-about: Use --seed 4, which gives n1 a small TrailingLogs and the others a larger one.
+about: Use --seed 1, which gives n1 a small TrailingLogs and the others a larger one.
 protocol: {program: ../node.wasm, disk: true, streams: true, consensus: true, reconfigure: true, log: true}
 cluster: {nodes: 3}
 clients: [{name: c1, at: n1, timeout: 5ms}, {name: c2, at: n2}]
@@ -15,7 +15,7 @@ timeline:
   # From here on, the leader needs n1 to commit.
   - {at: 3500ms, crash: n3}
 until: 8s
-# The check of termination is undecided while a node is down, so this counts applied entries.
+# Liveness is undecided while a node is down, so this counts applied entries.
 expect:
   all:
     workload: any

@@ -1,6 +1,6 @@
 name: stale-entries
 title: A leader replicates uncommitted entries that it kept below a snapshot
-about: Use --seed 1, which gives n1 a large TrailingLogs and a small MaxAppendEntries.
+about: Use --seed 5, which gives n1 a large TrailingLogs and a small MaxAppendEntries.
 protocol: {program: ../node.wasm, disk: true, streams: true, consensus: true, reconfigure: true, log: true, settings: {store: gaps}}
 cluster: {nodes: 4, members: [n1, n2, n3]}
 clients: [{name: c1, at: n1, timeout: 10ms}, {name: c2, at: n2}]
