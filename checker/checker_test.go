@@ -36,7 +36,7 @@ func newRecording(t *testing.T, faults []FaultSpan, ops history.History) *Record
 		t.Fatal(err)
 	}
 	r := &Recording{
-		Plan:     Plan{Name: "main", Until: 12 * time.Second, Deadline: time.Second, Clients: clients},
+		Name: "main", Until: 12 * time.Second, Deadline: time.Second, Clients: clients,
 		Duration: 12 * time.Second, World: w, Faults: faults, History: slices.Clone(ops), OperationSteps: make([]StepRange, len(ops)),
 	}
 	for i, op := range ops {

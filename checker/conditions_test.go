@@ -24,9 +24,9 @@ func TestConditionsCountEvents(t *testing.T) {
 		{Kind: sim.FaultPartition, From: 5 * time.Second, To: 7 * time.Second}, {Kind: sim.FaultClock, From: 9 * time.Second, To: 9 * time.Second},
 	}, history.History{read, newOperation("A", history.Read, 5500, 5, history.Fail), newOperation("A", history.Write, 5600, 5, history.OK), cas, deletion})
 	recording.Notes = []Note{
-		{At: 6 * time.Second, Node: "n1", Note: protocols.Note{Kind: protocols.Leading}},
-		{At: 8 * time.Second, Node: "n2", Note: protocols.Note{Kind: protocols.Leading}},
-		{At: 8 * time.Second, Node: "n1", Note: protocols.Note{Kind: protocols.Synchronized, Text: "DIFF"}},
+		{At: 6 * time.Second, Node: "n1", Kind: protocols.Leading},
+		{At: 8 * time.Second, Node: "n2", Kind: protocols.Leading},
+		{At: 8 * time.Second, Node: "n1", Kind: protocols.Synchronized, Text: "DIFF"},
 	}
 	const all = expect.AnyOperation
 	exactly := func(n int64) expect.Bound { return count(expect.Equal, n) }

@@ -148,9 +148,9 @@ func (c *hierarchyChecker) isolationResult(name string) ModelResult {
 	if level.Status == verdict.Holds && c.isolation.Exercised == 0 {
 		return vacuousResult(i18n.New("hierarchy.no-dependencies"))
 	}
-	return ModelResult{Result: history.Result{
+	return ModelResult{
 		Status: level.Status, Counterexample: level.Counterexample, Explanation: level.Explanation, Exercised: c.isolation.Exercised,
-	}}
+	}
 }
 
 // modelResult checks the history against the named consistency model. The result is unknown if the
@@ -169,13 +169,13 @@ func (h KVHistory) modelResult(ctx context.Context, model string) ModelResult {
 // vacuousResult returns the result for a consistency model or isolation level that nothing in the
 // history could have violated.
 func vacuousResult(reason i18n.Message) ModelResult {
-	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: reason}, Vacuous: true}
+	return ModelResult{Status: verdict.Unknown, Explanation: reason, Vacuous: true}
 }
 
 // malformedResult returns the result of a consistency check that could not run because the history
 // of client operations is malformed. Its status is Unknown, and its explanation quotes err.
 func malformedResult(err error) ModelResult {
-	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: i18n.New("hierarchy.malformed", "Error", err.Error())}}
+	return ModelResult{Status: verdict.Unknown, Explanation: i18n.New("hierarchy.malformed", "Error", err.Error())}
 }
 
 // keysReadTwice returns the operations on those keys that had at least two successful reads invoked

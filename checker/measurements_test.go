@@ -32,7 +32,7 @@ func TestAvailability(t *testing.T) {
 		deletion,
 	})
 	sideShare := func(side string, kind history.Kind, answered, total int) measure.SideShare {
-		return measure.SideShare{Side: side, Kind: kind, Share: measure.Share{Answered: answered, Total: total}}
+		return measure.SideShare{Side: side, Kind: kind, Answered: answered, Total: total}
 	}
 	got := Check(t.Context(), recording, Expectations{Availability: []expect.Availability{
 		{Side: "A", Kind: r, Bound: share(expect.Equal, 500_000)},

@@ -16,7 +16,7 @@ func TestTradeoffs(t *testing.T) {
 		return []Verdict{{Property: name, Status: status, Exercised: 1}}
 	}
 	reads := func(side string, answered, total int) []measure.SideShare {
-		return []measure.SideShare{{Side: side, Kind: history.Read, Share: measure.Share{Answered: answered, Total: total}}}
+		return []measure.SideShare{{Side: side, Kind: history.Read, Answered: answered, Total: total}}
 	}
 	for _, test := range []struct {
 		name       string

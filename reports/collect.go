@@ -210,7 +210,7 @@ func MeasureRecordings(ctx context.Context, recordings []Recording) (*Measuremen
 		s := r.measure()
 		s.modelResults = r.check(ctx, m.models)
 		m.rows = append(m.rows, Row{
-			Configuration: Configuration{ID: r.Name, Title: i18n.Plain(r.Name)}, Phases: []Phase{{Name: phaseMain, samples: []sample{s}}},
+			ID: r.Name, Title: i18n.Plain(r.Name), Phases: []Phase{{Name: phaseMain, samples: []sample{s}}},
 		})
 	}
 	return m, ctx.Err()
@@ -262,7 +262,7 @@ func (r *Recording) measure() sample {
 // linearizability.
 func (r *Recording) check(ctx context.Context, models []Model) []checker.ModelResult {
 	h := checker.MixedHistory{
-		KVHistory:    checker.KVHistory{History: r.History, Initial: r.Initial, Search: history.Options{Clock: r.Clock}, SettleTime: int64(recordedSettleTime)},
+		History: r.History, Initial: r.Initial, Search: history.Options{Clock: r.Clock}, SettleTime: int64(recordedSettleTime),
 		Transactions: r.Transactions, TxnModel: history.ListAppend(),
 	}
 	if r.HasRegisterTxns {

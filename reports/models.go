@@ -76,7 +76,7 @@ func checkModels(ctx context.Context, h checker.MixedHistory, models []Model) []
 	results := h.CheckModels(ctx, slices.Delete(names, causal, causal+1)...)
 	implied := results[0]
 	if implied.Status != verdict.Holds {
-		implied = checker.ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: i18n.New("report.doubt.undecided")}}
+		implied = checker.ModelResult{Status: verdict.Unknown, Explanation: i18n.New("report.doubt.undecided")}
 	}
 	return slices.Insert(results, causal, implied)
 }

@@ -175,10 +175,8 @@ const settleTime = 3 * time.Second
 func (s *sample) check(ctx context.Context, result *runner.Result, ops history.History, models []Model) {
 	single, transactions := ops.SplitTransactions()
 	h := checker.MixedHistory{
-		KVHistory: checker.KVHistory{
-			History: single, Initial: checker.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
-			SettleTime: int64(settleTime), FaultsEnd: result.FaultsEnd(),
-		},
+		History: single, Initial: checker.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
+		SettleTime: int64(settleTime), FaultsEnd: result.FaultsEnd(),
 		Transactions: transactions, TxnModel: history.ListAppend(),
 	}
 	if s.convergenceMillis != nil {
@@ -188,7 +186,7 @@ func (s *sample) check(ctx context.Context, result *runner.Result, ops history.H
 	for _, v := range result.Verdicts {
 		v.AsExpected = v.AsExpected || v.Invariant && isOutsideDesign
 		if v.Property == property.Linearizable && v.Status == verdict.Holds {
-			h.Linearizable = &checker.ModelResult{Result: history.Result{Status: v.Status, Exercised: int(v.Exercised)}}
+			h.Linearizable = &checker.ModelResult{Status: v.Status, Exercised: int(v.Exercised)}
 		}
 		if v.Status == verdict.Violated && v.AsExpected && v.Invariant {
 			s.expectedViolations = append(s.expectedViolations, v.Property)

@@ -134,7 +134,7 @@ func longestWait(c *spec.Client) time.Duration { return c.Timeout * time.Duratio
 
 // scenarioOf returns a scenario with the given runs, such that a trace of them can be replayed.
 func scenarioOf(heading spec.Heading, runs ...spec.Run) *spec.Scenario {
-	scenario := &spec.Scenario{Heading: spec.Heading{Name: heading.Name, Title: heading.Title}, Runs: runs}
+	scenario := &spec.Scenario{Name: heading.Name, Title: heading.Title, Runs: runs}
 	scenario.Canonical = spec.Render(scenario)
 	return scenario
 }

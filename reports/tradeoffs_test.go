@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
@@ -20,7 +19,7 @@ func newTestRow(minority, majority [2]int, verdicts ...verdict.Status) (*Report,
 	side := func(name string, answered [2]int) SideReport {
 		s := SideReport{Side: name}
 		for i, kind := range []history.Kind{history.Read, history.Write} {
-			a := Availability{Share: measure.Share{Answered: answered[i], Total: 100}}
+			a := Availability{Answered: answered[i], Total: 100}
 			s.Total.Add(a.Share)
 			s.Kinds = append(s.Kinds, KindReport{Kind: kind, Availability: a})
 		}
@@ -28,7 +27,7 @@ func newTestRow(minority, majority [2]int, verdicts ...verdict.Status) (*Report,
 	}
 	r := &Report{Models: []Model{{Name: property.Linearizable}, {Name: "read-your-writes", StickyAvailable: true}}}
 	row := RowReport{
-		Configuration: Configuration{ID: "sketch", Title: i18n.Plain("Sketch"), FaultTarget: leaderRole},
+		ID: "sketch", Title: i18n.Plain("Sketch"), FaultTarget: leaderRole,
 		Phases: []PhaseReport{{
 			Name: phasePartition, Runs: 3, RunsWithFault: 3, HasPartition: true, Verdicts: verdicts,
 			Sides: []SideReport{side(sideMinority, minority), side(sideMajority, majority)},

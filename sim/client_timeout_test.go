@@ -14,7 +14,7 @@ import (
 func TestClientTimesOutExactlyOnTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		client := Client{ID: 1, Timeout: 100}
-		s := &Simulator{World: &World{State: State{Clients: []Client{client}}}, timeouts: make([]clientTimeout, 1)}
+		s := &Simulator{World: &World{Clients: []Client{client}}, timeouts: make([]clientTimeout, 1)}
 		var model queue
 		delays := 0
 		for range rapid.IntRange(0, 200).Draw(t, "operations") {

@@ -20,7 +20,7 @@ type causalOracle struct {
 }
 
 func newCausalOracle(history History) *causalOracle {
-	o := &causalOracle{sessionOracle: sessionOracle{ops: history, initial: map[string]Value{}}}
+	o := &causalOracle{ops: history, initial: map[string]Value{}}
 	o.co = make([][]bool, len(history))
 	for i := range history {
 		o.co[i] = make([]bool, len(history))

@@ -201,7 +201,7 @@ func (t *isolationChecker) edgeSpender(b *budget) func(edges int) bool {
 
 // unknownFinding returns the finding that a level could not be decided, for the given reason.
 func unknownFinding(why i18n.Message) finding {
-	return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: why}}
+	return finding{Status: verdict.Unknown, Explanation: why}
 }
 
 // checkLevel checks one level within the given budget.
@@ -221,7 +221,7 @@ func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
 		return *view.lostUpdate
 	case t.model.Name == "set" && level.strongerRule().Order == 0 && level.strongerRule().Class <= depgraph.SingleCycles:
 		// An operation on a set either reads or writes, so a cycle needs two RW or the order in time.
-		return finding{LevelResult: LevelResult{Status: verdict.Holds}}
+		return finding{Status: verdict.Holds}
 	}
 	graph, spend := &view.History, t.edgeSpender(b)
 	if t.model.Name == "set" && level.weakerRule().Class < depgraph.NonadjacentCycles {
@@ -240,7 +240,7 @@ func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
 	case result.Status == verdict.Unknown:
 		return unknownFinding(b.explainUnknown())
 	}
-	return finding{LevelResult: LevelResult{Status: verdict.Holds}}
+	return finding{Status: verdict.Holds}
 }
 
 // checkCycles looks for a cycle that the level forbids, and also returns the rule that decided. The

@@ -46,7 +46,7 @@ func (t *isolationChecker) countAnomalies(levels []Level, results []LevelResult)
 	isComplete := true
 	for i, level := range levels {
 		for status := results[i].Status; status == verdict.Violated && isComplete; passes-- {
-			found := finding{LevelResult: LevelResult{Status: verdict.Unknown}}
+			found := finding{Status: verdict.Unknown}
 			if passes > 0 {
 				found = t.checkLevel(level, steps)
 			}

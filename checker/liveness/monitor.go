@@ -100,7 +100,7 @@ func newMonitor(run checker.MonitoredRun) checker.Monitor {
 		return nil
 	}
 	m := &monitor{
-		period: period{steadySince: sim.Forever}, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
+		steadySince: sim.Forever, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
 		run: run, guarantees: checker.GuaranteesOf(run.Setup, nil), can: run.Setup.Capabilities(), timing: timingOf(&run), excuses: excuses,
 		result: verdict.Verdict{Property: property.Liveness, Status: verdict.Holds},
 	}

@@ -141,7 +141,7 @@ func (m *monitor) sampleHandshakes(now time.Duration) {
 		if !m.mustServe(h.server) || m.isNodeExcused(unsettled, h.server, now) || !m.state.IsRunning(application) || !m.state.AreConnected(application, h.server) {
 			continue
 		}
-		late := debt{obligation: obligation{duty: answerInTime, node: h.server}, since: h.start}
+		late := debt{duty: answerInTime, node: h.server, since: h.start}
 		if late.excuse = m.findExcuse(lateConnection, &attempt{node: h.server, start: h.start}, now); late.excuse != "" {
 			m.doubt = m.describeExcused(late, now)
 		} else {

@@ -357,7 +357,7 @@ func (m *monitor) checkWait(a *attempt, isServed bool, now time.Duration) {
 	}
 	if excuse := m.findExcuse(lateAnswer, a, now); isServed && m.hasServed && excuse != "" {
 		if now-a.restartedAt >= limit { // A write whose client has given up may have won, too.
-			m.doubt = m.describeExcused(debt{obligation: obligation{duty: answerInTime, node: a.node}, since: a.restartedAt, excuse: excuse}, now)
+			m.doubt = m.describeExcused(debt{duty: answerInTime, node: a.node, since: a.restartedAt, excuse: excuse}, now)
 		}
 		return
 	}

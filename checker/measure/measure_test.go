@@ -16,9 +16,10 @@ const ms = int64(time.Millisecond)
 
 // op returns a successful operation that starts at intended and lasts for took.
 func op(id int, side string, kind history.Kind, intended, took int64) measure.Operation {
-	return measure.Operation{Intended: intended, Started: true, Operation: history.Operation{
+	return measure.Operation{
+		Intended: intended, Started: true,
 		ID: id, Side: side, Kind: kind, Invoke: intended, Return: intended + took, Outcome: history.OK,
-	}}
+	}
 }
 
 func failed(o measure.Operation, outcome history.Outcome, why string) measure.Operation {
@@ -29,7 +30,7 @@ func failed(o measure.Operation, outcome history.Outcome, why string) measure.Op
 // Availability counts exactly the operations that were scheduled during a fault.
 func TestAvailability(t *testing.T) {
 	queued := func(id int, intended int64) measure.Operation {
-		return measure.Operation{Operation: history.Operation{ID: id, Side: "cut", Kind: history.Write}, Intended: intended}
+		return measure.Operation{ID: id, Side: "cut", Kind: history.Write, Intended: intended}
 	}
 	isolated := make([]measure.Operation, 40) // a client that waits for its first answer until the end
 	for i := range isolated {

@@ -63,7 +63,7 @@ func (n *node) classifyDisk(startupDisk *protocols.Disk) {
 		return
 	}
 	n.rolledBackTo = 0
-	expected := diskModel{Disk: sim.Disk{Durable: last.Image(), Saving: last.Saving}, logStarts: slices.Clone(last.logStarts)}
+	expected := diskModel{Durable: last.Image(), Saving: last.Saving, logStarts: slices.Clone(last.logStarts)}
 	var writes []protocols.Write
 	for _, persist := range last.Pending {
 		writes = append(writes, persist.Writes...)
@@ -143,7 +143,7 @@ type logStart struct {
 
 // newDiskModel returns the model of the disk that a node has found at its start.
 func newDiskModel(found protocols.Disk) diskModel {
-	return diskModel{Disk: sim.Disk{Durable: (&sim.Disk{Durable: found}).Image()}, logStarts: []logStart{outlineOf(found).logStart}}
+	return diskModel{Durable: (&sim.Disk{Durable: found}).Image(), logStarts: []logStart{outlineOf(found).logStart}}
 }
 
 // completeWrites makes every batch of pending writes durable whose sequence number is at most mark.

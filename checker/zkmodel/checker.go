@@ -101,7 +101,7 @@ func newChecker(setup *sim.Setup, faults *checker.FaultTracker) checker.Monitor 
 		changeLimit:  changeTimeouts*setup.Protocol.Timeouts.Unit(setup.Parameters, setup.Tick) + slackTicks*setup.Tick,
 		servedZxids:  map[protocols.NodeID]int64{},
 		meter:        newCostMeter(initial, setup.Parameters),
-		calmPeriod:   calmPeriod{heard: map[int64]time.Duration{}, dueSince: map[*znode]time.Duration{}, overdue: map[attachment]bool{}},
+		heard:        map[int64]time.Duration{}, dueSince: map[*znode]time.Duration{}, overdue: map[attachment]bool{},
 	}
 	c.voters = make([][]protocols.NodeID, 1)
 	for i := range c.servers {

@@ -68,9 +68,9 @@ func TestReconfigIsRefusedOnlyForAReason(t *testing.T) {
 		if test.members != nil {
 			s.node.Members = test.members
 		}
-		r := &request{Request: zookeeper.Request{Reconfig: test.change}, oldestZxid: 1}
+		r := &request{Reconfig: test.change, oldestZxid: 1}
 		c.reconfigs = append(test.others, r)
-		if want := c.reconfigRefusal(s, &connection{attachment: attachment{session: 1}}, r, test.code); (want == test.code) != test.isRight {
+		if want := c.reconfigRefusal(s, &connection{session: 1}, r, test.code); (want == test.code) != test.isRight {
 			t.Errorf("%s: the server answers %s, and the model %s", test.name, describeCode(test.code), describeCode(want))
 		}
 	}
@@ -83,7 +83,7 @@ func TestOnlyAnAbsentVoterExplainsALackOfQuorum(t *testing.T) {
 		isMissed bool
 	}{
 		"down":             {server{}, []protocols.NodeID{1, 3}, true},
-		"behind":           {server{serverClock: serverClock{leader: 1}}, []protocols.NodeID{1, 3}, true},
+		"behind":           {server{leader: 1}, []protocols.NodeID{1, 3}, true},
 		"without a leader": {server{zxid: 1}, []protocols.NodeID{1, 3}, true},
 		"down, and leaves": {server{}, []protocols.NodeID{1, 2}, false},
 	} {

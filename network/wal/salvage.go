@@ -278,7 +278,7 @@ func (s *Store) salvageFrame(state *salvageState, f frame) error {
 		state.mayLackPointer, state.hasLostPointer = false, false
 	case f.kind == kindSegmentStart:
 		if f.next == 1 { // Nothing of an earlier log belongs to one that begins here.
-			*state = salvageState{replayState: replayState{sequence: f.sequence}}
+			*state = salvageState{sequence: f.sequence}
 		}
 		return checkSegmentStart(f.payload, s.options.Identity)
 	}

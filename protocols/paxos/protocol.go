@@ -160,7 +160,7 @@ func parameters() []protocols.Parameter {
 // That is so if the healthy members form a quorum for both phases and the number of slots is
 // unlimited.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
-	r := &protocols.ParameterReader{Config: protocols.Config{Parameters: parameters}}
+	r := &protocols.ParameterReader{Parameters: parameters}
 	n := len(members)
 	return parameters["slots"] == "0" && len(healthy) >= max(quorumSize(readQuorumSize(r, "q1"), n), quorumSize(readQuorumSize(r, "q2"), n))
 }

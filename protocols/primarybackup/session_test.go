@@ -43,7 +43,7 @@ func TestCopyAfterItsSessionIsGone(t *testing.T) {
 	n := c.nodes[1]
 	n.Sessions.Forgotten = 5
 	for _, client := range []protocols.ClientID{5, 6} {
-		n.Writes.Sent = append(n.Writes.Sent, pending.Write{Requested: protocols.Requested{Client: client, Request: 1}, IsSent: true})
+		n.Writes.Sent = append(n.Writes.Sent, pending.Write{Client: client, Request: 1, IsSent: true})
 	}
 	var out protocols.Effects
 	for _, client := range []protocols.ClientID{5, 6} {

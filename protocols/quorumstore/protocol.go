@@ -169,7 +169,7 @@ func readSettings(r *protocols.ParameterReader, members []protocols.NodeID) Sett
 // quorum of every healthy coordinator. With sloppy quorums, any healthy nodes count.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	s := Settings{Members: members}
-	s.readReplication(&protocols.ParameterReader{Config: protocols.Config{Parameters: parameters}})
+	s.readReplication(&protocols.ParameterReader{Parameters: parameters})
 	regions := s.Regions
 	if regions == nil {
 		regions = []Region{{Nodes: members, N: s.N}}

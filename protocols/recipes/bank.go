@@ -261,7 +261,7 @@ func (p Posting) withState(state PostingState) Posting {
 // counterRequest returns the request that applies the other half of a transfer: the credit if p is
 // the debit, and vice versa. ownBank is the bank that stores p.Account.
 func (p Posting) counterRequest(ownBank protocols.NodeID) PostingRequest {
-	return PostingRequest{Posting: Posting{Transfer: p.Transfer, Account: p.OtherAccount, Amount: -p.Amount, OtherAccount: p.Account, OtherBank: ownBank, State: Booked}}
+	return PostingRequest{Transfer: p.Transfer, Account: p.OtherAccount, Amount: -p.Amount, OtherAccount: p.Account, OtherBank: ownBank, State: Booked}
 }
 
 // availableBalance returns an account's balance minus its reserved debits.

@@ -94,7 +94,7 @@ func (l *replayingLog) Step(time.Duration, protocols.Event, *protocols.Effects) 
 }
 
 func TestReplayKeepsNoOutcomes(t *testing.T) {
-	log := &replayingLog{fakeLog: fakeLog{Replica: &Replica{Tree: *tree.New()}}}
+	log := &replayingLog{Replica: &Replica{Tree: *tree.New()}}
 	server := &Server{Self: 1, Replicator: log}
 	server.Step(0, protocols.Recovered{}, new(protocols.Effects))
 	if log.kept > 0 || log.Replica.Zxid != 10 {

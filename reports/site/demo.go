@@ -72,7 +72,7 @@ func demoParts(leader protocols.NodeID) []demoPart {
 // not happen.
 func playDemo(lab *scenarios.Lab, lang string) (frames []demoFrame, err error) {
 	s := &Session{lab: lab, views: viewBuilder{lang: lang}}
-	if err := s.openLink(&Link{Playground: stepper.Playground{Protocol: "raft", Nodes: 5}, Seed: demoSeed, Level: spec.Messages}); err != nil {
+	if err := s.openLink(&Link{Protocol: "raft", Nodes: 5, Seed: demoSeed, Level: spec.Messages}); err != nil {
 		return nil, err
 	}
 	play := func(part demoPart) error {

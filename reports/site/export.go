@@ -112,7 +112,7 @@ const replayViewsMax = 60
 // WriteReplay writes a self-contained web page that plays the current run of t, beside the other one if it has one, from
 // one request or fault to the next. The run must have been checked. WriteReplay moves t.
 func WriteReplay(t *stepper.Tree, lang string, w io.Writer) error {
-	e := &excerpt{ExportOptions: ExportOptions{Lang: lang}, tree: t}
+	e := &excerpt{Lang: lang, tree: t}
 	page := stagePage(pageData{Recording: e.recordMoments()})
 	page.Title, page.Lang = e.render(t.Title()), lang
 	return page.Write(w)

@@ -20,7 +20,7 @@ import (
 
 // playground returns the link to a new playground with one cluster, whose messages are shown.
 func playground(protocol string, nodes int) site.Link {
-	return site.Link{Playground: stepper.Playground{Protocol: protocol, Nodes: nodes}, Seed: 1, Level: spec.Messages}
+	return site.Link{Protocol: protocol, Nodes: nodes, Seed: 1, Level: spec.Messages}
 }
 
 // playUntil advances from the view v until a view satisfies isReached, and returns that view.

@@ -41,7 +41,7 @@ func mustSend(t testing.TB, s *site.Session, c site.Request) *site.View {
 func request(command stepper.Command) site.Request { return site.Request{Command: command} }
 
 func openRequest(link site.Link) site.Request {
-	return site.Request{Command: stepper.Command{Name: site.OpenLink}, Link: link}
+	return site.Request{Name: site.OpenLink, Link: link}
 }
 
 func bothWays(a, b protocols.NodeID) []network.Pair {
@@ -148,7 +148,7 @@ func TestWrongCommands(t *testing.T) {
 		{openRequest(site.Link{Scenario: "cap-partition", Lang: "xx"}), "<page.link.malformed Name=lang>"},
 		{openRequest(playground("gossip", 3)), "<playground.no-protocol Protocol=gossip>"},
 		{openRequest(playground("raft", 99)), "<playground.size>"},
-		{openRequest(site.Link{Playground: stepper.Playground{Protocol: "raft", Nodes: 3}, Run: "raft"}), "<page.link.malformed Name=protocol>"},
+		{openRequest(site.Link{Protocol: "raft", Nodes: 3, Run: "raft"}), "<page.link.malformed Name=protocol>"},
 		{openRequest(cap), ""},
 	} {
 		if _, problem := send(t, s, c.command); !rendertest.Says(problem, c.says) || (c.says == "") != (problem == "") {

@@ -11,11 +11,9 @@ import (
 // WithDuration stretches or shortens the random parts of a run, and keeps the scripted times.
 func TestWithDuration(t *testing.T) {
 	run := spec.Run{
-		Until: 20 * time.Second,
-		Swarm: spec.Swarm{From: 2 * time.Second, Until: 12 * time.Second},
-		Workload: spec.Workload{
-			Random: []spec.Generator{{Until: 5 * time.Second}, {From: 5 * time.Second, Until: 18 * time.Second}},
-		},
+		Until:  20 * time.Second,
+		Swarm:  spec.Swarm{From: 2 * time.Second, Until: 12 * time.Second},
+		Random: []spec.Generator{{Until: 5 * time.Second}, {From: 5 * time.Second, Until: 18 * time.Second}},
 	}
 	for _, test := range []struct{ until, swarm, first, last time.Duration }{
 		{60, 52, 5, 58},

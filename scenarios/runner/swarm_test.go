@@ -70,7 +70,7 @@ func TestSwarmsRender(t *testing.T) {
 		if len(run.Random) > 0 {
 			t.Fatal("random operations are left")
 		}
-		document := SingleRun(&spec.Scenario{Heading: spec.Heading{Name: "drawn", Title: "drawn"}}, run)
+		document := SingleRun(&spec.Scenario{Name: "drawn", Title: "drawn"}, run)
 		again, err := lab.Parse("drawn.yaml", strings.NewReader(document.Canonical))
 		if err != nil {
 			t.Fatalf("%v\n%s", err, document.Canonical)

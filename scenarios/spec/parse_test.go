@@ -91,10 +91,10 @@ func TestDefaults(t *testing.T) {
 			{ID: 2, Name: "c2", Nodes: []protocols.NodeID{2}, Side: "n2", Timeout: 2 * time.Second},
 			{ID: 3, Name: "c3", Nodes: []protocols.NodeID{3}, Side: "n3", Timeout: 2 * time.Second},
 		},
-		Workload: Workload{Random: []Generator{{
+		Random: []Generator{{
 			Until: 30 * time.Second, Interval: 50 * time.Millisecond, Keys: []string{"k1", "k2", "k3"},
 			Mix: []Weight{{Read, 1}, {Write, 1}}, Clients: []protocols.ClientID{1, 2, 3},
-		}}},
+		}},
 		Timeline: []Entry{
 			{At: 5 * time.Second, Action: Partition{Cut: Cut{Shape: ShapeGroups, Groups: [][]Target{{{Role: Leader}}, {{Role: Rest}}}}}},
 			{At: 10 * time.Second, Action: Heal{All: true}},

@@ -85,7 +85,7 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (
 	for i, name := range w.Setup().Names {
 		run.Cluster.Nodes = append(run.Cluster.Nodes, spec.Node{ID: w.Nodes[i].ID, Name: name})
 	}
-	scenario := &spec.Scenario{Heading: spec.Heading{Name: t.Model}, Runs: []spec.Run{run}}
+	scenario := &spec.Scenario{Name: t.Model, Runs: []spec.Run{run}}
 	return &Source{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Model: c}, nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 
-	"quorumlab/checker"
 	"quorumlab/checker/builtin"
 	"quorumlab/checker/nodetrace"
 	"quorumlab/protocols"
@@ -57,7 +56,7 @@ func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 		name = fmt.Sprintf("node %d of %s", first.Self, first.Cluster)
 		title = i18n.New("stepper.source.node-title", "Node", first.Self, "Cluster", first.Cluster, "Start", start)
 	}
-	scenario := &spec.Scenario{Heading: spec.Heading{Name: name}, Runs: []spec.Run{{Name: "recording", Protocol: first.Protocol}}}
+	scenario := &spec.Scenario{Name: name, Runs: []spec.Run{{Name: "recording", Protocol: first.Protocol}}}
 	return &Source{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Recorded: &RecordedRun{files: files}, title: title}, nil
 }
 
@@ -98,7 +97,7 @@ func (r *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	if err = errors.Join(err, worldErr); err != nil {
 		return nil, err
 	}
-	b.result = &runner.Result{Assessment: checker.Assessment{Verdicts: report.Verdicts}, Recording: checker.Recording{Steps: uint64(b.Len())}}
+	b.result = &runner.Result{Verdicts: report.Verdicts, Steps: uint64(b.Len())}
 	return b, nil
 }
 

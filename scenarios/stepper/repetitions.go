@@ -138,7 +138,7 @@ func (t *Tree) FoldedRows(limit int) (rows []FoldedRow) {
 func (t *Tree) foldRepetition(rows []FoldedRow, from, step int) []FoldedRow {
 	at := from + slices.IndexFunc(rows[from:], func(r FoldedRow) bool { return r.Repeaters != nil })
 	if at < from {
-		at, rows = len(rows), append(rows, FoldedRow{Row: Row{Step: step}})
+		at, rows = len(rows), append(rows, FoldedRow{Step: step})
 	}
 	b := t.Branch()
 	outline := b.Outline(step)

@@ -305,7 +305,7 @@ func alignLogs(nodes []SceneNode) {
 // addRemoved adds to n.Removed the cells of earlierLog that the node no longer has. A cell that a
 // snapshot now covers does not count, nor does a Paxos value that was accepted again in a new ballot.
 func (n *SceneNode) addRemoved(earlierLog []display.Cell) {
-	alignLogs([]SceneNode{{Node: display.Node{Log: slices.Clone(n.Log)}}, {Node: display.Node{Log: earlierLog}}})
+	alignLogs([]SceneNode{{Log: slices.Clone(n.Log)}, {Log: earlierLog}})
 	for _, old := range earlierLog {
 		isSame := func(c display.Cell) bool { return isSameEntry(c, old) }
 		isCovered := len(n.Log) > 0 && (n.Log[0].Snapshot && old.Index <= n.Log[0].Index || old.Committed && old.Index < n.Log[0].Index)

@@ -23,7 +23,7 @@ func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Comman
 	if err != nil {
 		return nil, cli.UsageError("see `go doc "+cli.ModulePath()+"/protocols.Protocol`", "%w", err)
 	}
-	env := &labcli.Env{Console: cli.Console{Streams: s, WriteJSON: render.WriteJSON}, Lab: lab, Lang: course.English}
+	env := &labcli.Env{Streams: s, WriteJSON: render.WriteJSON, Lab: lab, Lang: course.English}
 	root := &cobra.Command{
 		Short: "A lab for consensus protocols",
 		Long: "Quorumlab runs consensus protocols on a simulated cluster, injects faults, and checks the\n" +

@@ -31,7 +31,7 @@ type statePredicate struct {
 func predicatesOf(lab *protocols.Lab) (all []statePredicate) {
 	for _, i := range lab.Invariants {
 		if i.Always != nil {
-			all = append(all, statePredicate{Property: explore.Property{Name: i.Name, Statement: i18n.Plain(i.Statement)}, predicate: i.Always})
+			all = append(all, statePredicate{Name: i.Name, Statement: i18n.Plain(i.Statement), predicate: i.Always})
 		}
 	}
 	for _, g := range lab.Goals {

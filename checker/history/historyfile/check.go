@@ -232,7 +232,7 @@ func readFile(ctx context.Context, r io.Reader, options CheckOptions) (FileResul
 	if IsNotation(string(head)) {
 		return readNotation(string(head), &options)
 	}
-	in := &watchedReader{countingReader: countingReader{reader: buffered}, ctx: ctx, options: &options}
+	in := &watchedReader{reader: buffered, ctx: ctx, options: &options}
 	result := FileResult{Model: options.Model, Property: options.Model.Property}
 	ops, report, err := Decode(in, DecodeOptions{
 		Model: options.Model, GuessModel: options.Model.Name == "", IgnoreTimes: options.SessionOrder, Size: options.Size,

@@ -41,7 +41,7 @@ type ednReader struct {
 }
 
 // newEDNReader returns a reader that starts at line 1, column 1.
-func newEDNReader(r io.Reader) *ednReader { return &ednReader{input: input{reader: r, line: 1}} }
+func newEDNReader(r io.Reader) *ednReader { return &ednReader{reader: r, line: 1} }
 
 // noteFlaw records a flaw at the position of f, unless the current field already has one.
 func (e *ednReader) noteFlaw(f *form, found, expected string) {

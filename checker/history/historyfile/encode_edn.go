@@ -44,7 +44,7 @@ func transactionEvents(ops history.History, model history.Model) ([]jepsen.Event
 	latest := map[uint64]rankedEvent{} // It holds each client's latest completion.
 	byInvocation := func(a, b history.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) }
 	for _, op := range slices.SortedStableFunc(slices.Values(ops), byInvocation) {
-		invoked := rankedEvent{Event: jepsen.Event{Time: op.Invoke, Type: "invoke", Process: op.Session}}
+		invoked := rankedEvent{Time: op.Invoke, Type: "invoke", Process: op.Session}
 		invoked.F, invoked.Value = transactionValue(&op, model, false)
 		if previous, hasCalled := latest[op.Session]; hasCalled && previous.Time > op.Invoke {
 			return nil, fmt.Errorf("client %d has overlapping operations, which EDN cannot express; write a .jsonl file", op.Session)

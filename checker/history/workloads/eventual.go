@@ -130,7 +130,7 @@ type counterAdd struct {
 // acknowledged long enough before, plus any subset of the adds that are recent or have an unknown
 // outcome. Maelstrom ignores the earlier reads, so impossible values among them are only counted.
 func checkCounter(ch *checker) {
-	adds := []counterAdd{{call: call{Operation: &history.Operation{}}}} // The counter begins at 0.
+	adds := []counterAdd{{Operation: &history.Operation{}}} // The counter begins at 0.
 	for _, c := range ch.calls {
 		var delta int64
 		if c.hasType("add") && c.Outcome != history.Fail && json.Unmarshal(c.request["delta"], &delta) == nil {

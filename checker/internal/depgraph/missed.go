@@ -155,7 +155,7 @@ func (m *missedSearch) followReads(txn int32, stale *Version, low int32) {
 func (m *missedSearch) followSession(v, low int32) {
 	for _, a := range m.in.of(v) {
 		if m.seesSession && a.kind() == Process {
-			m.follow(link{Dependency: Dependency{From: a.vertex(), To: v, Kind: Process}}, low)
+			m.follow(link{From: a.vertex(), To: v, Kind: Process}, low)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func (m *missedSearch) followSession(v, low int32) {
 // followDependencies follows all edges that enter a vertex, and the WW of the current order.
 func (m *missedSearch) followDependencies(v, low int32) {
 	for _, a := range m.in.of(v) {
-		m.follow(link{Dependency: Dependency{From: a.vertex(), To: v, Kind: a.kind()}}, low)
+		m.follow(link{From: a.vertex(), To: v, Kind: a.kind()}, low)
 	}
 	if !m.isTxn(v) {
 		return

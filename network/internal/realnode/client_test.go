@@ -30,7 +30,7 @@ func (c *countingContext) AfterFunc(func()) (stop func() bool) {
 
 // openAlone returns a cluster of one node.
 func openAlone(t *testing.T, dir string) *tcp.Driver {
-	config := Config{Identity: Identity{Protocol: raft.Protocol(), Cluster: "test", ID: 1, Tick: time.Millisecond}, Dir: dir, Voters: []protocols.NodeID{1}}
+	config := Config{Protocol: raft.Protocol(), Cluster: "test", ID: 1, Tick: time.Millisecond, Dir: dir, Voters: []protocols.NodeID{1}}
 	config.Parameters, _ = protocols.ParameterValues(config.Protocol, nil)
 	config.Disk, _ = config.DiskOptions()
 	booted := time.Now()

@@ -121,7 +121,7 @@ func TestPointGivesItsStateOrAnError(t *testing.T) {
 	h.do(session, tree.Operation{Op: tree.Sync, Path: "/"})
 	zxids[at(time.Second)] = 0 // The next operation may have come before the restore, or after it.
 	h.now = h.now.Add(time.Minute)
-	h.apply(tree.Restore{Load: tree.Load{Part: 1, Last: true}, Floor: 100})
+	h.apply(tree.Restore{Part: 1, Last: true, Floor: 100})
 	h.snapshot()
 	zxids["50"], zxids["100"] = 0, 100
 	session = h.connect()

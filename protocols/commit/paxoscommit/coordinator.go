@@ -16,7 +16,7 @@ import (
 func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {
 	txnmanager.NoteStarted(id, &request, out)
 	l := n.Leaders.Add(Leader{
-		LeaderState: txnmanager.LeaderState{Transaction: id, ClientRequest: request}, Managers: resource.Writers(request.Parts),
+		Transaction: id, ClientRequest: request, Managers: resource.Writers(request.Parts),
 	})
 	n.Store.AdvanceWatermark(n.Self, n.watermark())
 	n.forgetBelow(n.Self, n.watermark(), n.FirstSeq, out)

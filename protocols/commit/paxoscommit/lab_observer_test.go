@@ -22,8 +22,10 @@ func TestAcceptorMayForgetOnlyFinishedTransactions(t *testing.T) {
 		{"before the coordinator's restart", resource.NewID(1, 9), 6, 8, false},
 		{"of another coordinator", resource.NewID(2, 9), 1, 6, false},
 	} {
-		open := Process{FirstSeq: test.firstSeq, Watermark: test.watermark}
-		open.Transaction = test.open
+		open := Process{
+			FirstSeq: test.firstSeq, Watermark: test.watermark,
+			Transaction: test.open,
+		}
 		var step steprule.Step
 		if checkRecovery(&step, &Node{Processes: []Process{open}}, previous); (len(step.Violations) == 0) != test.mayForget {
 			t.Errorf("a transaction %s: found the violations %+v", test.name, step.Violations)

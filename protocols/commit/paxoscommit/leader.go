@@ -33,7 +33,7 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	default:
 		p.Timeouts++
 		n.ResetTimeout(p, out)
-		n.startBallot(n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Backoff: p.Backoff}, Managers: p.Managers}), out)
+		n.startBallot(n.Leaders.Add(Leader{Transaction: id, Backoff: p.Backoff, Managers: p.Managers}), out)
 	}
 }
 

@@ -42,8 +42,8 @@ func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 	case Joined:
 		if n.Processes.Find(r.Transaction) == nil {
 			n.Processes.Add(Process{
-				ParticipantState: txnmanager.ParticipantState{Transaction: r.Transaction, State: StatePrepared, Task: txnmanager.TaskVote},
-				Managers:         r.Managers,
+				Transaction: r.Transaction, State: StatePrepared, Task: txnmanager.TaskVote,
+				Managers: r.Managers,
 			})
 		}
 	case BallotStarted:

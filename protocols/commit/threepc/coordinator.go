@@ -13,7 +13,7 @@ import (
 
 // Begin starts coordinating a transaction. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {
-	l := Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Ballot: firstBallot(id), ClientRequest: request}}
+	l := Leader{Transaction: id, Ballot: firstBallot(id), ClientRequest: request}
 	if writers := resource.Writers(request.Parts); len(writers) > 0 {
 		l.Cohort = txnmanager.Union(writers, n.Self)
 	}

@@ -111,7 +111,7 @@ func (n *Node) restoreProcess(p Process) {
 // the participants, which `cohort` lists. It does nothing if that state exists already.
 func (n *Node) restoreCoordinator(id resource.ID, cohort []protocols.NodeID) {
 	if n.Coordinates(id) && n.Leaders.Find(id) == nil {
-		n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Phase: Idle}, Cohort: cohort})
+		n.Leaders.Add(Leader{Transaction: id, Phase: Idle, Cohort: cohort})
 	}
 }
 
@@ -121,8 +121,8 @@ func (n *Node) replay(record protocols.Record) {
 	switch r := record.(type) {
 	case Joined:
 		n.restoreProcess(Process{
-			ParticipantState: txnmanager.ParticipantState{Transaction: r.Transaction, State: Waiting, Task: txnmanager.TaskVote},
-			NoWrites:         r.NoWrites, Cohort: r.Cohort, LastElected: firstBallot(r.Transaction), Up: r.Cohort,
+			Transaction: r.Transaction, State: Waiting, Task: txnmanager.TaskVote,
+			NoWrites: r.NoWrites, Cohort: r.Cohort, LastElected: firstBallot(r.Transaction), Up: r.Cohort,
 		})
 	case StateChange:
 		if p := n.Processes.Find(r.Transaction); p != nil {

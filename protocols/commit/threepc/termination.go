@@ -52,7 +52,7 @@ func (n *Node) takeOver(p *Process, highest Ballot, out *protocols.Effects) {
 func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	l := n.Leaders.Find(p.Transaction)
 	if l == nil {
-		l = n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: p.Transaction}, Cohort: p.Cohort})
+		l = n.Leaders.Add(Leader{Transaction: p.Transaction, Cohort: p.Cohort})
 	}
 	l.Backoff = p.Backoff
 	l.Ballot = ballot

@@ -122,7 +122,7 @@ func (w *appliedWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	if note.Kind == protocols.Delivered {
 		first, isKnown := w.Applied[note.Slot]
 		if !isKnown {
-			w.Applied[note.Slot] = firstEntry{Entry: Entry{Value: note.Value}, Node: note.Name}
+			w.Applied[note.Slot] = firstEntry{Value: note.Value, Node: note.Name}
 		} else if !codec.Equal(first.Value, note.Value) {
 			violation = i18n.New("nodestate.other-applied", "Node", note.Name, "Index", note.Slot, "Value", describe(note.Value),
 				"First", first.Node, "FirstValue", describe(first.Value))

@@ -237,10 +237,11 @@ func (d *Data) create(t transaction) (fits bool) {
 	path := t.path()
 	data := t.bytes()
 	acl := t.acl()
-	z := &znode{acl: acl, Znode: tree.Znode{
+	z := &znode{
+		acl:  acl,
 		Data: string(data), NoData: data == nil,
 		Czxid: t.zxid, Mzxid: t.zxid, Pzxid: t.zxid, Ctime: t.time, Mtime: t.time, Container: t.op == tree.CreateContainer,
-	}}
+	}
 	if (t.op == tree.Create || t.op == tree.CreateStat) && t.bool() {
 		z.session = t.session
 	}

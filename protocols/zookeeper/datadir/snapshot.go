@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"github.com/golang/snappy"
-
-	"quorumlab/protocols/zookeeper/tree"
 )
 
 // ReadStream decodes a snapshot as the command "snapshot" of ZooKeeper's admin server writes it, or an uncompressed file.
@@ -143,7 +141,7 @@ func (d *Data) readNodes(in *input, acls map[int64]accessList, aclBudget int64) 
 			in.fail(at, "%q has no parent, or is there twice", path)
 		}
 		data := in.bytes()
-		z := &znode{Znode: tree.Znode{Data: string(data), NoData: data == nil}, acl: acls[in.long()]}
+		z := &znode{Data: string(data), NoData: data == nil, acl: acls[in.long()]}
 		aclBudget -= int64(z.acl.bytes)
 		if aclBudget < 0 {
 			in.fail(at, "the znodes share ACLs that are too large to be stored with each of them")

@@ -32,7 +32,7 @@ func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 3 { // The ephemeral znodes then come in another part than their sessions.
-			d.add(fmt.Sprint("/a", i), &znode{acl: newAccessList(nil), Znode: tree.Znode{Data: strings.Repeat("x", partBytes)}})
+			d.add(fmt.Sprint("/a", i), &znode{acl: newAccessList(nil), Data: strings.Repeat("x", partBytes)})
 		}
 		loaded := takeOver(t, d)
 		if loaded.LoadStatus.Parts < 3 {

@@ -141,7 +141,7 @@ func BenchmarkScattered(b *testing.B) {
 				tree := New()
 				tree.Restore(snapshot)
 				entry := Entry{Session: ann.session, Attachment: ann.attachment, Number: ann.number + 1, Operation: o, Allowance: DefaultBudget}
-				batch := BudgetedBatch{Batch: Batch{Entries: []Entry{entry}, EnforceQuotas: true}, Budget: DefaultBudget}
+				batch := BudgetedBatch{Entries: []Entry{entry}, EnforceQuotas: true, Budget: DefaultBudget}
 				b.StartTimer()
 				if outcome := tree.Execute(batch, nil)[0]; outcome.Result.Failed() || len(outcome.Changes) == 0 {
 					b.Fatal("the request fails, or is deferred")

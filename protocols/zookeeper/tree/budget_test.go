@@ -11,7 +11,7 @@ import (
 
 // within executes an operation with a budget.
 func (c *client) within(budget Work, o Operation) Outcome {
-	batch := BudgetedBatch{Batch: Batch{Time: c.tree.Time, Entries: []Entry{c.entry(o)}}, Budget: budget}
+	batch := BudgetedBatch{Time: c.tree.Time, Entries: []Entry{c.entry(o)}, Budget: budget}
 	batch.Entries[0].Allowance = budget
 	return c.tree.Apply(batch).(Outcomes)[0]
 }
@@ -151,7 +151,7 @@ func TestDeferredRequestsLeaveNoTrace(t *testing.T) {
 		c := openSession(New())
 		c.within(DefaultBudget, multi(test.before...))
 		before := c.tree.Snapshot()
-		batch := BudgetedBatch{Batch: Batch{Time: c.tree.Time, Entries: []Entry{c.entry(test.request)}}, Budget: DefaultBudget}
+		batch := BudgetedBatch{Time: c.tree.Time, Entries: []Entry{c.entry(test.request)}, Budget: DefaultBudget}
 		var wasted Work
 		outcome := c.tree.Execute(batch, nil)[0]
 		for outcome.Needs > 0 {
@@ -173,7 +173,7 @@ func TestDeferredRequestsLeaveNoTrace(t *testing.T) {
 func TestDeferredAttemptsStopAtTheirAllowance(t *testing.T) {
 	attempt := func(c *client, o Operation) Outcome {
 		entry := Entry{Session: c.session, Attachment: c.attachment, Number: c.number + 1, Operation: o}
-		return c.tree.Execute(BudgetedBatch{Batch: Batch{Entries: []Entry{entry}}, Budget: DefaultBudget}, nil)[0]
+		return c.tree.Execute(BudgetedBatch{Entries: []Entry{entry}, Budget: DefaultBudget}, nil)[0]
 	}
 	c := openSession(New())
 	garbage := Operation{Op: SetData, Path: quotaRoot + "/q" + statsNode, Version: -1, Data: strings.Repeat("count=,bytes=,", 70_000)}

@@ -27,7 +27,7 @@ func TestSessionEndsInSteps(t *testing.T) {
 	backup.Restore(c.tree.Snapshot())
 	backup.EndSessions()
 	expiry := Operation{Op: ExpireSession, Session: c.session, Attachment: c.attachment}
-	c.tree.Apply(BudgetedBatch{Batch: Batch{Entries: []Entry{{Operation: expiry}}}, Budget: DefaultBudget})
+	c.tree.Apply(BudgetedBatch{Entries: []Entry{{Operation: expiry}}, Budget: DefaultBudget})
 	executeAsServer(plain, expiry)
 	for name, tree := range map[string]*Tree{"a second step": c.tree, "a backup": backup, "an end without a budget": plain} {
 		if tree.Nodes.Count != builtinCount+parents || tree.Owned.Count+tree.EphemeralCount() > 0 {

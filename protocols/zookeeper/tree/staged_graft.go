@@ -91,7 +91,7 @@ func (t *Tree) stageGraft(part StageGraft) GraftStatus {
 	s := &t.Staged
 	mayBegin := t.Procedure() == NoProcedure || s.Phase == GraftReceiving
 	if part.Part == 1 && part.ID != s.ID && mayBegin {
-		*s = StagedGraft{GraftStatus: GraftStatus{ID: part.ID, Phase: GraftReceiving}, Root: part.Root}
+		*s = StagedGraft{ID: part.ID, Phase: GraftReceiving, Root: part.Root}
 	}
 	if part.ID != s.ID || s.Phase != GraftReceiving || part.Part != s.Parts+1 {
 		return s.GraftStatus

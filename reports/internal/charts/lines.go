@@ -292,7 +292,7 @@ func (l *Lines) build(panel Panel) *plot.Plot {
 		}
 		line, marker := styles(position)
 		for _, bar := range s.ErrorBars {
-			p.Add(&plotter.Line{XYs: plotter.XYs{{X: bar.X, Y: bar.Low}, {X: bar.X, Y: bar.High}}, LineStyle: draw.LineStyle{Color: line.Color, Width: 0.8}})
+			p.Add(&plotter.Line{XYs: plotter.XYs{{X: bar.X, Y: bar.Low}, {X: bar.X, Y: bar.High}}, Color: line.Color, Width: 0.8})
 		}
 		if s.IsScatter {
 			marker.Radius = 1.3 + 1.3*vg.Length(min(position, 1)) // Only dots are recognizable when they are tiny.

@@ -141,7 +141,7 @@ func (s *server) onCommand(c command, mayForward bool) {
 	if s.role == "leader" {
 		s.propose(c)
 	} else if mayForward && s.leader != "" {
-		s.Send(s.leader, body{Header: Header{Type: "forward"}, Command: &c})
+		s.Send(s.leader, body{Type: "forward", Command: &c})
 	}
 }
 

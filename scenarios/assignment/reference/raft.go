@@ -12,7 +12,7 @@ func (s *server) campaign() {
 	s.resetElectionTimer()
 	for _, peer := range s.IDs {
 		if peer != s.ID {
-			s.Send(peer, body{Header: Header{Type: "request_vote"}, Term: s.currentTerm, Index: s.lastIndex(), LogTerm: s.log[s.lastIndex()].Term})
+			s.Send(peer, body{Type: "request_vote", Term: s.currentTerm, Index: s.lastIndex(), LogTerm: s.log[s.lastIndex()].Term})
 		}
 	}
 }
@@ -26,7 +26,7 @@ func (s *server) onRequestVote(from string, m body) {
 		s.persist(len(s.log))
 		s.resetElectionTimer()
 	}
-	s.Send(from, body{Header: Header{Type: "vote"}, Term: s.currentTerm, Success: grants})
+	s.Send(from, body{Type: "vote", Term: s.currentTerm, Success: grants})
 }
 
 func (s *server) onVote(from string, m body) {
@@ -64,14 +64,14 @@ func (s *server) replicateToAll() {
 func (s *server) replicate(peer string) {
 	previous := s.nextIndex[peer] - 1
 	s.Send(peer, body{
-		Header: Header{Type: "append"}, Term: s.currentTerm,
+		Type: "append", Term: s.currentTerm,
 		Index: previous, LogTerm: s.log[previous].Term, Entries: s.log[previous+1:], Commit: s.commitIndex,
 	})
 	s.nextIndex[peer] = len(s.log)
 }
 
 func (s *server) onAppend(from string, m body) {
-	reply := body{Header: Header{Type: "appended"}, Term: s.currentTerm, Index: s.commitIndex}
+	reply := body{Type: "appended", Term: s.currentTerm, Index: s.commitIndex}
 	if m.Term == s.currentTerm {
 		s.role, s.leader = "follower", from
 		s.resetElectionTimer()

@@ -250,7 +250,7 @@ func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 		return nil
 	case !c.Crash:
 		groups := [][]spec.Target{spec.Targets(order[:size]), spec.Targets(outside)}
-		return n.partition(spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: groups}})
+		return n.partition(spec.Partition{Shape: spec.ShapeGroups, Groups: groups})
 	}
 	for _, id := range outside {
 		if err := n.crash(spec.Crash{Node: spec.Target{Node: id}, Keep: c.Keep}); err != nil {

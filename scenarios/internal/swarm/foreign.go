@@ -37,7 +37,7 @@ func (s *swarm) foreignJobs() (all []maintenanceJob) {
 		})
 	}
 	isolate := func(length time.Duration) spec.Action {
-		return spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{{target}, {{Role: spec.Rest}}}}, For: length}
+		return spec.Partition{Shape: spec.ShapeGroups, Groups: [][]spec.Target{{target}, {{Role: spec.Rest}}}, For: length}
 	}
 	lagging := func() {
 		if s.allows(sim.FaultPartition) && s.allows(sim.FaultLinks) && s.nodes >= 2 {
@@ -120,7 +120,7 @@ func (s *swarm) isolateLate(node spec.Target, at time.Duration) bool {
 	length := s.until - at - time.Millisecond
 	delay := s.between(length/10, length/5)
 	s.add(at, spec.LinksChange{Change: spec.ConditionsChange{Delay: new(network.ConstantDelay(delay))}, Pairs: inbound, For: length})
-	s.add(at+delay+delay/2, spec.Partition{Cut: spec.Cut{Shape: spec.ShapePairs, Pairs: outbound}, For: length - delay - delay/2})
+	s.add(at+delay+delay/2, spec.Partition{Shape: spec.ShapePairs, Pairs: outbound, For: length - delay - delay/2})
 	return true
 }
 

@@ -139,7 +139,7 @@ func (s *swarm) drawLongFault(at time.Duration) time.Duration {
 	case kind < 5, kind < 7 && !guarantees.ToleratesPartialPartitions && length >= s.run.Liveness:
 		entry.Action = spec.Partition{Cut: Isolate(node), For: length}
 	case kind < 7:
-		entry.Action = spec.Partition{Cut: spec.Cut{Shape: spec.ShapePairs, Pairs: s.pickLinks(outgoing, incoming, outgoing[:1])}, For: length}
+		entry.Action = spec.Partition{Shape: spec.ShapePairs, Pairs: s.pickLinks(outgoing, incoming, outgoing[:1]), For: length}
 	case kind == 7 && !guarantees.NeedsClocks:
 		entry.Action = spec.Pause{Node: node, For: length}
 	case kind == 8 && guarantees.ToleratesGrayFailures:

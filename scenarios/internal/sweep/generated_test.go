@@ -319,7 +319,7 @@ func TestOnlyALessonsStoryMayFailWithARareSeed(t *testing.T) {
 	}{
 		"the narration":            {Failure{Verdict: violated(property.Timeline), missesNarration: true}, true},
 		"a count that it explains": {Failure{Verdict: violated(property.Happens), missesNarration: true}, true},
-		"a missing violation":      {Failure{Verdict: verdict.Verdict{Property: property.Linearizable, Status: verdict.Holds}}, true},
+		"a missing violation":      {Failure{Property: property.Linearizable, Status: verdict.Holds}, true},
 		"a count by itself":        {Failure{Verdict: violated(property.Happens)}, false},
 		"a violation beside it":    {Failure{Verdict: violated(property.Linearizable), missesNarration: true}, false},
 	} {

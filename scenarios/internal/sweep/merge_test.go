@@ -27,7 +27,7 @@ func TestMergeNamesTheShardsAtFault(t *testing.T) {
 		var shards []*Report
 		for i := 1; i <= 3; i++ {
 			shards = append(shards, &Report{
-				File: fmt.Sprint(i, ".json"), Invocation: Invocation{Build: "new"}, Range: SeedRange{1, 6}, Shard: Shard{i, 3}, Done: 2, Complete: true,
+				File: fmt.Sprint(i, ".json"), Build: "new", Range: SeedRange{1, 6}, Shard: Shard{i, 3}, Done: 2, Complete: true,
 			})
 		}
 		test.changeFirst(shards[0])

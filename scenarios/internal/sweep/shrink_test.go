@@ -123,7 +123,7 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 func TestShrinkOfWhatDoesNotFail(t *testing.T) {
 	lab := newTestLab(t)
 	scenario := parseScenario(t, lab, shortScenario)[0]
-	failure := Failure{Scenario: "rare", Verdict: verdict.Verdict{Run: "main", Property: property.Linearizable}, Seed: 1, Document: scenario}
+	failure := Failure{Scenario: "rare", Run: "main", Property: property.Linearizable, Seed: 1, Document: scenario}
 	if _, err := Shrink(context.Background(), lab, failure, nil); err == nil || !strings.Contains(err.Error(), "does not fail in linearizable") {
 		t.Errorf("%v", err)
 	}

@@ -370,10 +370,8 @@ func (s *sweeper) runScenario(ctx context.Context, scenario *spec.Scenario, seed
 	if report.Runs == runsBefore {
 		report.Undecided = append(report.Undecided, Failure{
 			Scenario: scenario.Name, Seed: seed, Mode: options.Mode,
-			Verdict: verdict.Verdict{
-				Run: scenario.Runs[0].Name, Property: property.Happens, Status: verdict.Unknown, Expected: expect.Holds,
-				Detail: i18n.New("run.sweep.no-swarm"),
-			},
+			Run: scenario.Runs[0].Name, Property: property.Happens, Status: verdict.Unknown, Expected: expect.Holds,
+			Detail: i18n.New("run.sweep.no-swarm"),
 		})
 	}
 	return nil

@@ -309,7 +309,7 @@ func TestNothingRan(t *testing.T) {
 // A sweep is conclusive as soon as one of its seeds exercises something.
 func TestSwarmSeedMayTestNothing(t *testing.T) {
 	scenario := &spec.Scenario{}
-	idleRun := runner.Result{Assessment: checker.Assessment{Verdicts: []verdict.Verdict{{Property: property.Happens, Subject: checker.NoOperations, Status: verdict.Unknown}}}}
+	idleRun := runner.Result{Verdicts: []verdict.Verdict{{Property: property.Happens, Subject: checker.NoOperations, Status: verdict.Unknown}}}
 	for busy, want := range []int{1, 0} {
 		report := Report{Reached: map[string]uint64{}, Tested: map[string]uint64{}}
 		report.addResult(scenario, &idleRun, Swarm, runner.Options{})

@@ -118,7 +118,7 @@ func (s *Service) digestNewMark(machine protocols.StateMachine) {
 // then compared with this node's hash from the same request.
 func (s *Service) startDigest(markText string, revision uint64, entries iter.Seq2[string, string]) {
 	mark, leaderDigest, _ := strings.Cut(markText, " ")
-	digest := &pendingDigest{Digest: adminapi.Digest{Mark: mark, Revision: revision}, done: make(chan struct{})}
+	digest := &pendingDigest{Mark: mark, Revision: revision, done: make(chan struct{})}
 	previous := s.digests.Load()[0]
 	s.lastMark = markText
 	s.digests.Store(&[2]*pendingDigest{digest, previous})

@@ -11,13 +11,13 @@ import (
 
 // note returns a note of a node.
 func note(node protocols.NodeID, kind protocols.NoteKind, term, slot uint64) protocols.NoteEvent {
-	return protocols.NoteEvent{Node: node, Note: protocols.Note{Kind: kind, Term: term, Slot: slot}}
+	return protocols.NoteEvent{Node: node, Kind: kind, Term: term, Slot: slot}
 }
 
 // recovered returns the note of a node that starts with the given disk.
 func recovered(node protocols.NodeID, disk DiskOutline) protocols.NoteEvent {
 	text, _ := json.Marshal(disk)
-	return protocols.NoteEvent{Node: node, Note: protocols.Note{Kind: Recovered, Text: string(text)}}
+	return protocols.NoteEvent{Node: node, Kind: Recovered, Text: string(text)}
 }
 
 // holds reports whether a new watcher of the invariant accepts all the notes.

@@ -16,7 +16,7 @@ import (
 var three = []protocols.NodeID{1, 2, 3}
 
 func readOwnership(ranges string, nodes []protocols.NodeID) (resource.Ownership, error) {
-	r := &protocols.ParameterReader{Config: protocols.Config{Nodes: nodes, Parameters: map[string]string{"ranges": ranges}}}
+	r := &protocols.ParameterReader{Nodes: nodes, Parameters: map[string]string{"ranges": ranges}}
 	return resource.ReadOwnership(r), r.Err
 }
 

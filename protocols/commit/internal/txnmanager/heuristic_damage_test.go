@@ -10,7 +10,7 @@ func TestDamageMustBeReportedAndReal(t *testing.T) {
 	for _, heuristic := range []string{protocols.Commit, protocols.Abort} {
 		w := DamageWatcher{map[uint64]TransactionReports{}}
 		violates := func(node string, kind protocols.NoteKind, decision string) bool {
-			_, violation := w.Observe(protocols.NoteEvent{Name: node, Note: protocols.Note{Kind: kind, Slot: 1, Text: decision}})
+			_, violation := w.Observe(protocols.NoteEvent{Name: node, Kind: kind, Slot: 1, Text: decision})
 			return !violation.IsZero()
 		}
 		violates("n2", protocols.Heuristic, heuristic)

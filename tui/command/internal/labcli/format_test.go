@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
@@ -86,7 +85,7 @@ func TestExitCodeOfReport(t *testing.T) {
 		{"panic", &sim.Failure{Deterministic: true}, []verdict.Verdict{newVerdict(verdict.Violated, false)}, cli.ExitViolated},
 		{"not deterministic", &sim.Failure{}, []verdict.Verdict{newVerdict(verdict.Violated, false)}, cli.ExitInternal},
 	} {
-		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Recording: checker.Recording{Failure: test.failure}}}}
+		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Failure: test.failure}}}
 		if got := ExitCodeOf(report); got != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
 		}
