@@ -71,7 +71,7 @@ func (c *CommandClient) execute(ctx context.Context, command Command) (result Re
 		defer cancel()
 		r := request{
 			method: http.MethodPost, path: "/v1/command?timeout=" + min(timeout+time.Second, time.Minute).String(),
-			unsafeToRepeat: isWrite, body: command, response: &result,
+			body: command, response: &result,
 		}
 		if probesFirst {
 			return r.sendIfAlive(ctx, address, "/v1/status")

@@ -12,10 +12,8 @@ import (
 	"math"
 	"net"
 	"net/http"
-	"net/http/httptrace"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"quorumlab/network/tcp"
@@ -61,8 +59,6 @@ func WithTLS(ctx context.Context, config *tls.Config) context.Context {
 // request describes an HTTP request to a node, and where its response is to be stored.
 type request struct {
 	method, path string
-	// unsafeToRepeat is true if sending the request twice could have its effect twice.
-	unsafeToRepeat bool
 	// idempotencyKey is sent in the header Idempotency-Key, by which the cluster recognizes a
 	// repetition of the request. It may be "".
 	idempotencyKey string
@@ -91,13 +87,6 @@ func (r request) send(ctx context.Context, address string) error {
 		text, _ := json.Marshal(r.body) // The bodies are plain data.
 		body = bytes.NewReader(text)
 	}
-	var mayHaveArrived atomic.Bool
-	if !r.unsafeToRepeat {
-		// With this header, even without a value, net/http resends a request if a reused connection breaks.
-		// Its error is then that of the last attempt only.
-		header[IdempotencyHeader] = strings.Fields(r.idempotencyKey)
-		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { mayHaveArrived.Store(true) }})
-	}
 	if !strings.HasPrefix(address, "http://") && !strings.HasPrefix(address, "https://") {
 		address = "http://" + address
 	}
@@ -106,13 +95,18 @@ func (r request) send(ctx context.Context, address string) error {
 		return notSentError{err}
 	}
 	httpRequest.Header = header
+	if r.idempotencyKey != "" {
+		header.Set(IdempotencyHeader, r.idempotencyKey)
+		// Otherwise net/http would resend the request if its connection breaks, and hide that the first one may have had its effect.
+		httpRequest.GetBody = nil
+	}
 	if login, ok := ctx.Value(loginKey{}).(string); ok {
 		name, password, _ := strings.Cut(login, ":")
 		httpRequest.SetBasicAuth(name, password)
 	}
 	client, _ := ctx.Value(clientKey{}).(*http.Client)
 	response, err := cmp.Or(client, httpClient).Do(httpRequest)
-	if opError, ok := errors.AsType[*net.OpError](err); ok && opError.Op == "dial" && !mayHaveArrived.Load() {
+	if opError, ok := errors.AsType[*net.OpError](err); ok && opError.Op == "dial" {
 		return notSentError{err}
 	} else if err != nil {
 		return err

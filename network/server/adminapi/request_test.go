@@ -1,31 +1,46 @@
 package adminapi
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
-// TestNodeDiesAfterReceivingARequest checks that the outcome is unknown, although net/http resends the
-// request and reports only that it could not connect. A node that was dead before has received nothing.
-func TestNodeDiesAfterReceivingARequest(t *testing.T) {
-	node := httptest.NewUnstartedServer(nil)
-	node.Config.Handler = http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPut {
-			node.Listener.Close()
-			panic(http.ErrAbortHandler)
+// TestLostResponseLeavesTheOutcomeUnknown checks that net/http does not resend a request by itself. A refusal of
+// the copy, or a failure to connect for it, would pass for the outcome of the first.
+func TestLostResponseLeavesTheOutcomeUnknown(t *testing.T) {
+	for name, send := range map[string]func(context.Context, string) error{
+		"members": func(ctx context.Context, address string) error {
+			err := Reconfigure(ctx, []string{address}, []protocols.NodeID{1, 2}, RetryOptions{SingleRound: true})
+			if !errors.Is(err, tcp.ErrUnknown) {
+				t.Errorf("the outcome of the change is said to be known: %v", err)
+			}
+			return err
+		},
+		"leader": func(ctx context.Context, address string) error { return TransferLeadership(ctx, address, 2) },
+		"reload": Reload,
+	} {
+		var received atomic.Int32
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet { // The probe leaves a connection to reuse.
+				return
+			}
+			if received.Add(1) == 1 {
+				panic(http.ErrAbortHandler)
+			}
+			w.WriteHeader(http.StatusServiceUnavailable)
+			json.NewEncoder(w).Encode(Error{Kind: protocols.NoQuorum, Done: "no"})
+		}))
+		if err := send(t.Context(), node.URL); err == nil || received.Load() != 1 {
+			t.Errorf("%s: the node has received %d requests, and the error is %v", name, received.Load(), err)
 		}
-	})
-	node.Start()
-	defer node.Close()
-	for _, wantsUnknown := range []bool{true, false} {
-		err := Reconfigure(t.Context(), []string{node.URL}, []protocols.NodeID{1, 2}, RetryOptions{SingleRound: true})
-		if err == nil || errors.Is(err, tcp.ErrUnknown) != wantsUnknown {
-			t.Errorf("the error is %v; should the outcome be unknown? %t", err, wantsUnknown)
-		}
+		node.Close()
 	}
 }

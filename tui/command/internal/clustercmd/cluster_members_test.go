@@ -32,7 +32,7 @@ func TestMembersChangeOnce(t *testing.T) {
 			node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: client})
 			var lost atomic.Int32
 			lossy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path != "/members" || lost.Load() > 0 { // net/http may resend the request to this address.
+				if r.URL.Path != "/members" {
 					node.ServeHTTP(w, r)
 					return
 				}
