@@ -59,6 +59,19 @@ func FlagError(cmd *cobra.Command, err error) error {
 	return UsageError(HelpHint(cmd), "%s has no flag %s; %s", cmd.CommandPath(), name, hint.For(name, known))
 }
 
+// withPlainBooleans makes a usage function print --json in place of --json[=true|false]. Package pflag adds
+// that suffix if the value has the method IsBoolFlag.
+func withPlainBooleans(usage func(*cobra.Command) error) func(*cobra.Command) error {
+	return func(cmd *cobra.Command) error {
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if f.Value.Type() == "bool" {
+				f.Value = struct{ pflag.Value }{f.Value}
+			}
+		})
+		return usage(cmd)
+	}
+}
+
 // RejectTogether returns a usage error if the user combined the given flag with one of
 // excludedFlags. The argument `reason` is appended to the error. The argument `flag` is the flag's
 // name, optionally followed by a value, as in "mutant all". That value is used only in the error's

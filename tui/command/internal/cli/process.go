@@ -92,6 +92,7 @@ func NewRoot(root *cobra.Command, s Streams, subcommands ...*cobra.Command) *cob
 	root.SetOut(s.Out)
 	root.SetErr(s.Err)
 	root.SetFlagErrorFunc(FlagError)
+	root.SetUsageFunc(withPlainBooleans(root.UsageFunc()))
 	Group(root, "", append(subcommands, newMan(s))...)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
