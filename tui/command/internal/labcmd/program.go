@@ -39,7 +39,7 @@ const wasiBuildHelp = "A program that is compiled to WASI runs in virtual time, 
 	"  Go:    quorumlab build -o node.wasm .   (which also lets the lab preempt goroutines)\n" +
 	"  Rust:  rustup target add wasm32-wasip1 && cargo build --release --target wasm32-wasip1\n" +
 	"         (writes target/wasm32-wasip1/release/NAME.wasm; there are no threads)\n" +
-	"  C:     clang --target=wasm32-wasi -O2 -o node.wasm node.c\n" +
+	"  C:     clang-22 --target=wasm32-wasi -O2 -o node.wasm node.c\n" +
 	"`quorumlab new node` writes a template in Rust or C."
 
 // programFlags holds the flag --bin, which names an external program to run as the nodes, and the

@@ -10,7 +10,7 @@ mod store;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 use input::{Event, Input};
 use store::Store;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 // These are Maelstrom's error codes.
 const TIMEOUT: u32 = 0;
