@@ -2,7 +2,6 @@ package clustercmd
 
 import (
 	"bytes"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -108,7 +107,8 @@ func TestRefusedTwin(t *testing.T) {
 	text = regexp.MustCompile(`(?m)^data:.*`).ReplaceAllLiteral(text, []byte("data: "+filepath.Join(duplicateDir, "data")))
 	text = regexp.MustCompile(`(?m)^(  (?:peers|clients|admin): ).*`).ReplaceAll(text, []byte("${1}127.0.0.1:0"))
 	config := filepath.Join(duplicateDir, "node.yaml")
-	if err := errors.Join(os.CopyFS(filepath.Join(duplicateDir, "data"), os.DirFS(data)), os.WriteFile(config, text, 0o600)); err != nil {
+	c.copyWhilePaused("2", filepath.Join(duplicateDir, "data"), data)
+	if err := os.WriteFile(config, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	serveUntil(t, config, "another process is connected as node 2")

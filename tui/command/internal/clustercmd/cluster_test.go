@@ -144,6 +144,17 @@ func TestClusterLosesNothing(t *testing.T) {
 	}
 }
 
+// copyWhilePaused copies a folder of a running node, which might otherwise rename a file meanwhile.
+func (c *testCluster) copyWhilePaused(node, to, from string) {
+	c.t.Helper()
+	c.mustRun("cluster", "pause", node)
+	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
+		c.t.Fatal(err)
+	}
+	c.mustRun("cluster", "resume", node)
+	c.awaitReady()
+}
+
 func TestClusterUpIsIdempotent(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, "--nodes", "1")
@@ -157,9 +168,7 @@ func TestClusterUpIsIdempotent(t *testing.T) {
 	}
 	c.mustRun("kv", "put", "a", "1")
 	other := t.TempDir()
-	if err := os.CopyFS(other, os.DirFS(c.dir)); err != nil {
-		t.Fatal(err)
-	}
+	c.copyWhilePaused("1", other, c.dir)
 	c.run("cluster", "down", "--dir", other) // a copy of the folder says where this one takes orders
 	if after := c.status().Nodes[0].PID; after != before {
 		t.Errorf("process %d became %d when a copy of the folder was to stop", before, after)
