@@ -16,7 +16,8 @@ import (
 )
 
 // The functions in this file take admin addresses, as host:port or as a URL without a path. If a node
-// rejects a request, their error wraps an *Error.
+// rejects a request, their error wraps an *Error. If it also matches tcp.ErrUnknown, an earlier attempt
+// may have had its effect.
 
 // GetStatus returns the status of the node at an HTTP address: its admin address, or its client
 // address if the protocol is not ZooKeeper.
@@ -33,15 +34,17 @@ func CheckReady(ctx context.Context, address string) error {
 // retryPeriod is how long an admin request is retried at nodes that are starting or have no leader.
 const retryPeriod = 5 * time.Second
 
-// sendToAny sends a request to one node after another, until one succeeds. The request must be safe
-// to repeat. After a few seconds (retryPeriod) it starts no new attempt, but lets a running one
-// finish.
+// sendToAny sends a request to one node after another, until one succeeds. After a few seconds
+// (retryPeriod) it starts no new attempt, but lets a running one finish.
 func (r request) sendToAny(ctx context.Context, addresses []string) error {
 	retryCtx, cancel := context.WithTimeout(ctx, retryPeriod)
 	defer cancel()
-	_, err := (&failover{addresses: addresses}).try(retryCtx, false, func(address string) error {
+	outcomeUnknown, err := (&failover{addresses: addresses}).try(retryCtx, r.effect == unrepeatable, func(address string) error {
 		return r.sendIfAlive(ctx, address, "/healthz")
 	})
+	if outcomeUnknown && r.effect != harmless {
+		return fmt.Errorf("%w: %w", tcp.ErrUnknown, err)
+	}
 	return err
 }
 
@@ -82,8 +85,7 @@ func Reconfigure(ctx context.Context, addresses []string, members []protocols.No
 }
 
 // TransferLeadership asks the leader, which listens at address, to hand its leadership to node
-// successor. After an error the transfer may still have happened, unless the error is an *Error
-// whose IsOutcomeUnknown reports false.
+// successor. IsOutcomeUnknown says whether the transfer may have happened despite an error.
 func TransferLeadership(ctx context.Context, address string, successor protocols.NodeID) error {
 	return request{method: http.MethodPut, path: "/leader", body: Leader{successor}}.sendIfAlive(ctx, address, "/healthz")
 }
@@ -129,10 +131,10 @@ func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZ
 		path += fmt.Sprint("&above=", aboveZxid)
 	}
 	// A node writes each part as it arrives, so only a dry run can refuse a backup before any of it is written.
-	for _, path := range []string{path + "&dry-run", path} {
-		if err = (request{method: http.MethodPut, path: path, body: backup, response: &result}).sendToAny(ctx, addresses); err != nil {
-			break
-		}
+	r := request{method: http.MethodPut, path: path + "&dry-run", body: backup, response: &result}
+	if err = r.sendToAny(ctx, addresses); err == nil {
+		r.path, r.effect = path, repeatable
+		err = r.sendToAny(ctx, addresses)
 	}
 	return result, err
 }
@@ -141,10 +143,12 @@ func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZ
 // run only says what that would change.
 func RestoreSubtree(ctx context.Context, addresses []string, backup io.ReaderAt, root string, isDryRun bool) (result RestoreResult, err error) {
 	path := "/backup?timeout=1m&subtree=" + url.QueryEscape(root)
+	// A second restore would revert what clients have written since the first.
+	r := request{method: http.MethodPut, path: path, effect: unrepeatable, body: backup, response: &result}
 	if isDryRun {
-		path += "&dry-run"
+		r.path, r.effect = path+"&dry-run", harmless
 	}
-	err = request{method: http.MethodPut, path: path, body: backup, response: &result}.sendToAny(ctx, addresses)
+	err = r.sendToAny(ctx, addresses)
 	return result, err
 }
 
@@ -155,7 +159,7 @@ func CheckExports(ctx context.Context, addresses []string) ([]ExportFiles, []err
 
 // SetExportStage asks any node to move the cluster's export to another stage, and returns the stage that it has then.
 func SetExportStage(ctx context.Context, addresses []string, wanted ExportStage) (reached ExportStage, err error) {
-	err = request{method: http.MethodPut, path: "/export", body: wanted, response: &reached}.sendToAny(ctx, addresses)
+	err = request{method: http.MethodPut, path: "/export", effect: repeatable, body: wanted, response: &reached}.sendToAny(ctx, addresses)
 	return reached, err
 }
 

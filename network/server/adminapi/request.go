@@ -56,9 +56,23 @@ func WithTLS(ctx context.Context, config *tls.Config) context.Context {
 	return context.WithValue(ctx, clientKey{}, &http.Client{Transport: transport})
 }
 
+// effect says what it means if a request is executed, but its response is lost.
+type effect int
+
+const (
+	// harmless is the effect of a request that changes none of the cluster's data.
+	harmless effect = iota
+	// repeatable is that of a request that changes data, but may be sent again.
+	repeatable
+	// unrepeatable is that of a request that must be executed at most once.
+	unrepeatable
+)
+
 // request describes an HTTP request to a node, and where its response is to be stored.
 type request struct {
 	method, path string
+	// effect matters only to sendToAny.
+	effect effect
 	// idempotencyKey is sent in the header Idempotency-Key, by which the cluster recognizes a
 	// repetition of the request. It may be "".
 	idempotencyKey string
@@ -75,6 +89,13 @@ type notSentError struct{ error }
 
 // Unwrap returns the reason why the request was not sent.
 func (e notSentError) Unwrap() error { return e.error }
+
+// IsOutcomeUnknown reports whether one attempt that has failed with err may have had an effect.
+func IsOutcomeUnknown(err error) bool {
+	apiError, isAPIError := errors.AsType[*Error](err)
+	_, notSent := errors.AsType[notSentError](err)
+	return !notSent && (!isAPIError || apiError.IsOutcomeUnknown())
+}
 
 // send sends the request to one node. If the node itself rejects it, the error is an *Error.
 func (r request) send(ctx context.Context, address string) error {
@@ -188,8 +209,7 @@ func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(ad
 			return false, nil
 		}
 		apiError, isAPIError := errors.AsType[*Error](err)
-		_, notSent := errors.AsType[notSentError](err)
-		outcomeUnknown = outcomeUnknown || !notSent && (!isAPIError || apiError.IsOutcomeUnknown())
+		outcomeUnknown = outcomeUnknown || IsOutcomeUnknown(err)
 		if cause == nil || isAPIError {
 			cause = err
 		}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -39,6 +41,38 @@ func TestLostResponseLeavesTheOutcomeUnknown(t *testing.T) {
 			json.NewEncoder(w).Encode(Error{Kind: protocols.NoQuorum, Done: "no"})
 		}))
 		if err := send(t.Context(), node.URL); err == nil || received.Load() != 1 {
+			t.Errorf("%s: the node has received %d requests, and the error is %v", name, received.Load(), err)
+		}
+		node.Close()
+	}
+}
+
+// TestRestoreWithALostResponse checks that a subtree is restored at most once, and that the refusal of a
+// repeated restore does not pass for the outcome of the first.
+func TestRestoreWithALostResponse(t *testing.T) {
+	for name, test := range map[string]struct {
+		restore  func(addresses []string) (RestoreResult, error)
+		attempts int32
+	}{
+		"subtree": {func(a []string) (RestoreResult, error) {
+			return RestoreSubtree(t.Context(), a, strings.NewReader(""), "/a", false)
+		}, 1},
+		"all": {func(a []string) (RestoreResult, error) { return Restore(t.Context(), a, strings.NewReader(""), 0) }, 2},
+	} {
+		var received atomic.Int32
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			io.Copy(io.Discard, r.Body)
+			switch {
+			case r.Method == http.MethodGet || r.URL.Query().Has("dry-run"):
+				io.WriteString(w, "{}")
+			case received.Add(1) == 1:
+				panic(http.ErrAbortHandler)
+			default:
+				w.WriteHeader(http.StatusConflict)
+				json.NewEncoder(w).Encode(NewError(protocols.Conflict, "clients have written", ""))
+			}
+		}))
+		if _, err := test.restore([]string{node.URL}); !errors.Is(err, tcp.ErrUnknown) || received.Load() != test.attempts {
 			t.Errorf("%s: the node has received %d requests, and the error is %v", name, received.Load(), err)
 		}
 		node.Close()

@@ -72,7 +72,10 @@ func graftSubtree(r *request, root string, meter *treeMeter, execute func(protoc
 	}
 	result.Count, err = stageSubtree(r, tree.StageGraft{ID: id, Root: root}, meter, submit)
 	for err == nil && status.Phase == tree.GraftApplying {
-		err = submit(tree.AdvanceGraft{Time: time.Now().UnixMilli()})
+		if err = submit(tree.AdvanceGraft{Time: time.Now().UnixMilli()}); err != nil { // A refusal of this step does not undo the others.
+			err = adminapi.NewUnknownError(adminapi.Timeout, "the restore has begun, but this server could not follow it to its end",
+				"the ensemble completes it; quorumlab cluster status shows whether it is still in progress")
+		}
 	}
 	result.Written = status.Result.Created + status.Result.Changed
 	result.Changed = status.Result.Changed

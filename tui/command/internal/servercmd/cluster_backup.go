@@ -17,6 +17,7 @@ import (
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/ensemble"
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/tui/command/internal/cli"
@@ -280,7 +281,8 @@ func (a *App) printBackupTime(header adminapi.BackupHeader) {
 
 // restoreError gives the error of a restore its exit code.
 func restoreError(err error) error {
-	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && slices.Contains([]string{protocols.NoQuorum, protocols.NotLeader, adminapi.Timeout}, apiError.Kind) {
+	apiError, ok := errors.AsType[*adminapi.Error](err)
+	if errors.Is(err, tcp.ErrUnknown) || ok && slices.Contains([]string{protocols.NoQuorum, protocols.NotLeader, adminapi.Timeout}, apiError.Kind) {
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
 	}
 	return Failure(err)
