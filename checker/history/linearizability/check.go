@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -23,10 +22,10 @@ const shorteningFactor, shorteningSteps = 3, 100_000
 type Options struct {
 	// MaxSteps limits the search in all objects together, and with it the time and the memory. A step
 	// is one call of the model's step function, or four comparisons of states. A state that the search
-	// keeps counts as 40 more. With integers as states, 100 million steps took 4 s and 320 MB; larger
+	// keeps counts as 40 more. With integers as states, 100 million steps took 3 s and 400 MB; larger
 	// states need more of both. 0 means a billion.
 	//
-	// Shortening a counterexample takes at most three times the steps that found it, plus 100,000.
+	// Shortening a counterexample takes at most three times the steps that its object took, plus 100,000.
 	MaxSteps int
 }
 
@@ -63,8 +62,8 @@ func Check[S, I, O any](ctx context.Context, model Model[S, I, O], ops []Operati
 		return Result[S, I, O]{}, err
 	}
 	limit := min(int64(cmp.Or(max(options.MaxSteps, 0), defaultMaxSteps)), math.MaxInt64/stepCost) * stepCost
-	m := machine[S, I, O]{&budget{ctx: ctx, remaining: limit}, &complete}
-	objects, initial := complete.split(ops), formatState(model.Initial)
+	m := machine[S, I, O]{budget: &budget{ctx: ctx, remaining: limit}, model: &complete}
+	objects, initial := complete.split(ops), fingerprintOf(model.Initial)
 	if err := m.validateSteps(objects); err != nil {
 		return Result[S, I, O]{}, err
 	}
@@ -72,14 +71,14 @@ func Check[S, I, O any](ctx context.Context, model Model[S, I, O], ops []Operati
 	result.hasResponse = slices.ContainsFunc(ops, func(op Operation[I, O]) bool { return op.Outcome == history.OK })
 	if o := m.decide(objects); o != nil {
 		if result.Status, result.Partition = o.status, o.name; o.status == verdict.Violated {
-			m.remaining = shorteningFactor*(limit-m.remaining) + shorteningSteps*stepCost
+			m.remaining = shorteningFactor*o.spent + shorteningSteps*stepCost
 			result.Counterexample, result.isEndImpossible = m.shortestPrefix(o.ops, o.furthest)
 			result.States, result.Counterexample = m.shortestSuffix(result.Counterexample)
 		}
 	} else if result.hasResponse {
 		result.Status = verdict.Holds
 	}
-	if formatState(model.Initial) != initial {
+	if fingerprintOf(model.Initial) != initial {
 		return Result[S, I, O]{}, errStateChanged
 	}
 	return result, nil
@@ -106,8 +105,10 @@ type object[S, I, O any] struct {
 	status verdict.Status
 	// furthest counts the responses, in the order of time, that the deciding search could explain.
 	furthest int
-	// searches holds the paused search of each strategy, once it has begun.
-	searches [len(strategies)]*pausedSearch
+	// spent is the cost of the searches so far.
+	spent int64
+	// searches holds the paused search of the plain and of the pruning strategy, once it has begun.
+	searches [2]*pausedSearch
 }
 
 // split returns the objects of a history, sorted by name.
@@ -131,82 +132,4 @@ func (m *Model[S, I, O]) split(ops []Operation[I, O]) []*object[S, I, O] {
 		objects = append(objects, o)
 	}
 	return objects
-}
-
-// strategies gives the steps in a turn of each strategy. The plain one gets most, so that a history
-// in which pruning gains nothing takes only a sixth longer.
-var strategies = [...]struct {
-	prunes bool
-	steps  int64
-}{{false, 12_000}, {true, 2000}}
-
-// pausedSearch is a search that runs as a coroutine, until its budget is used up.
-type pausedSearch struct {
-	*budget
-	resume func() (_ struct{}, isPaused bool)
-	stop   func()
-}
-
-// decide returns a violated object, or else the first undecided one, or else nil. The objects take
-// turns, so that one that is hard to decide does not hide a violation in another. Every second turn goes to the
-// first, so that one is finished soon if there are many.
-func (m machine[S, I, O]) decide(objects []*object[S, I, O]) *object[S, I, O] {
-	defer func() {
-		for _, o := range objects {
-			o.stopSearches()
-		}
-	}()
-	for len(objects) > 0 && !m.isExhausted() {
-		for _, o := range objects {
-			for _, o := range [...]*object[S, I, O]{o, objects[0]} {
-				if m.takeTurn(o); o.status == verdict.Violated {
-					return o
-				}
-			}
-		}
-		objects = slices.DeleteFunc(objects, func(o *object[S, I, O]) bool { return o.status == verdict.Holds })
-	}
-	if len(objects) > 0 {
-		return objects[0]
-	}
-	return nil
-}
-
-// takeTurn gives each strategy some steps from m's budget, until one of them decides o.
-func (m machine[S, I, O]) takeTurn(o *object[S, I, O]) {
-	for i, strategy := range strategies {
-		if m.isExhausted() || o.status != verdict.Unknown {
-			return
-		} else if o.searches[i] == nil {
-			o.searches[i] = m.startSearch(o, strategy.prunes)
-		}
-		s, share := o.searches[i], min(strategy.steps*stepCost, m.remaining+1)
-		s.remaining, m.remaining = s.remaining+share, m.remaining-share
-		if s.resume(); o.status != verdict.Unknown {
-			m.remaining += s.remaining
-			o.stopSearches()
-			return
-		}
-	}
-}
-
-// startSearch returns a search that has no steps yet. If it decides, it writes the verdict to o.
-func (m machine[S, I, O]) startSearch(o *object[S, I, O], prunes bool) *pausedSearch {
-	b := &budget{ctx: m.ctx}
-	resume, stop := iter.Pull(func(wait func(struct{}) bool) {
-		b.wait = wait
-		s := search[S, I, O]{machine: machine[S, I, O]{b, m.model}, prunes: prunes}
-		if status := s.run([]S{m.model.Initial}, o.ops); status != verdict.Unknown {
-			o.status, o.furthest = status, s.furthest
-		}
-	})
-	return &pausedSearch{b, resume, stop}
-}
-
-func (o *object[S, I, O]) stopSearches() {
-	for i, s := range o.searches {
-		if o.searches[i] = nil; s != nil {
-			s.stop()
-		}
-	}
 }

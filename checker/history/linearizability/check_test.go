@@ -182,3 +182,26 @@ func TestStepThatChangesItsState(t *testing.T) {
 		}
 	}
 }
+
+func TestStateThatContainsItself(t *testing.T) {
+	state := map[int]any{}
+	state[0], state[1] = state, state
+	model := Model[map[int]any, int, int]{Initial: state, Step: func(s map[int]any, _ int) (map[int]any, int) { return s, len(s) }}
+	ops := []Operation[int, int]{{Output: 2, Outcome: history.OK}, {Output: 2, Outcome: history.OK}}
+	if result, err := Check(t.Context(), model, ops, Options{}); err != nil || result.Status != verdict.Holds {
+		t.Errorf("%s, %v", result.Status, err)
+	}
+}
+
+// TestDefaultsForPlainStates checks that equal values are equal and have one hash, wherever their strings lie.
+func TestDefaultsForPlainStates(t *testing.T) {
+	type state struct {
+		isSet bool
+		names [100]string
+	}
+	a, b, c := state{names: [100]string{99: "aa"}}, state{names: [100]string{99: strings.Repeat("a", 2)}}, state{names: [100]string{99: "ab"}}
+	equal, hash := stateFunctions[state](nil, nil)
+	if !equal(&a, &b) || hash(&a) != hash(&b) || equal(&a, &c) || hash(&a) == hash(&c) || equal(&state{}, &state{isSet: true}) {
+		t.Error("the defaults differ from ==")
+	}
+}

@@ -77,7 +77,7 @@ const drawingStepsMax = 50_000_000
 // counterexample. It returns an error if result is not a violation that [Check] returned, if
 // writing fails, or if ctx is done first.
 func Visualize[S, I, O any](ctx context.Context, w io.Writer, result Result[S, I, O]) error {
-	if result.Status != verdict.Violated || result.model.Equal == nil {
+	if result.Status != verdict.Violated || result.model.equal == nil {
 		return errors.New("only a violation can be shown")
 	}
 	ops := toPorcupine(result.Counterexample)
@@ -89,7 +89,7 @@ func Visualize[S, I, O any](ctx context.Context, w io.Writer, result Result[S, I
 		}
 		ops[i].ClientId, ops[i].Metadata, rowEnds[row] = row, fmt.Sprint("client ", result.Counterexample[i].Client), ops[i].Return
 	}
-	m := machine[S, I, O]{&budget{ctx: ctx, remaining: drawingStepsMax * stepCost}, &result.model}
+	m := machine[S, I, O]{budget: &budget{ctx: ctx, remaining: drawingStepsMax * stepCost}, model: &result.model}
 	model := m.porcupineModel(result.States, len(ops))
 	_, info := porcupine.CheckOperationsVerbose(model, ops, 0)
 	if err := context.Cause(ctx); err != nil {
@@ -104,22 +104,24 @@ func Visualize[S, I, O any](ctx context.Context, w io.Writer, result Result[S, I
 }
 
 // porcupineModel returns the model for a search among count operations that starts in any of the given states.
-func (m machine[S, I, O]) porcupineModel(starts []S, count int) porcupine.Model {
+func (m *machine[S, I, O]) porcupineModel(starts []S, count int) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return m.newSet(starts...) },
 		Step: func(from, input, _ any) (bool, any) {
 			op := input.(*Operation[I, O])
 			to, fits := m.step(from.(stateSet[S]), op)
-			if !fits && op.Outcome == history.Info {
+			if fits {
+				to = m.keep(to)
+			} else if op.Outcome == history.Info {
 				to, fits = from.(stateSet[S]), true // The operation never took effect.
 			}
-			return fits && m.spend(len(to.all())*storageCost+count/64*stepCost) && !m.isExhausted(), to
+			return fits && m.spend(len(to.states)*storageCost+count/64*stepCost) && !m.isExhausted(), to
 		},
 		Equal: func(a, b any) bool { return m.areEqual(a.(stateSet[S]), b.(stateSet[S])) },
 		Hash:  func(set any) uint64 { return set.(stateSet[S]).hash },
 		DescribeState: func(set any) string {
 			var texts []string
-			for _, state := range set.(stateSet[S]).all() {
+			for _, state := range set.(stateSet[S]).states {
 				texts = append(texts, m.model.DescribeState(state))
 			}
 			return "{" + strings.Join(texts, ", ") + "}"

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"reflect"
+	"unsafe"
 
 	"quorumlab/checker/history"
 )
@@ -23,7 +24,8 @@ type Model[S, I, O any] struct {
 	// and none if that output is impossible. output is nil if the operation is indeterminate.
 	NondeterministicStep func(state S, input I, output *O) []S
 	// Partition returns the name of the object that an operation acts on, such as its key. Each
-	// object starts in the state Initial and is checked separately, which is much faster.
+	// object starts in the state Initial and is checked separately, which is much faster. Several
+	// goroutines then call the model's functions at once.
 	Partition func(input I) string
 	// Equal reports whether two states are the same. The default is reflect.DeepEqual.
 	Equal func(a, b S) bool
@@ -37,9 +39,12 @@ type Model[S, I, O any] struct {
 	DescribeState func(state S) string
 }
 
-// completeModel is a model in which every optional function is set, except perhaps Hash.
+// completeModel is a model in which every optional function is set. States may be large, so the
+// search passes pointers to equal and hash, which take the place of Equal and Hash.
 type completeModel[S, I, O any] struct {
 	Model[S, I, O]
+	equal           func(a, b *S) bool
+	hash            func(state *S) uint64
 	areOutputsEqual func(a, b O) bool
 }
 
@@ -49,13 +54,6 @@ func (m Model[S, I, O]) withDefaults() (completeModel[S, I, O], error) {
 	}
 	if m.Partition == nil {
 		m.Partition = func(I) string { return "" }
-	}
-	if m.Equal == nil && m.Hash == nil && isPlainValue(reflect.TypeFor[S]()) {
-		seed := maphash.MakeSeed()
-		m.Hash = func(state S) uint64 { return maphash.Comparable[any](seed, state) }
-	}
-	if m.Equal == nil {
-		m.Equal = deepEqual[S]()
 	}
 	if m.DescribeOperation == nil {
 		m.DescribeOperation = func(input I, output *O) string {
@@ -68,7 +66,38 @@ func (m Model[S, I, O]) withDefaults() (completeModel[S, I, O], error) {
 	if m.DescribeState == nil {
 		m.DescribeState = func(state S) string { return fmt.Sprintf("%+v", state) }
 	}
-	return completeModel[S, I, O]{m, deepEqual[O]()}, nil
+	complete := completeModel[S, I, O]{Model: m, areOutputsEqual: func(a, b O) bool { return reflect.DeepEqual(a, b) }}
+	if isPlainValue(reflect.TypeFor[O]()) {
+		complete.areOutputsEqual = func(a, b O) bool { return any(a) == any(b) }
+	}
+	complete.equal, complete.hash = stateFunctions(m.Equal, m.Hash)
+	return complete, nil
+}
+
+// stateFunctions returns a model's Equal and Hash, or their defaults, for pointers to states.
+func stateFunctions[S any](givenEqual func(a, b S) bool, givenHash func(S) uint64) (equal func(a, b *S) bool, hash func(*S) uint64) {
+	hash = func(*S) uint64 { return 0 }
+	switch {
+	case givenEqual != nil:
+		equal = func(a, b *S) bool { return givenEqual(*a, *b) }
+	case isPlainValue(reflect.TypeFor[S]()):
+		seed, zero := maphash.MakeSeed(), any(*new(S))
+		equal = func(a, b *S) bool { return view(zero, a) == view(zero, b) }
+		hash = func(state *S) uint64 { return maphash.Comparable(seed, view(zero, state)) }
+	default:
+		equal = func(a, b *S) bool { return reflect.DeepEqual(a, b) }
+	}
+	if givenHash != nil {
+		hash = func(state *S) uint64 { return givenHash(*state) }
+	}
+	return equal, hash
+}
+
+// view returns any(*value) without the copy, which for a large state takes longer than a step.
+// template must hold a T, and T must be a plain value: an interface then holds its type and its address.
+func view[T any](template any, value *T) any {
+	(*[2]unsafe.Pointer)(unsafe.Pointer(&template))[1] = unsafe.Pointer(value)
+	return template
 }
 
 // isPlainValue reports whether values of type t refer to nothing that can change.
@@ -85,44 +114,6 @@ func isPlainValue(t reflect.Type) bool {
 		return true
 	}
 	return t.Kind() == reflect.String || t.Kind() <= reflect.Complex128 // Booleans and numbers come first.
-}
-
-// deepEqual returns reflect.DeepEqual, or the much faster == where that means the same.
-func deepEqual[T any]() func(a, b T) bool {
-	if isPlainValue(reflect.TypeFor[T]()) {
-		return func(a, b T) bool { return any(a) == any(b) }
-	}
-	return func(a, b T) bool { return reflect.DeepEqual(a, b) }
-}
-
-// errStateChanged is the error of [Check] for a step function that changes the state that it is given.
-// Check notices that only in the initial state and in the first operations.
-var errStateChanged = errors.New("the model's step function changed the state that it was given; change a copy, such as maps.Clone returns")
-
-// formatState returns a text that changes if a map, a slice or a pointed-to struct is changed in place.
-func formatState(state any) string { return fmt.Sprintf("%#v", state) }
-
-// validateSteps executes the first operations of the objects in the given order, and returns
-// errStateChanged if one of them changes its state in place.
-func (m machine[S, I, O]) validateSteps(objects []*object[S, I, O]) error {
-	if isPlainValue(reflect.TypeFor[S]()) {
-		return nil
-	}
-	remainingBytes := 8 << 10 // Formatting a state takes far longer than a step.
-	for _, o := range objects {
-		state := m.model.Initial
-		for i := 0; i < len(o.ops) && remainingBytes > 0; i++ {
-			before := formatState(state)
-			remainingBytes -= len(before)
-			next, fits := m.step(m.newSet(state), &o.ops[i])
-			if formatState(state) != before {
-				return errStateChanged
-			} else if fits {
-				state = next.all()[0]
-			}
-		}
-	}
-	return nil
 }
 
 // describe returns the text for an operation of a counterexample. One that returned has its output,

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"quorumlab/checker/effort"
@@ -72,7 +73,7 @@ func TestStrategiesAgreeWithBruteForce(t *testing.T) {
 		if counts[want]++; random.IntN(4) == 0 { // The sets of a position then need a second word.
 			ops = append(slices.Repeat([]Operation[int, int]{{Input: 4, Outcome: history.Info}}, 64), ops...)
 		}
-		m := machine[int, int, int]{&budget{ctx: t.Context(), remaining: math.MaxInt64}, &model}
+		m := machine[int, int, int]{budget: &budget{ctx: t.Context(), remaining: math.MaxInt64}, model: &model}
 		for _, prunes := range []bool{false, true} {
 			states := map[int]bool{}
 			deciding, collecting := search[int, int, int]{machine: m, prunes: prunes}, search[int, int, int]{machine: m, prunes: prunes}
@@ -110,11 +111,11 @@ func TestPruningAvoidsExponentialWork(t *testing.T) {
 
 // digestModel returns a model of a log, whose state is a digest. An input of 0 reads it, and any other is
 // appended, or lost. No two orders lead to the same state. work counts the calls of the model.
-func digestModel(work *int) Model[int, int, int] {
+func digestModel(work *atomic.Int64) Model[int, int, int] {
 	return Model[int, int, int]{
-		Equal: func(a, b int) bool { *work++; return a == b },
+		Equal: func(a, b int) bool { work.Add(1); return a == b },
 		NondeterministicStep: func(digest, input int, output *int) []int {
-			if *work++; input != 0 {
+			if work.Add(1); input != 0 {
 				return []int{digest*1009 + input, digest}
 			} else if output == nil || *output == digest {
 				return []int{digest}
@@ -131,17 +132,17 @@ func TestLimitBoundsAllCallsOfTheModel(t *testing.T) {
 	for i := range 14 {
 		recorder.Invoke(0, i+1).Return(0)
 	}
-	work := 0
+	var work atomic.Int64
 	result, err := Check(t.Context(), digestModel(&work), recorder.History(), Options{MaxSteps: maxSteps})
-	if err != nil || result.Status != verdict.Unknown || work > 4*maxSteps {
-		t.Errorf("%v, %v after %d calls", result, err, work)
+	if err != nil || result.Status != verdict.Unknown || work.Load() > 4*maxSteps {
+		t.Errorf("%v, %v after %d calls", result, err, work.Load())
 	}
 }
 
 // TestHardObjectHidesNoViolation also checks that shortening ends at its limit with a true counterexample.
 // The violation is found at once, but to shorten it takes every order of the appends that overlap it.
 func TestHardObjectHidesNoViolation(t *testing.T) {
-	work := 0
+	var work atomic.Int64
 	model := digestModel(&work)
 	step := model.NondeterministicStep
 	model.Partition = func(input int) string { return map[bool]string{true: "hard", false: "violated"}[input > 100] }
@@ -156,15 +157,35 @@ func TestHardObjectHidesNoViolation(t *testing.T) {
 		ops = append(ops, Operation[int, int]{Input: 101 + i, Outcome: history.OK}, Operation[int, int]{Input: 1 + i, Output: -1, Return: 2, Outcome: history.OK})
 	}
 	result, err := Check(t.Context(), model, ops, Options{})
-	if err != nil || result.Status != verdict.Violated || result.isEndImpossible || work > 5*shorteningSteps {
-		t.Fatalf("%v, %v after %d calls", result, err, work)
+	if err != nil || result.Status != verdict.Violated || result.isEndImpossible || work.Load() > 5*shorteningSteps {
+		t.Fatalf("%v, %v after %d calls", result, err, work.Load())
 	}
 	if again, _ := Check(t.Context(), model, result.Counterexample, Options{}); again.Status != verdict.Violated {
 		t.Errorf("%v\nis %s", result, again.Status)
 	}
 }
 
-// The frames of the search hold states, so large ones fill a stack soon.
+// TestModelMayReuseItsResult checks a model that returns the same slice from every step.
+func TestModelMayReuseItsResult(t *testing.T) {
+	result := make([]int, 1)
+	model := Model[int, int, int]{NondeterministicStep: func(state, input int, output *int) []int {
+		if result[0] = state*10 + input; *output != 0 && *output != result[0] {
+			return nil
+		}
+		return result
+	}}
+	for output, want := range map[int]verdict.Status{213: verdict.Holds, 223: verdict.Violated} {
+		ops := []Operation[int, int]{
+			{Input: 1, Outcome: history.OK},
+			{Input: 2, Outcome: history.OK},
+			{Input: 3, Output: output, Invoke: 1, Return: 1, Outcome: history.OK},
+		}
+		if got, err := Check(t.Context(), model, ops, Options{}); err != nil || got.Status != want {
+			t.Errorf("%d: %v, %v, want %s", output, got, err, want)
+		}
+	}
+}
+
 func TestDeepSearchWithLargeStates(t *testing.T) {
 	type state [512]int64
 	model := Model[state, int64, bool]{

@@ -9,15 +9,15 @@ import (
 
 // check checks whether ops is linearizable from any of the given states. Shortening mostly has to
 // refute, so it uses only the pruning strategy.
-func (m machine[S, I, O]) check(starts []S, ops []Operation[I, O]) verdict.Status {
-	s := search[S, I, O]{machine: m, prunes: true}
+func (m *machine[S, I, O]) check(starts []S, ops []Operation[I, O]) verdict.Status {
+	s := search[S, I, O]{machine: *m, prunes: true}
 	return s.run(starts, ops)
 }
 
 // shortestPrefix returns the shortest beginning of ops that it can prove not to be linearizable. A
 // search has refuted ops, and could explain the given number of responses. isMinimal is true if
 // every shorter beginning is linearizable.
-func (m machine[S, I, O]) shortestPrefix(ops []Operation[I, O], explained int) (shortest []Operation[I, O], isMinimal bool) {
+func (m *machine[S, I, O]) shortestPrefix(ops []Operation[I, O], explained int) (shortest []Operation[I, O], isMinimal bool) {
 	var returns []int64
 	for _, op := range ops {
 		if op.Outcome == history.OK {
@@ -49,14 +49,14 @@ func (m machine[S, I, O]) shortestPrefix(ops []Operation[I, O], explained int) (
 // shortestSuffix replaces as much as it can of the beginning of ops, which is not linearizable and
 // is sorted by invocation, by the states that this beginning can lead to. Dropping operations
 // would prove nothing, because a read looks wrong without the write that it saw.
-func (m machine[S, I, O]) shortestSuffix(ops []Operation[I, O]) ([]S, []Operation[I, O]) {
+func (m *machine[S, I, O]) shortestSuffix(ops []Operation[I, O]) ([]S, []Operation[I, O]) {
 	initial := []S{m.model.Initial}
 	// A single response says little, so the suffix also shows a few operations that led to it.
 	const lengthMin = 4
 	for length := lengthMin; length < len(ops) && !m.isExhausted(); length *= 2 {
 		cut := ops[len(ops)-length].Invoke - 1
 		var states []S
-		s := search[S, I, O]{machine: m, prunes: true, onComplete: func(found []S) { states = m.union(states, found...) }}
+		s := search[S, I, O]{machine: *m, prunes: true, onComplete: func(found []S) { states = m.union(states, found) }}
 		s.run(initial, until(ops, cut))
 		if suffix := after(ops, cut); len(states) > 0 && m.check(states, suffix) == verdict.Violated {
 			return states, suffix

@@ -42,18 +42,9 @@ func (b *budget) isExhausted() bool { return b.remaining < 0 || b.ctx.Err() != n
 // stateSet holds the distinct states that an object can have after some sequence of operations.
 // With such sets as its states, every model is deterministic.
 type stateSet[S any] struct {
-	// only is the state of a set with one, which thus needs no allocation. several is nil in that case.
-	only    S
-	several *[]S
-	// hash is the sum of the states' hashes, or 0 if the model has none.
+	states []S
+	// hash is the sum of the states' hashes.
 	hash uint64
-}
-
-func (s stateSet[S]) all() []S {
-	if s.several == nil {
-		return []S{s.only}
-	}
-	return *s.several
 }
 
 // machine runs a model on sets of states, and pays for every call of the model. Once the budget is
@@ -61,67 +52,75 @@ func (s stateSet[S]) all() []S {
 type machine[S, I, O any] struct {
 	*budget
 	model *completeModel[S, I, O]
+	// successors holds the result of the last step. Most results are dropped, and so need no memory of their own.
+	successors []S
 }
 
-// newSet returns the set of at least one state.
-func (m machine[S, I, O]) newSet(distinct ...S) (set stateSet[S]) {
-	if len(distinct) == 1 {
-		set.only = distinct[0]
-	} else {
-		set.several = new(slices.Clone(distinct))
-	}
-	if m.model.Hash != nil {
-		for _, state := range distinct {
-			set.hash += m.model.Hash(state)
-		}
+// newSet returns the set of the given states.
+func (m *machine[S, I, O]) newSet(distinct ...S) stateSet[S] {
+	set := stateSet[S]{states: distinct}
+	for i := range distinct {
+		set.hash += m.model.hash(&distinct[i])
 	}
 	return set
 }
 
-// step returns the states that can follow op, and reports whether there are any.
-func (m machine[S, I, O]) step(from stateSet[S], op *Operation[I, O]) (stateSet[S], bool) {
-	to := make([]S, 0, 1)
-	for _, state := range from.all() {
+// step returns the states that can follow op, and reports whether there are any. The next step
+// overwrites them, unless they have gone through keep.
+func (m *machine[S, I, O]) step(from stateSet[S], op *Operation[I, O]) (stateSet[S], bool) {
+	to := m.successors[:0]
+	for i := range from.states {
 		if !m.spend(stepCost) || m.isExhausted() {
 			return stateSet[S]{}, false
 		}
 		if m.model.Step == nil {
-			to = m.union(to, m.model.NondeterministicStep(state, op.Input, op.knownOutput())...)
-		} else if next, correct := m.model.Step(state, op.Input); op.Outcome != history.OK || m.model.areOutputsEqual(correct, op.Output) {
+			to = m.union(to, m.model.NondeterministicStep(from.states[i], op.Input, op.knownOutput()))
+			continue
+		}
+		var correct O
+		to = slices.Grow(to, 1)
+		next := to[len(to) : len(to)+1] // The state is written where union would put it.
+		if next[0], correct = m.model.Step(from.states[i], op.Input); op.Outcome != history.OK || m.model.areOutputsEqual(correct, op.Output) {
 			to = m.union(to, next)
 		}
 	}
-	if len(to) == 0 {
-		return stateSet[S]{}, false
+	m.successors = to
+	return m.newSet(to...), len(to) > 0
+}
+
+// keep returns a set that no step overwrites.
+func (m *machine[S, I, O]) keep(set stateSet[S]) stateSet[S] {
+	if cap(m.successors) > 0 && &set.states[0] == &m.successors[:1][0] {
+		set.states = slices.Clone(set.states)
 	}
-	return m.newSet(to...), true
+	return set
 }
 
 // union appends to distinct the states that it lacks.
-func (m machine[S, I, O]) union(distinct []S, states ...S) []S {
-	for _, state := range states {
-		if len(distinct) == 0 || !m.contains(distinct, state) && m.spend(stepCost) {
-			distinct = append(distinct, state)
+func (m *machine[S, I, O]) union(distinct, states []S) []S {
+	for i := range states {
+		if len(distinct) == 0 || !m.contains(distinct, &states[i]) && m.spend(stepCost) {
+			distinct = append(distinct, states[i:i+1]...)
 		}
 	}
 	return distinct
 }
 
-func (m machine[S, I, O]) contains(states []S, state S) bool {
+func (m *machine[S, I, O]) contains(states []S, state *S) bool {
 	for i := 0; i < len(states) && m.spend(comparisonCost); i++ {
-		if m.model.Equal(states[i], state) {
+		if m.model.equal(&states[i], state) {
 			return true
 		}
 	}
 	return false
 }
 
-func (m machine[S, I, O]) areEqual(a, b stateSet[S]) bool {
-	if a.hash != b.hash || len(a.all()) != len(b.all()) {
+func (m *machine[S, I, O]) areEqual(a, b stateSet[S]) bool {
+	if a.hash != b.hash || len(a.states) != len(b.states) {
 		return false
 	}
-	for _, state := range a.all() {
-		if !m.contains(b.all(), state) {
+	for i := range a.states {
+		if !m.contains(b.states, &a.states[i]) {
 			return false
 		}
 	}

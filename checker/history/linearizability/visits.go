@@ -8,58 +8,82 @@ const duesPerTable = 8
 
 // visitTable holds positions that a search has reached, with their states.
 type visitTable[S any] struct {
-	// last maps a hash to 1 + the index of the last visit with it.
-	last   map[uint64]int32
+	// slots is a hash table with linear probing, and is at most half full. With a map, the search takes a fifth longer.
+	slots  []slot
 	visits []visit[S]
 	// sets holds the sets spare and explained of each visit.
 	sets []uint64
 }
 
+type slot struct {
+	hash uint64
+	// last is 1 + the index of the last visit with the hash, or 0 if the slot is free.
+	last int32
+}
+
 type visit[S any] struct {
-	states stateSet[S]
+	states []S
 	// previous is 1 + the index of the previous visit with the same hash, or 0.
 	previous, due int32
 }
 
-// recordVisit records the current position with the given states. It returns false if an earlier
-// visit makes this one needless, or if the budget is exhausted.
-func (s *search[S, I, O]) recordVisit(states stateSet[S]) bool {
+// recordVisit records the current position with the given states, and returns the copy of them that it
+// keeps. isNew is false if an earlier visit makes this one needless, or if the budget is exhausted.
+func (s *search[S, I, O]) recordVisit(set stateSet[S]) (kept stateSet[S], isNew bool) {
 	t, words := &s.visited[s.due/duesPerTable], len(s.spare)
-	hash := mix(mix(states.hash, uint64(s.due)), s.explained...)
+	hash := mix(mix(set.hash, uint64(s.due)), s.explained...)
 	if !s.prunes {
 		hash = mix(hash, s.spare...)
 	}
-	last, compared := t.last[hash], 0
-	for i := last; i > 0; i = t.visits[i-1].previous {
+	if len(t.visits) == len(t.slots)/2 {
+		t.grow(words)
+	}
+	slot, compared := t.find(hash), 0
+	for i := slot.last; i > 0; i = t.visits[i-1].previous {
 		v, sets := &t.visits[i-1], t.sets[2*words*int(i-1):]
 		if compared++; s.prunes && !isSubset(s.spare, sets) {
 			continue
 		}
 		var hasSameStates bool
-		if v.states.several == nil && states.several == nil { // Without a hash, this case takes most of the time.
-			hasSameStates = s.model.Equal(v.states.only, states.only)
+		if len(v.states) == 1 && len(set.states) == 1 { // Without a hash, this case takes most of the time.
+			hasSameStates = s.model.equal(&v.states[0], &set.states[0])
 		} else {
-			hasSameStates = s.areEqual(v.states, states)
+			hasSameStates = s.areEqual(stateSet[S]{v.states, set.hash}, set)
 		}
 		if hasSameStates && int(v.due) == s.due && isSubset(s.spare, sets) && slices.Equal(s.explained, sets[words:2*words]) {
 			s.spend(compared * words * comparisonCost)
-			return false
+			return kept, false
 		}
 	}
-	if !s.spend(compared*words*comparisonCost + len(states.all())*storageCost + 2*words*stepCost) {
-		return false
+	if !s.spend(compared*words*comparisonCost + len(set.states)*storageCost + 2*words*stepCost) {
+		return kept, false
 	}
-	if t.last == nil {
-		t.last = map[uint64]int32{}
-	}
-	if len(t.visits) == cap(t.visits) { // Doubling copies far less than append does.
-		room := max(len(t.visits), duesPerTable)
-		t.visits, t.sets = slices.Grow(t.visits, room), slices.Grow(t.sets, 2*words*room)
-	}
-	t.visits = append(t.visits, visit[S]{states, last, int32(s.due)})
+	kept = s.keep(set)
+	t.visits = append(t.visits, visit[S]{kept.states, slot.last, int32(s.due)})
 	t.sets = append(append(t.sets, s.spare...), s.explained...)
-	t.last[hash] = int32(len(t.visits))
-	return true
+	slot.hash, slot.last = hash, int32(len(t.visits))
+	return kept, true
+}
+
+// find returns the slot that has the hash, or else a free one for it.
+func (t *visitTable[S]) find(hash uint64) *slot {
+	for i := mix(hash, 0) >> 32; ; i++ {
+		if s := &t.slots[i&uint64(len(t.slots)-1)]; s.last == 0 || s.hash == hash {
+			return s
+		}
+	}
+}
+
+// grow doubles the room for visits, whose sets have the given number of words.
+func (t *visitTable[S]) grow(words int) {
+	room, old := max(len(t.visits), duesPerTable), t.slots
+	t.visits, t.sets = slices.Grow(t.visits, room), slices.Grow(t.sets, 2*words*room)
+	t.slots = make([]slot, 2*(len(t.visits)+room))
+	for _, s := range old {
+		if s.last != 0 {
+			*t.find(s.hash) = s
+		}
+	}
 }
 
 // mix adds words to a hash. The multiplier is from the finalizer of MurmurHash3.
