@@ -5,11 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -77,4 +80,41 @@ func TestRestoreWithALostResponse(t *testing.T) {
 		}
 		node.Close()
 	}
+}
+
+// withPausedNode returns a context in which requests reach a node that answers one probe, sends reply on the next
+// request, and then only receives, as the kernel does for a paused process. It must run in a synctest bubble.
+func withPausedNode(t *testing.T, reply string) (ctx context.Context, received *strings.Builder) {
+	received = new(strings.Builder)
+	var isPaused atomic.Bool
+	transport := httpClient.Transport.(*http.Transport).Clone()
+	transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
+		client, node := net.Pipe()
+		t.Cleanup(func() { node.Close() })
+		if isPaused.Swap(true) {
+			go io.Copy(io.Discard, node)
+			return client, nil
+		}
+		go func() {
+			for _, response := range []string{"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", reply} {
+				node.Read(make([]byte, 4096))
+				io.WriteString(node, response)
+			}
+			io.Copy(received, node)
+		}()
+		return client, nil
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+	t.Cleanup(cancel)
+	return context.WithValue(ctx, clientKey{}, &http.Client{Transport: transport}), received
+}
+
+func TestPausedNodeGetsNoBackup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, received := withPausedNode(t, "")
+		RestoreSubtree(ctx, []string{"node"}, strings.NewReader("backup"), "/a", false)
+		if synctest.Wait(); received.Len() > 0 {
+			t.Errorf("the node could restore %q when it resumes", received)
+		}
+	})
 }

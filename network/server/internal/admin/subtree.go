@@ -99,6 +99,11 @@ func stageSubtree(r *request, part tree.StageGraft, meter *treeMeter, submit fun
 		submittedAt = time.Now()
 		return err
 	}
+	// The first part is empty, and precedes the upload. If this server then stalls, the operator sees the restore in
+	// progress, and a later restore or the leader's timeout makes the tree refuse the other parts.
+	if err := flush(); err != nil {
+		return 0, err
+	}
 	r.setReadDeadline(time.Now().Add(ioTimeout))
 	_, _, err = adminapi.ReadBackup(r.Body, func(_ adminapi.BackupHeader, read adminapi.BackupPart) error {
 		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
@@ -117,7 +122,7 @@ func stageSubtree(r *request, part tree.StageGraft, meter *treeMeter, submit fun
 			hasRoot = hasRoot || z.Path == part.Root
 		}
 		// The leader must not take the operator for gone while the rest of a large backup is read.
-		isLate := part.Part > 0 && time.Since(submittedAt) > time.Second
+		isLate := time.Since(submittedAt) > time.Second
 		if len(part.Nodes) >= tree.GraftZnodesMax || bytes >= tree.GraftBytesMax || isLate {
 			return flush()
 		}
