@@ -11,7 +11,7 @@
 //	GET  /debug/pprof/                        Go's profiles
 //	GET  /v1/status                           → a Status
 //	PUT  /members    {"members": [1, 2, 3]}   these nodes vote from now on
-//	PUT  /leader     {"leader": 2}            sent to the leader: it hands over to that node
+//	PUT  /leader     {"leader": 2}            sent to the leader: it hands over to that node, and answers once that leads
 //	POST /reload                              the node reads its list of peers again
 //	GET  /backup                              a consistent backup with all acknowledged writes
 //	GET  /backup?local=yes                    a backup of this node's data, even without a quorum

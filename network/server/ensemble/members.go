@@ -32,17 +32,16 @@ func (e Ensemble) SetMembers(ctx context.Context, members []protocols.NodeID) er
 // until it reaches the current leader.
 func (e Ensemble) TransferLeadership(ctx context.Context, successor protocols.NodeID) error {
 	var answers strings.Builder
-	outcomeUnknown := false
 	for _, address := range e.AdminAddresses() {
 		err := adminapi.TransferLeadership(ctx, address, successor)
-		apiError, ok := errors.AsType[*adminapi.Error](err)
-		isRefused := ok && apiError.Kind != protocols.NotLeader && apiError.Kind != adminapi.Stopped
-		if isRefused && outcomeUnknown {
-			return Inconclusive(fmt.Errorf("%w; another server then said: %w", tcp.ErrUnknown, err))
-		} else if isRefused || err == nil {
+		switch apiError, ok := errors.AsType[*adminapi.Error](err); {
+		case err == nil:
+			return nil
+		case adminapi.IsOutcomeUnknown(err):
+			return Inconclusive(fmt.Errorf("the leader may have changed: %w\n  hint: `quorumlab cluster status` shows who leads", err))
+		case ok && apiError.Kind != protocols.NotLeader && apiError.Kind != adminapi.Stopped:
 			return Failed(err)
 		}
-		outcomeUnknown = outcomeUnknown || adminapi.IsOutcomeUnknown(err)
 		answer, _, _ := strings.Cut(err.Error(), "\n") // A node's hint is to ask another node.
 		fmt.Fprintf(&answers, "\n  %s: %s", address, answer)
 	}

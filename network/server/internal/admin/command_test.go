@@ -23,7 +23,10 @@ type fakeReplica struct {
 	onRequest   func(protocols.Requested, *protocols.Effects)
 	uncommitted []protocols.Record
 	isDamaged   bool
+	leader      protocols.NodeID
 }
+
+func (r *fakeReplica) CurrentLeader() protocols.NodeID { return r.leader }
 
 func (r *fakeReplica) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	if request, ok := event.(protocols.Requested); ok {
@@ -118,6 +121,7 @@ func TestOperatorHasRoomWhenClientsFillTheNode(t *testing.T) {
 			}
 			f.play(apply)
 			f.send("POST /v1/command", get).want(429)
+			f.inLoop(func() { f.node.leader = 2 })
 			f.send("PUT /leader", `{"leader":2}`).want(200)
 			f.send("PUT /members", `{"members":[1]}`+strings.Repeat(" ", 100<<10)).want(200).after(0)
 			virtualtime.Sleep(time.Minute)

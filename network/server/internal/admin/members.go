@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"time"
 
 	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
@@ -79,7 +80,33 @@ func (s *Service) serveLeader(r *request) (any, error) {
 			apiError.Hint = "send the request to the leader, whose GET /v1/status says \"leading\": true"
 		}
 	}
+	if err == nil && body.Leader != 0 {
+		err = awaitLeader(r, body.Leader)
+	}
 	return body, err
+}
+
+// awaitLeader waits until this node knows successor as the leader. The protocol replies when a transfer
+// begins, and elects another node if the successor does not take over.
+func awaitLeader(r *request, successor protocols.NodeID) error {
+	ctx, cancel, err := r.withTimeout()
+	if err != nil {
+		return err
+	}
+	defer cancel()
+	var isPending bool
+	check := func(node protocols.Node, _ time.Duration) {
+		replicator, knowsLeader := protocols.As[protocols.Replicator](node)
+		isPending = knowsLeader && replicator.CurrentLeader() != successor
+	}
+	for r.driver.Inspect(ctx, check) {
+		if !isPending {
+			return nil
+		} else if !tcp.Sleep(ctx, realnode.MinBackoff) {
+			break
+		}
+	}
+	return adminapi.NewUnknownError(adminapi.Timeout, fmt.Sprintf("the transfer has begun, but node %d has not taken over in time", successor), "")
 }
 
 // TransferLeadership makes any other member the leader, if this node leads, and waits up to a second for that.

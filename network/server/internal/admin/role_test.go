@@ -138,3 +138,11 @@ func TestEachDurableWriteIsTimedOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestTransferIsDoneOnlyIfTheSuccessorLeads(t *testing.T) {
+	withFixture(t, admin.JournalStore, func(f *fixture) {
+		f.inLoop(func() { f.node.leader = 3 })
+		f.send("PUT /leader", `{"leader":2}`).want(504, unknown)
+		f.send("PUT /leader", `{"leader":3}`).want(200).after(0)
+	})
+}
