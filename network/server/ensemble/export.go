@@ -99,7 +99,10 @@ func findMajority(ctx context.Context, addresses []string) (found []string, miss
 // CancelExport lets a cluster serve again, and gives its clients random passwords. ZooKeeper must not have been started.
 func CancelExport(ctx context.Context, addresses []string) error {
 	_, err := adminapi.SetExportStage(ctx, addresses, adminapi.ExportStage{Stage: adminapi.NotExporting})
-	return err
+	if errors.Is(err, tcp.ErrUnknown) {
+		return Inconclusive(err)
+	}
+	return Failed(err)
 }
 
 // freezeInterval is the pause between two attempts to freeze the tree.

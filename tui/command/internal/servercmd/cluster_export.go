@@ -37,7 +37,7 @@ func newClusterExport(a *App) *cobra.Command {
 	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, _ []string) error {
 		if cancel {
 			if err := ensemble.CancelExport(ctx, c.AdminAddresses()); err != nil {
-				return ensemble.Failed(err)
+				return err
 			}
 			a.Hint("the ensemble serves, and each server withdraws its export at the next write; export again before you start ZooKeeper")
 			return nil
