@@ -35,12 +35,12 @@ func CheckReady(ctx context.Context, address string) error {
 const retryPeriod = 5 * time.Second
 
 // sendToAny sends a request to one node after another, until one succeeds. After a few seconds
-// (retryPeriod) it starts no new attempt, but lets a running one finish.
+// (retryPeriod) it starts no new attempt, but lets a running one finish while its node is alive.
 func (r request) sendToAny(ctx context.Context, addresses []string) error {
 	retryCtx, cancel := context.WithTimeout(ctx, retryPeriod)
 	defer cancel()
 	outcomeUnknown, err := (&failover{addresses: addresses}).try(retryCtx, r.effect == unrepeatable, func(address string) error {
-		return r.sendIfAlive(ctx, address, "/healthz")
+		return r.sendWhileAlive(ctx, address)
 	})
 	if outcomeUnknown && r.effect != harmless {
 		return fmt.Errorf("%w: %w", tcp.ErrUnknown, err)

@@ -178,6 +178,41 @@ func (r request) sendIfAlive(ctx context.Context, address, probePath string) err
 	return r.send(ctx, address)
 }
 
+// silenceTimeout is how long a node that works on a request may leave a probe unanswered.
+const silenceTimeout = 20 * time.Second
+
+// sendWhileAlive is like sendIfAlive, but goes on probing until the response has been read. A backup or a restore
+// may take any time, so no timeout could tell it from a node that has paused, whose connections stay open.
+func (r request) sendWhileAlive(ctx context.Context, address string) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		for tcp.Sleep(ctx, probeTimeout) {
+			timer := time.AfterFunc(silenceTimeout, func() { cancel(fmt.Errorf("the node has been silent for %v", silenceTimeout)) })
+			request{method: http.MethodGet, path: "/healthz"}.send(ctx, address) // A node that has exited closes its connections.
+			timer.Stop()
+		}
+	}()
+	err := r.sendIfAlive(ctx, address, "/healthz")
+	if stream, ok := r.response.(*io.ReadCloser); ok && err == nil {
+		*stream = cancelingBody{*stream, cancel}
+	} else {
+		cancel(nil)
+	}
+	return err
+}
+
+// cancelingBody is the body of a response, whose Close also cancels the context of its request.
+type cancelingBody struct {
+	io.ReadCloser
+	cancel context.CancelCauseFunc
+}
+
+// Close implements io.Closer.
+func (b cancelingBody) Close() error {
+	defer b.cancel(nil)
+	return b.ReadCloser.Close()
+}
+
 // The bounds of the exponential backoff after a request has failed at every node, before the nodes
 // are tried again.
 const (

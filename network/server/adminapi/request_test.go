@@ -118,3 +118,19 @@ func TestPausedNodeGetsNoBackup(t *testing.T) {
 		}
 	})
 }
+
+func TestClientGivesUpOnAPausedNode(t *testing.T) {
+	for _, reply := range []string{"", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf"} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, _ := withPausedNode(t, reply)
+			backup, err := OpenBackup(ctx, []string{"node"}, false)
+			if err == nil {
+				_, err = io.ReadAll(backup)
+				backup.Close()
+			}
+			if err == nil || ctx.Err() != nil {
+				t.Errorf("after the reply %q, the client has not given up by itself: %v", reply, err)
+			}
+		})
+	}
+}
