@@ -98,7 +98,7 @@ func (l *Lab) CheckGrowing(ctx context.Context, definition *explore.Definition, 
 	if err != nil {
 		return nil, err
 	}
-	g := grower{lab: l, definition: definition, options: options, can: protocol.DefaultCapabilities()}
+	g := grower{lab: l, definition: definition, options: options}
 	if g.findSmallest(ctx, protocol); !g.isOver {
 		bounds := boundsToRaise(protocol, g.smallest)
 		fitting := slices.DeleteFunc(slices.Clone(bounds), func(b growingBound) bool { return !g.raise(ctx, g.smallest, b) })
@@ -156,7 +156,6 @@ type grower struct {
 	lab        *Lab
 	definition *explore.Definition
 	options    CheckOptions
-	can        protocols.Capabilities
 	// smallest holds the settings from which all others grow.
 	smallest explore.Values
 	// result is that of the last complete search, or of the search that has ended the check.
@@ -172,9 +171,8 @@ func (g *grower) search(ctx context.Context, settings explore.Values, options Ch
 		return nil
 	}
 	options.Settings = maps.Clone(settings)
-	// A client stays at one node while findSmallest looks for a server, and if a crash could make it repeat an executed request.
-	if options.Settings["contacts"] = "all"; g.smallest == nil || settings.Int("crashes") > 0 && !g.can.Sessions {
-		options.Settings["contacts"] = "own"
+	if options.Settings["contacts"] = "all"; g.smallest == nil {
+		options.Settings["contacts"] = "own" // findSmallest looks for a node that serves.
 	}
 	result, err := g.lab.CheckModel(ctx, g.definition, options)
 	if result != nil {

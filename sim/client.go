@@ -23,6 +23,8 @@ type Client struct {
 	Place protocols.NodeID
 	// Contacts holds the nodes that the client tries, in order.
 	Contacts []protocols.NodeID
+	// RetriesOnlyRefusals is true if the client gives up once an attempt may have been executed.
+	RetriesOnlyRefusals bool
 	// Timeout is how long the client waits for a reply from each node that it tries.
 	Timeout time.Duration
 	// TimeLimit, if positive, makes the client skip the operations that were due before it, but have

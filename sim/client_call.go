@@ -203,7 +203,8 @@ func (w *World) retry(client *Client, reason string, step *Step) {
 		client.Script = slices.Concat(client.Script[:client.Next], client.Script[client.Next-1:])
 		client.Next++
 	}
-	if client.hasRoundsLeft() || client.Attempt < len(client.Contacts) {
+	mayRepeat := !client.Unknown || !client.RetriesOnlyRefusals
+	if client.hasRoundsLeft() || client.Attempt < len(client.Contacts) && mayRepeat {
 		w.sendRequest(client, step)
 		return
 	}

@@ -3,6 +3,7 @@ package nodes
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
@@ -122,7 +123,7 @@ func (m *Model) deliverReply(s *mutableState, client int) {
 		}
 		return
 	}
-	c.mayHaveExecuted = c.mayHaveExecuted || c.isDisconnected
+	c.mayHaveExecuted = c.mayHaveExecuted || c.isDisconnected || strings.HasPrefix(c.refusal, protocols.Indefinite)
 	m.retry(s, client, c)
 }
 
@@ -162,13 +163,14 @@ func (m *Model) deliverLateRequest(s *mutableState, client, lateIndex int) {
 // tried, the client gives up. The exception is a check that every client is eventually served, in
 // which the client backs off and starts over.
 func (m *Model) retry(s *mutableState, client int, c clientState) {
-	if int(c.attempt) < len(m.config.Clients[client].Contacts) {
+	mayRepeat := !c.mayHaveExecuted || !m.retriesOnlyRefusals
+	if mayRepeat && int(c.attempt) < len(m.config.Clients[client].Contacts) {
 		s.setClient(client, m.clients.Intern(clientState{
 			invoked: c.invoked, isOpen: true, attempt: c.attempt + 1, mayHaveExecuted: c.mayHaveExecuted, phase: phaseRequestInFlight, late: c.late, members: c.members,
 		}))
 		return
 	}
-	if m.checksService {
+	if mayRepeat && m.checksService {
 		s.setClient(client, m.clients.Intern(clientState{
 			invoked: c.invoked, isOpen: true, attempt: c.attempt, mayHaveExecuted: c.mayHaveExecuted, phase: phaseBackingOff, late: c.late,
 		}))

@@ -55,6 +55,9 @@ type Model struct {
 	ids       []protocols.NodeID // the IDs of all nodes, in ascending order
 	setup     *sim.Setup
 	narrator  *narrate.Narrator
+	// retriesOnlyRefusals is true if the protocol keeps no sessions, and would execute a repeated request again. The
+	// clients of a Prefix do what their scenario says.
+	retriesOnlyRefusals bool
 	// operator is the index in config.Clients of the client that requests membership changes, or -1
 	// if there is none.
 	operator int
@@ -204,11 +207,12 @@ func (m *Model) prepareClients() error {
 		Protocol: config.Protocol, Tick: config.Tick, Parameters: config.Parameters, Names: config.Names,
 		Members: config.Members, NewStateMachine: config.NewStateMachine, Wrap: config.Wrap, SkipConfigCheck: config.SkipConfigCheck, Codec: m.codec,
 	}
+	m.retriesOnlyRefusals = config.Prefix == nil && !m.setup.Capabilities().Sessions
 	config.Clients = slices.Clone(config.Clients)
 	for i := range config.Clients {
 		client := &config.Clients[i]
 		client.id = protocols.ClientID(i + 1)
-		simulated := sim.Client{ID: client.id, Name: client.Name, Contacts: client.Contacts}
+		simulated := sim.Client{ID: client.id, Name: client.Name, Contacts: client.Contacts, RetriesOnlyRefusals: m.retriesOnlyRefusals}
 		for n, command := range client.Commands {
 			simulated.Script = append(simulated.Script, sim.Operation{Number: 1 + i*256 + n, Command: command})
 		}
@@ -224,7 +228,7 @@ func (m *Model) prepareClients() error {
 	}
 	if m.operator >= 0 {
 		operator := &config.Clients[m.operator]
-		m.setup.Clients = append(m.setup.Clients, sim.Client{ID: operator.id, Name: operator.Name, Contacts: operator.Contacts})
+		m.setup.Clients = append(m.setup.Clients, sim.Client{ID: operator.id, Name: operator.Name, Contacts: operator.Contacts, RetriesOnlyRefusals: m.retriesOnlyRefusals})
 	}
 	for _, client := range config.Clients {
 		if len(client.Contacts) == 0 || len(client.Commands) > maxCommands {

@@ -70,12 +70,9 @@ func ProtocolModel(s Subject) *explore.Definition {
 	}
 }
 
-// fittingDefaults returns the settings without which a correct protocol would fail for lack of a capability.
+// fittingDefaults returns the settings that suit a protocol which declares no bounds.
 func fittingDefaults(protocol protocols.Protocol) map[string]string {
 	settings := map[string]string{}
-	if !protocol.DefaultCapabilities().Sessions {
-		settings["contacts"] = "own" // A request that a crashed node has executed would be executed again.
-	}
 	if protocol.HasLeader() && protocol.Lab.CheckBounds == nil && protocol.Lab.CheckModels == nil {
 		settings["start"] = "leader" // Without timers there would be no election, and with them it multiplies the states.
 	}
