@@ -28,6 +28,8 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 	replicas := slices.DeleteFunc(c.run.Replicas(), func(r Replica) bool { return !slices.Contains(healthy, r.ID) })
 	hasWrite := slices.ContainsFunc(c.run.History, func(op history.Operation) bool { return mayModify(&op) && op.Outcome != history.Fail })
 	switch {
+	case len(replicas) == 0 && len(healthy) > 0:
+		return verdict.Unknown, i18n.New("capability.replica")
 	case len(replicas) < 2:
 		return verdict.Unknown, i18n.New("check.convergence.too-few-nodes")
 	case len(c.run.Initial) == 0 && !hasWrite:

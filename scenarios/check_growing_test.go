@@ -174,6 +174,7 @@ func TestModelChecksWhatItsClusterPromises(t *testing.T) {
 func TestMisspeltGuaranteeIsRefused(t *testing.T) {
 	for name, guarantees := range map[string]protocols.Guarantees{
 		`"crashes"`: {ToleratedFaults: []string{"crashes"}}, `"read-your-write"`: {Extra: []string{"read-your-write"}},
+		`"livenes"`: {Waived: []string{"livenes"}},
 	} {
 		protocol := skeleton.Protocol()
 		protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return guarantees }

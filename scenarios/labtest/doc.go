@@ -7,7 +7,7 @@
 //		labtest.Check(t, labtest.Space{Protocol: Mine})
 //	}
 //
-// A failure is shrunk, and saved with its trace as a scenario that can be added to scenarios/regressions unchanged.
+// A failure is shrunk, and saved with its trace as a scenario, which the commands `run` and `step` take.
 //
 // To test only a state machine, on a built-in protocol, use package quorumlab/tui/replicatest.
 //

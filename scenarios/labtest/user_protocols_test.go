@@ -12,7 +12,9 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/testdata/lwt"
 	"quorumlab/scenarios/testdata/shards"
@@ -257,11 +259,16 @@ func TestFairCyclesNeedSessions(t *testing.T) {
 func TestSweepsSayWhatToAdd(t *testing.T) {
 	unlisted := synod.Protocol(synod.Correct)
 	unlisted.Name, unlisted.Lab.OtherNotes = "unlisted", []protocols.NoteKind{protocols.Promised, protocols.Proposed, protocols.Accepted}
+	converging := lwt.Protocol("")
+	converging.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
+		return protocols.Guarantees{Extra: []string{"convergence"}}
+	}
 	for _, test := range []struct {
 		protocol protocols.Protocol
 		want     string
 	}{
 		{lwt.Protocol(""), "retries rules"},
+		{converging, "replica retries rules"},
 		{ssr.Protocol("ssr", true, false), "members retries"},
 		{unlisted, "convergence disk-loss unlisted-note"},
 	} {
@@ -272,5 +279,62 @@ func TestSweepsSayWhatToAdd(t *testing.T) {
 		if slices.Sort(got); strings.Join(got, " ") != test.want {
 			t.Errorf("%s gets the hints %v", test.protocol.Name, got)
 		}
+	}
+}
+
+func TestStalledMajorityGetsAHint(t *testing.T) {
+	protocol := skeleton.Protocol()
+	protocol.Lab.CanProgress = nil
+	report := sweepUntilFailure(t, newLab(t, protocol), protocol.Name, 100)
+	if !slices.ContainsFunc(report.Hints, i18n.New("capability.progress").Equal) {
+		t.Errorf("after %d failures, the hints are %v", len(report.Failed), report.Hints)
+	}
+}
+
+func TestUndeclaredInitialValuesAreRefused(t *testing.T) {
+	options := SweepOptions{Seeds: 1, Overrides: []string{"initial.k1=5"}}
+	if _, err := options.run(newLab(t, splitProtocol()), "split"); err == nil || !strings.Contains(err.Error(), "SupportsInitialValues") {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+// splitNode serves writes only at the first node, like the head of a chain. Another node serves reads once it has
+// been restarted, and has none of the data.
+type splitNode struct{ IsFirst, IsRestarted bool }
+
+type splitStart struct{}
+
+func (n *splitNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+	switch event := event.(type) {
+	case protocols.Recovered:
+		n.IsRestarted = len(event.Disk.Log) > 0
+		out.Persist(1, protocols.Append{Record: splitStart{}})
+	case protocols.Requested:
+		command, _ := event.Command.(kv.Command)
+		if n.IsFirst && command.Op == kv.Put || !n.IsFirst && n.IsRestarted && command.Op == kv.Get {
+			out.Reply(event.Client, event.Request, new(kv.KV).Execute(command))
+		} else {
+			out.Refuse(event.Client, event.Request, protocols.NotLeader)
+		}
+	}
+}
+
+func splitProtocol() protocols.Protocol {
+	return protocols.Protocol{
+		Name: "split", Links: protocols.Datagram, Types: protocols.Types{"split.Node": (*splitNode)(nil), "split.Start": splitStart{}},
+		New: func(config protocols.Config) (protocols.Node, error) {
+			return &splitNode{IsFirst: config.Self == 1}, nil
+		},
+	}
+}
+
+// A client without a session may not repeat a request after a crash, but must still follow a referral.
+func TestCheckFollowsReferralsAfterACrash(t *testing.T) {
+	lab := newLab(t, splitProtocol())
+	model, err := lab.ColdModel("split", "")
+	must(t, err)
+	result, err := lab.CheckGrowing(t.Context(), model, scenarios.CheckOptions{})
+	if must(t, err); result.Counterexample() == nil || result.Settings["crashes"] != "1" || result.Settings["clients"] != "1" {
+		t.Errorf("%s with %v", result.Status(), result.Settings)
 	}
 }

@@ -87,10 +87,10 @@ func DefaultGuarantees(protocol protocols.Protocol) protocols.Guarantees {
 // validateGuarantees returns an error for a misspelt promise or kind of fault, which the searches would otherwise leave out.
 func validateGuarantees(protocol protocols.Protocol) error {
 	guarantees := DefaultGuarantees(protocol)
-	for _, name := range guarantees.Extra {
+	for _, name := range slices.Concat(guarantees.Waived, guarantees.Extra, guarantees.Conditional) {
 		isNamed := func(d invariant.Description) bool { return d.Name == name }
 		if !slices.ContainsFunc(append(invariant.All(protocol), property.All()...), isNamed) {
-			return fmt.Errorf("protocol %s: its Extra guarantees name %q, but there is no such property\n  hint: `quorumlab list invariants` names them", protocol.Name, name)
+			return fmt.Errorf("protocol %s: its Guarantees name %q, but there is no such property\n  hint: `quorumlab list invariants` names them", protocol.Name, name)
 		}
 	}
 	for _, name := range guarantees.ToleratedFaults {

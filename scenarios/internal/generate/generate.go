@@ -76,6 +76,9 @@ func New(r *runner.Runner, protocolName string, overrides []string) (*Generator,
 		path, value, _ := strings.Cut(override, "=")
 		g.fixed[path] = strings.Trim(value, `"'`)
 	}
+	if g.isFixed("initial") && !protocol.DefaultCapabilities().InitialValues {
+		return nil, fmt.Errorf("--set initial: %s declares no initial values\n  hint: keep the data in Config.Machine, and set SupportsInitialValues", protocol.Name)
+	}
 	if g.isFixed("swarm.nodes") && g.isFixed("cluster.nodes") {
 		return nil, fmt.Errorf("--set swarm.nodes=%s: the size of the cluster is fixed by cluster.nodes\n  hint: leave out one of the two", g.fixed["swarm.nodes"])
 	}

@@ -69,11 +69,7 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 			options.MaxSearchSteps = 0 // The longer history of the full run must not leave the violation undecided.
 		}
 	}
-	failedBefore := len(report.Failed)
 	report.addResult(drawn.Scenario, result, Generated, options)
-	if len(report.Failed) > failedBefore {
-		report.Failed[failedBefore].Protocol = result.Run.Protocol
-	}
 	id := RunID{Scenario: drawn.Scenario.Name, Run: result.Run.Name, Protocol: result.Run.Protocol, Seed: seed, Mode: Generated}
 	report.addGoals(result, id)
 	s.planRepetition(id, drawn.Scenario, result, options)
@@ -86,7 +82,7 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	if protocol, err := s.runner.Catalog.Lookup(result.Run.Protocol); err == nil { // The real server is in no catalog.
 		report.addDeclared(protocol, result.World.Setup().Parameters, &seen)
 		if len(result.Run.Applications) == 0 { // Those emit notes of their own.
-			report.addHints(protocol, seen.notes)
+			report.addHints(protocol, seen.notes, result.Verdicts)
 		}
 	}
 	if generator.RequiresLiveness() {

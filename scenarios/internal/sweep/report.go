@@ -68,6 +68,9 @@ func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdic
 		Cause: causeOf(result, v), Stack: stackOf(result, v), transcript: result.Transcript,
 		missesNarration: slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Timeline && !v.AsExpected }),
 	}
+	if mode == Generated {
+		failure.Protocol = result.Run.Protocol
+	}
 	if result.Failure != nil {
 		failure.IsNondeterministic = !result.Failure.Deterministic
 	}

@@ -2,5 +2,7 @@ capability.retries: "Retries were not exercised: embed kv.Sessions in the node, 
 capability.disk-loss: "Lost disks were not exercised: halt on a damaged or replaced disk, and list the note Halted in Lab.OtherNotes."
 capability.members: "Progress after a change of members was not exercised: emit the note MembershipChanged, and list it in Lab.OtherNotes."
 capability.convergence: "Convergence was not exercised: if idle replicas become equal, list convergence in Guarantees.Extra."
+capability.replica: "Convergence was not exercised: give the node a method StateMachine."
+capability.progress: "Every healthy majority was required to serve. If the protocol needs more, set Lab.CanProgress."
 capability.rules: "No rule for single steps was exercised: emit notes such as Delivered or Promised, and list them in Lab.OtherNotes."
 capability.unlisted-note: "The rules for the note {{.Note}} were not exercised: the nodes emit it, so list it in Lab.OtherNotes."

@@ -2,5 +2,7 @@ capability.retries: "未检验重试：请在节点中嵌入 kv.Sessions，或�
 capability.disk-loss: "未检验磁盘丢失：请在磁盘损坏或被更换时停机，并在 Lab.OtherNotes 中列出 Halted。"
 capability.members: "未检验成员变更后的进展：请发出 MembershipChanged，并在 Lab.OtherNotes 中列出它。"
 capability.convergence: "未检验收敛：如果空闲的副本会变得一致，请在 Guarantees.Extra 中列出 convergence。"
+capability.replica: "未检验收敛：请为节点添加 StateMachine 方法。"
+capability.progress: "每个健康的多数派都被要求提供服务。如果协议需要更多节点，请设置 Lab.CanProgress。"
 capability.rules: "未检验任何单步规则：请发出 Delivered 或 Promised 等通知，并在 Lab.OtherNotes 中列出它们。"
 capability.unlisted-note: "未检验通知 {{.Note}} 的规则：节点会发出它，请在 Lab.OtherNotes 中列出它。"
