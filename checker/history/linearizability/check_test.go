@@ -197,11 +197,25 @@ func TestStateThatContainsItself(t *testing.T) {
 func TestDefaultsForPlainStates(t *testing.T) {
 	type state struct {
 		isSet bool
-		names [100]string
+		names [2]string
 	}
-	a, b, c := state{names: [100]string{99: "aa"}}, state{names: [100]string{99: strings.Repeat("a", 2)}}, state{names: [100]string{99: "ab"}}
+	a, b, c := state{names: [2]string{1: "aa"}}, state{names: [2]string{1: strings.Repeat("a", 2)}}, state{names: [2]string{1: "ab"}}
 	equal, hash := stateFunctions[state](nil, nil)
 	if !equal(&a, &b) || hash(&a) != hash(&b) || equal(&a, &c) || hash(&a) == hash(&c) || equal(&state{}, &state{isSet: true}) {
 		t.Error("the defaults differ from ==")
+	}
+}
+
+func TestDefaultsForInterfaces(t *testing.T) {
+	newStates := func() []any {
+		return []any{nil, 1, int64(1), "1", [1]int{1}, []int{1}, struct{ v any }{[]int{1}}, new(1), new(2)}
+	}
+	equal, hash := stateFunctions[any](nil, nil)
+	for i, a := range newStates() {
+		for j, b := range newStates() {
+			if equal(&a, &b) != (i == j) || i == j && hash(&a) != hash(&b) {
+				t.Errorf("the defaults differ from reflect.DeepEqual for %#v and %#v", a, b)
+			}
+		}
 	}
 }

@@ -115,7 +115,7 @@ func (m *machine[S, I, O]) porcupineModel(starts []S, count int) porcupine.Model
 			} else if op.Outcome == history.Info {
 				to, fits = from.(stateSet[S]), true // The operation never took effect.
 			}
-			return fits && m.spend(len(to.states)*storageCost+count/64*stepCost) && !m.isExhausted(), to
+			return fits && m.spend(len(to.states)*m.model.keepingCost+count/64*stepCost) && !m.isExhausted(), to
 		},
 		Equal: func(a, b any) bool { return m.areEqual(a.(stateSet[S]), b.(stateSet[S])) },
 		Hash:  func(set any) uint64 { return set.(stateSet[S]).hash },

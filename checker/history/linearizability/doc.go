@@ -22,8 +22,8 @@
 //
 // Porcupine's Step(state, input, output) checks a given output, so it corresponds to
 // Model.NondeterministicStep: return []S{next} in place of true and next, and nil in place of false.
-// The output is a pointer, which is nil for an operation that timed out. Model.Step is shorter,
-// because it computes the correct output instead. Init becomes the value Model.Initial, and Partition
+// The output is a pointer, and nil stands for any output, also in a history without timeouts. Model.Step
+// is shorter, because it computes the correct output instead. Init becomes the value Model.Initial, and Partition
 // returns the key of one input instead of splitting the history. In an [Operation], ClientId and Call
 // are named Client and Invoke, and Outcome must be set.
 package linearizability

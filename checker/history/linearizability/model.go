@@ -3,9 +3,7 @@ package linearizability
 import (
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"reflect"
-	"unsafe"
 
 	"quorumlab/checker/history"
 )
@@ -21,7 +19,8 @@ type Model[S, I, O any] struct {
 	// compared with reflect.DeepEqual.
 	Step func(state S, input I) (S, O)
 	// NondeterministicStep returns every state that can follow an operation with the given output,
-	// and none if that output is impossible. output is nil if the operation is indeterminate.
+	// and none if that output is impossible. If output is nil, it must return the states that can follow
+	// with any output. That happens for an indeterminate operation, and for others while a counterexample is shortened.
 	NondeterministicStep func(state S, input I, output *O) []S
 	// Partition returns the name of the object that an operation acts on, such as its key. Each
 	// object starts in the state Initial and is checked separately, which is much faster. Several
@@ -30,7 +29,7 @@ type Model[S, I, O any] struct {
 	// Equal reports whether two states are the same. The default is reflect.DeepEqual.
 	Equal func(a, b S) bool
 	// Hash speeds up a search that reaches many states. Equal states must have the same hash. If Equal
-	// is nil, there is a default for numbers and strings, and for arrays and structs of them.
+	// is nil, there is a default for numbers and strings, and for small arrays and structs of them.
 	Hash func(state S) uint64
 	// DescribeOperation returns the text for an operation. output is nil if the operation is
 	// indeterminate. The default uses the verb %+v.
@@ -46,6 +45,8 @@ type completeModel[S, I, O any] struct {
 	equal           func(a, b *S) bool
 	hash            func(state *S) uint64
 	areOutputsEqual func(a, b O) bool
+	// keepingCost is the cost of keeping one state.
+	keepingCost int
 }
 
 func (m Model[S, I, O]) withDefaults() (completeModel[S, I, O], error) {
@@ -71,49 +72,8 @@ func (m Model[S, I, O]) withDefaults() (completeModel[S, I, O], error) {
 		complete.areOutputsEqual = func(a, b O) bool { return any(a) == any(b) }
 	}
 	complete.equal, complete.hash = stateFunctions(m.Equal, m.Hash)
+	complete.keepingCost = storageCost + sizeOf(reflect.TypeFor[S]())/bytesPerCost
 	return complete, nil
-}
-
-// stateFunctions returns a model's Equal and Hash, or their defaults, for pointers to states.
-func stateFunctions[S any](givenEqual func(a, b S) bool, givenHash func(S) uint64) (equal func(a, b *S) bool, hash func(*S) uint64) {
-	hash = func(*S) uint64 { return 0 }
-	switch {
-	case givenEqual != nil:
-		equal = func(a, b *S) bool { return givenEqual(*a, *b) }
-	case isPlainValue(reflect.TypeFor[S]()):
-		seed, zero := maphash.MakeSeed(), any(*new(S))
-		equal = func(a, b *S) bool { return view(zero, a) == view(zero, b) }
-		hash = func(state *S) uint64 { return maphash.Comparable(seed, view(zero, state)) }
-	default:
-		equal = func(a, b *S) bool { return reflect.DeepEqual(a, b) }
-	}
-	if givenHash != nil {
-		hash = func(state *S) uint64 { return givenHash(*state) }
-	}
-	return equal, hash
-}
-
-// view returns any(*value) without the copy, which for a large state takes longer than a step.
-// template must hold a T, and T must be a plain value: an interface then holds its type and its address.
-func view[T any](template any, value *T) any {
-	(*[2]unsafe.Pointer)(unsafe.Pointer(&template))[1] = unsafe.Pointer(value)
-	return template
-}
-
-// isPlainValue reports whether values of type t refer to nothing that can change.
-func isPlainValue(t reflect.Type) bool {
-	switch t.Kind() {
-	case reflect.Array:
-		return isPlainValue(t.Elem())
-	case reflect.Struct:
-		for field := range t.Fields() {
-			if !isPlainValue(field.Type) {
-				return false
-			}
-		}
-		return true
-	}
-	return t.Kind() == reflect.String || t.Kind() <= reflect.Complex128 // Booleans and numbers come first.
 }
 
 // describe returns the text for an operation of a counterexample. One that returned has its output,

@@ -1,6 +1,7 @@
 package linearizability
 
 import (
+	"cmp"
 	"errors"
 	"hash/maphash"
 	"math"
@@ -22,7 +23,7 @@ func (m *machine[S, I, O]) validateSteps(objects []*object[S, I, O]) error {
 		state := m.model.Initial
 		for i := 0; i < len(o.ops) && remainingValues > 0; i++ {
 			before := fingerprintOf(state)
-			remainingValues -= 1 + before.values
+			remainingValues -= cmp.Or(before.values, remainingValues)
 			next, fits := m.step(m.newSet(state), &o.ops[i])
 			if fingerprintOf(state) != before {
 				return errStateChanged
@@ -44,7 +45,7 @@ type fingerprint struct {
 
 var fingerprintSeed = maphash.MakeSeed()
 
-// fingerprintOf returns the zero fingerprint for a state that contains itself.
+// fingerprintOf returns the zero fingerprint for a state that is huge, or contains itself.
 func fingerprintOf(state any) (f fingerprint) {
 	if !f.add(reflect.Indirect(reflect.ValueOf(state)), 0) {
 		return fingerprint{}
@@ -52,11 +53,11 @@ func fingerprintOf(state any) (f fingerprint) {
 	return f
 }
 
-// add returns false if v is nested so deeply that it probably contains itself.
+// add returns false if v is too large or too deeply nested.
 func (f *fingerprint) add(v reflect.Value, depth int) (ok bool) {
-	const depthMax = 100
+	const depthMax, valuesMax = 100, 100_000
 	f.values++
-	switch ok = depth < depthMax; v.Kind() {
+	switch ok = depth < depthMax && f.values < valuesMax; v.Kind() {
 	case reflect.Array, reflect.Slice:
 		for i := 0; ok && i < v.Len(); i++ {
 			ok = f.add(v.Index(i), depth+1)
@@ -67,9 +68,9 @@ func (f *fingerprint) add(v reflect.Value, depth int) (ok bool) {
 		}
 	case reflect.Map:
 		for entries := v.MapRange(); ok && entries.Next(); {
-			var entry fingerprint
+			entry := fingerprint{values: f.values}
 			ok = entry.add(entries.Key(), depth+1) && entry.add(entries.Value(), depth+1)
-			f.hash, f.values = f.hash+mix(entry.hash, 0), f.values+entry.values // A sum, because the order is random.
+			f.hash, f.values = f.hash+mix(entry.hash, 0), entry.values // A sum, because the order is random.
 		}
 	case reflect.Interface:
 		ok = ok && f.add(v.Elem(), depth+1)
@@ -88,6 +89,8 @@ func scalarBits(v reflect.Value) uint64 {
 		return v.Uint()
 	case v.CanFloat():
 		return math.Float64bits(v.Float())
+	case v.CanComplex():
+		return mix(math.Float64bits(real(v.Complex())), math.Float64bits(imag(v.Complex())))
 	case v.Kind() == reflect.Bool:
 		return maphash.Comparable(fingerprintSeed, v.Bool())
 	case v.Kind() == reflect.String:

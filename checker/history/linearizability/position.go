@@ -76,12 +76,13 @@ func newPosition[I, O any](ops []Operation[I, O]) position[I, O] {
 	}
 	words := (bits+len(indeterminate))/64 + 1
 	p.explained, p.spare = make([]uint64, words), make([]uint64, words)
-	lastWithInput := map[any]*entry[I, O]{}
+	lastWithInput := map[[2]any]*entry[I, O]{}
 	for i, e := range indeterminate {
 		e.bit = bits + i
 		p.set(e, optional)
 		if reflect.ValueOf(&e.Input).Elem().Comparable() {
-			e.sameInput, lastWithInput[e.Input] = lastWithInput[e.Input], e
+			input := [2]any{e.Input, fingerprintOf(e.Input)} // The fingerprint tells 0.0 from -0.0.
+			e.sameInput, lastWithInput[input] = lastWithInput[input], e
 		}
 	}
 	return p

@@ -165,24 +165,51 @@ func TestHardObjectHidesNoViolation(t *testing.T) {
 	}
 }
 
-// TestModelMayReuseItsResult checks a model that returns the same slice from every step.
+// TestModelMayReuseItsResult checks a model that returns the same slice from every step, while the two strategies take turns.
 func TestModelMayReuseItsResult(t *testing.T) {
-	result := make([]int, 1)
-	model := Model[int, int, int]{NondeterministicStep: func(state, input int, output *int) []int {
-		if result[0] = state*10 + input; *output != 0 && *output != result[0] {
-			return nil
+	result := make([]int, 30)
+	model := Model[int, int, int]{NondeterministicStep: func(_, input int, _ *int) []int {
+		for i := range result {
+			result[i] = 100*input + i
 		}
 		return result
 	}}
-	for output, want := range map[int]verdict.Status{213: verdict.Holds, 223: verdict.Violated} {
-		ops := []Operation[int, int]{
-			{Input: 1, Outcome: history.OK},
-			{Input: 2, Outcome: history.OK},
-			{Input: 3, Output: output, Invoke: 1, Return: 1, Outcome: history.OK},
-		}
-		if got, err := Check(t.Context(), model, ops, Options{}); err != nil || got.Status != want {
-			t.Errorf("%d: %v, %v, want %s", output, got, err, want)
-		}
+	complete, _ := model.withDefaults()
+	m := machine[int, int, int]{budget: &budget{ctx: t.Context()}, model: &complete}
+	m.wait = func(struct{}) bool {
+		model.NondeterministicStep(0, 2, nil)
+		m.remaining += 10
+		return true
+	}
+	if to, _ := m.step(m.newSet(0), &Operation[int, int]{Input: 1}); !slices.Equal(to.states, model.NondeterministicStep(0, 1, nil)) {
+		t.Errorf("the states are %v", to.states)
+	}
+}
+
+func TestInputsThatOnlyLookEqual(t *testing.T) {
+	negativeZero := math.Copysign(0, -1)
+	p := newPosition([]Operation[float64, int]{{Input: 0}, {Input: negativeZero}, {Input: 0}})
+	if first, second := p.head.next, p.head.next.next; second.sameInput != nil || second.next.sameInput != first {
+		t.Error("0.0 and -0.0 count as one input")
+	}
+}
+
+// TestLimitBoundsTheMemoryOfLargeStates counts the states that a search keeps, since no two orders lead to the same.
+func TestLimitBoundsTheMemoryOfLargeStates(t *testing.T) {
+	const maxSteps, stateBytes = 100_000, 4096
+	type state [stateBytes / 8]int64
+	kept := 0
+	model := Model[state, int64, bool]{Step: func(s state, value int64) (state, bool) {
+		s[0] = s[0]*1009 + value
+		kept++
+		return s, true
+	}}
+	ops := []Operation[int64, bool]{{Invoke: 1, Return: 1, Outcome: history.OK}}
+	for i := range int64(20) {
+		ops = append(ops, Operation[int64, bool]{Input: i + 1, Output: true, Outcome: history.OK})
+	}
+	if result, err := Check(t.Context(), model, ops, Options{MaxSteps: maxSteps}); err != nil || result.Status != verdict.Unknown || kept*stateBytes > 32*maxSteps {
+		t.Errorf("%s, %v after %d states", result.Status, err, kept)
 	}
 }
 

@@ -13,6 +13,8 @@ const (
 	stepCost       = 4
 	// storageCost is the cost of a state that is kept. It is what bounds the memory.
 	storageCost = 40 * stepCost
+	// bytesPerCost is how many bytes of the state itself add 1 to that.
+	bytesPerCost = 4
 )
 
 // budget limits work, which is measured by the costs above.
@@ -73,18 +75,23 @@ func (m *machine[S, I, O]) step(from stateSet[S], op *Operation[I, O]) (stateSet
 		if !m.spend(stepCost) || m.isExhausted() {
 			return stateSet[S]{}, false
 		}
+		distinct := len(to)
 		if m.model.Step == nil {
-			to = m.union(to, m.model.NondeterministicStep(from.states[i], op.Input, op.knownOutput()))
-			continue
+			to = append(to, m.model.NondeterministicStep(from.states[i], op.Input, op.knownOutput())...)
+		} else {
+			var correct O
+			to = slices.Grow(to, 1)[:distinct+1]
+			if to[distinct], correct = m.model.Step(from.states[i], op.Input); op.Outcome == history.OK && !m.model.areOutputsEqual(correct, op.Output) {
+				to = to[:distinct]
+			}
 		}
-		var correct O
-		to = slices.Grow(to, 1)
-		next := to[len(to) : len(to)+1] // The state is written where union would put it.
-		if next[0], correct = m.model.Step(from.states[i], op.Input); op.Outcome != history.OK || m.model.areOutputsEqual(correct, op.Output) {
-			to = m.union(to, next)
+		if len(to) > 1 { // The model's slice has been copied, because another search may call it while this one pauses.
+			to = m.union(to[:distinct], to[distinct:])
 		}
 	}
-	m.successors = to
+	if m.successors = to; len(to) == 1 && len(from.states) == 1 && isCopy(&to[0], &from.states[0]) {
+		return from, true // A read needs no hash and no memory.
+	}
 	return m.newSet(to...), len(to) > 0
 }
 
@@ -98,7 +105,7 @@ func (m *machine[S, I, O]) keep(set stateSet[S]) stateSet[S] {
 
 // union appends to distinct the states that it lacks.
 func (m *machine[S, I, O]) union(distinct, states []S) []S {
-	for i := range states {
+	for i := 0; i < len(states) && !m.isExhausted(); i++ {
 		if len(distinct) == 0 || !m.contains(distinct, &states[i]) && m.spend(stepCost) {
 			distinct = append(distinct, states[i:i+1]...)
 		}
@@ -108,7 +115,7 @@ func (m *machine[S, I, O]) union(distinct, states []S) []S {
 
 func (m *machine[S, I, O]) contains(states []S, state *S) bool {
 	for i := 0; i < len(states) && m.spend(comparisonCost); i++ {
-		if m.model.equal(&states[i], state) {
+		if isCopy(&states[i], state) || m.model.equal(&states[i], state) {
 			return true
 		}
 	}

@@ -55,7 +55,7 @@ func (s *search[S, I, O]) recordVisit(set stateSet[S]) (kept stateSet[S], isNew 
 			return kept, false
 		}
 	}
-	if !s.spend(compared*words*comparisonCost + len(set.states)*storageCost + 2*words*stepCost) {
+	if !s.spend(compared*words*comparisonCost + len(set.states)*s.model.keepingCost + 2*words*stepCost) {
 		return kept, false
 	}
 	kept = s.keep(set)
