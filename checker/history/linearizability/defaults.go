@@ -7,10 +7,6 @@ import (
 	"unsafe"
 )
 
-// hashedBytesMax is the size of the largest state that gets a default hash. A hash reads all of a
-// state at every step, whereas most comparisons end early.
-const hashedBytesMax = 128
-
 // stateFunctions returns a model's Equal and Hash, or their defaults, for pointers to states.
 func stateFunctions[S any](givenEqual func(a, b S) bool, givenHash func(S) uint64) (equal func(a, b *S) bool, hash func(*S) uint64) {
 	equal, hash = func(a, b *S) bool { return reflect.DeepEqual(a, b) }, func(*S) uint64 { return 0 }
@@ -20,9 +16,7 @@ func stateFunctions[S any](givenEqual func(a, b S) bool, givenHash func(S) uint6
 	case isPlainValue(t):
 		zero := any(*new(S))
 		equal = func(a, b *S) bool { return view(zero, a) == view(zero, b) }
-		if sizeOf(t) <= hashedBytesMax {
-			hash = func(state *S) uint64 { return maphash.Comparable(seed, view(zero, state)) }
-		}
+		hash = func(state *S) uint64 { return maphash.Comparable(seed, view(zero, state)) }
 	case t.Kind() == reflect.Interface:
 		var types plainTypes
 		equal = func(a, b *S) bool {

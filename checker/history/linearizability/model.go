@@ -29,7 +29,7 @@ type Model[S, I, O any] struct {
 	// Equal reports whether two states are the same. The default is reflect.DeepEqual.
 	Equal func(a, b S) bool
 	// Hash speeds up a search that reaches many states. Equal states must have the same hash. If Equal
-	// is nil, there is a default for numbers and strings, and for small arrays and structs of them.
+	// is nil, there is a default for numbers and strings, and for arrays and structs of them.
 	Hash func(state S) uint64
 	// DescribeOperation returns the text for an operation. output is nil if the operation is
 	// indeterminate. The default uses the verb %+v.
@@ -47,6 +47,8 @@ type completeModel[S, I, O any] struct {
 	areOutputsEqual func(a, b O) bool
 	// keepingCost is the cost of keeping one state.
 	keepingCost int
+	// isHashSlow is true for the default hash of a large state. It reads all of it, whereas most comparisons end early.
+	isHashSlow bool
 }
 
 func (m Model[S, I, O]) withDefaults() (completeModel[S, I, O], error) {
@@ -72,7 +74,8 @@ func (m Model[S, I, O]) withDefaults() (completeModel[S, I, O], error) {
 		complete.areOutputsEqual = func(a, b O) bool { return any(a) == any(b) }
 	}
 	complete.equal, complete.hash = stateFunctions(m.Equal, m.Hash)
-	complete.keepingCost = storageCost + sizeOf(reflect.TypeFor[S]())/bytesPerCost
+	bytes := sizeOf(reflect.TypeFor[S]())
+	complete.keepingCost, complete.isHashSlow = storageCost+bytes/bytesPerCost, m.Hash == nil && bytes > 128
 	return complete, nil
 }
 

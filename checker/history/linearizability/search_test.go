@@ -213,6 +213,19 @@ func TestLimitBoundsTheMemoryOfLargeStates(t *testing.T) {
 	}
 }
 
+// TestLargeStatesAreHashed refutes all orders of seven appends, whose states would take 13 million comparisons.
+func TestLargeStatesAreHashed(t *testing.T) {
+	type state [32]int
+	model := Model[state, int, bool]{Step: func(s state, value int) (state, bool) { s[0] = s[0]*10 + value; return s, true }}
+	ops := []Operation[int, bool]{{Invoke: 1, Return: 1, Outcome: history.OK}}
+	for i := range 7 {
+		ops = append(ops, Operation[int, bool]{Input: i + 1, Output: true, Outcome: history.OK})
+	}
+	if result, err := Check(t.Context(), model, ops, Options{MaxSteps: 2_000_000}); err != nil || result.Status != verdict.Violated {
+		t.Errorf("%s, %v", result.Status, err)
+	}
+}
+
 func TestDeepSearchWithLargeStates(t *testing.T) {
 	type state [512]int64
 	model := Model[state, int64, bool]{

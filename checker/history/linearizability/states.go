@@ -45,7 +45,7 @@ func (b *budget) isExhausted() bool { return b.remaining < 0 || b.ctx.Err() != n
 // With such sets as its states, every model is deterministic.
 type stateSet[S any] struct {
 	states []S
-	// hash is the sum of the states' hashes.
+	// hash is the sum of the states' hashes, or 0 if those are slow.
 	hash uint64
 }
 
@@ -60,11 +60,17 @@ type machine[S, I, O any] struct {
 
 // newSet returns the set of the given states.
 func (m *machine[S, I, O]) newSet(distinct ...S) stateSet[S] {
-	set := stateSet[S]{states: distinct}
-	for i := range distinct {
-		set.hash += m.model.hash(&distinct[i])
+	if m.model.isHashSlow {
+		return stateSet[S]{states: distinct}
 	}
-	return set
+	return stateSet[S]{distinct, m.hashOf(distinct)}
+}
+
+func (m *machine[S, I, O]) hashOf(states []S) (sum uint64) {
+	for i := range states {
+		sum += m.model.hash(&states[i])
+	}
+	return sum
 }
 
 // step returns the states that can follow op, and reports whether there are any. The next step

@@ -6,6 +6,9 @@ import "slices"
 // long in one period of a history, and a small table stays in the processor's cache.
 const duesPerTable = 8
 
+// unhashedVisitsMax is how many states a position must have had before a slow hash is worth its time.
+const unhashedVisitsMax = 8
+
 // visitTable holds positions that a search has reached, with their states.
 type visitTable[S any] struct {
 	// slots is a hash table with linear probing, and is at most half full. With a map, the search takes a fifth longer.
@@ -38,8 +41,27 @@ func (s *search[S, I, O]) recordVisit(set stateSet[S]) (kept stateSet[S], isNew 
 	if len(t.visits) == len(t.slots)/2 {
 		t.grow(words)
 	}
-	slot, compared := t.find(hash), 0
-	for i := slot.last; i > 0; i = t.visits[i-1].previous {
+	slot := t.find(hash)
+	compared, isNeedless := s.compareVisits(t, slot.last, set)
+	if !isNeedless && s.model.isHashSlow && compared >= unhashedVisitsMax {
+		hash = mix(hash, s.hashOf(set.states))
+		slot = t.find(hash)
+		_, isNeedless = s.compareVisits(t, slot.last, set)
+	}
+	if isNeedless || !s.spend(len(set.states)*s.model.keepingCost+2*words*stepCost) {
+		return kept, false
+	}
+	kept = s.keep(set)
+	t.visits = append(t.visits, visit[S]{kept.states, slot.last, int32(s.due)})
+	t.sets = append(append(t.sets, s.spare...), s.explained...)
+	slot.hash, slot.last = hash, int32(len(t.visits))
+	return kept, true
+}
+
+// compareVisits reports whether the visit last, or an earlier one with its hash, makes the current one needless.
+func (s *search[S, I, O]) compareVisits(t *visitTable[S], last int32, set stateSet[S]) (compared int, isNeedless bool) {
+	words := len(s.spare)
+	for i := last; i > 0 && !isNeedless; i = t.visits[i-1].previous {
 		v, sets := &t.visits[i-1], t.sets[2*words*int(i-1):]
 		if compared++; s.prunes && !isSubset(s.spare, sets) {
 			continue
@@ -50,19 +72,10 @@ func (s *search[S, I, O]) recordVisit(set stateSet[S]) (kept stateSet[S], isNew 
 		} else {
 			hasSameStates = s.areEqual(stateSet[S]{v.states, set.hash}, set)
 		}
-		if hasSameStates && int(v.due) == s.due && isSubset(s.spare, sets) && slices.Equal(s.explained, sets[words:2*words]) {
-			s.spend(compared * words * comparisonCost)
-			return kept, false
-		}
+		isNeedless = hasSameStates && int(v.due) == s.due && isSubset(s.spare, sets) && slices.Equal(s.explained, sets[words:2*words])
 	}
-	if !s.spend(compared*words*comparisonCost + len(set.states)*s.model.keepingCost + 2*words*stepCost) {
-		return kept, false
-	}
-	kept = s.keep(set)
-	t.visits = append(t.visits, visit[S]{kept.states, slot.last, int32(s.due)})
-	t.sets = append(append(t.sets, s.spare...), s.explained...)
-	slot.hash, slot.last = hash, int32(len(t.visits))
-	return kept, true
+	s.spend(compared * words * comparisonCost)
+	return compared, isNeedless
 }
 
 // find returns the slot that has the hash, or else a free one for it.
