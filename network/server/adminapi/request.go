@@ -186,10 +186,13 @@ const silenceTimeout = 20 * time.Second
 func (r request) sendWhileAlive(ctx context.Context, address string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
+		timer := time.AfterFunc(silenceTimeout, func() { cancel(fmt.Errorf("the node has been silent for %v", silenceTimeout)) })
+		defer timer.Stop()
 		for tcp.Sleep(ctx, probeTimeout) {
-			timer := time.AfterFunc(silenceTimeout, func() { cancel(fmt.Errorf("the node has been silent for %v", silenceTimeout)) })
-			request{method: http.MethodGet, path: "/healthz"}.send(ctx, address) // A node that has exited closes its connections.
-			timer.Stop()
+			err := request{method: http.MethodGet, path: "/healthz"}.send(ctx, address)
+			if _, isUnreachable := errors.AsType[notSentError](err); !isUnreachable {
+				timer.Reset(silenceTimeout)
+			}
 		}
 	}()
 	err := r.sendIfAlive(ctx, address, "/healthz")

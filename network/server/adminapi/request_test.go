@@ -134,3 +134,21 @@ func TestClientGivesUpOnAPausedNode(t *testing.T) {
 		})
 	}
 }
+
+func TestClientGivesUpOnAVanishedHost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, _ := withPausedNode(t, "")
+		transport := ctx.Value(clientKey{}).(*http.Client).Transport.(*http.Transport)
+		dial := transport.DialContext
+		var hasDialed atomic.Bool
+		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			if hasDialed.Swap(true) {
+				return nil, &net.OpError{Op: "dial", Err: errors.New("no route to host")}
+			}
+			return dial(ctx, network, address)
+		}
+		if _, err := OpenBackup(ctx, []string{"node"}, false); err == nil || ctx.Err() != nil {
+			t.Errorf("the client has not given up by itself: %v", err)
+		}
+	})
+}
