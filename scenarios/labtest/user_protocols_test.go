@@ -247,12 +247,16 @@ func TestValueOfFailedComparisonIsChecked(t *testing.T) {
 }
 
 func TestFairCyclesNeedSessions(t *testing.T) {
-	lab := newLab(t, lwt.Protocol(""))
-	model, err := lab.ColdModel("lwt-fixed", "")
-	must(t, err)
-	_, err = lab.CheckModel(t.Context(), model, scenarios.CheckOptions{Settings: map[string]string{"eventually": "on"}})
-	if err == nil || !strings.Contains(err.Error(), "sessions") {
-		t.Errorf("the error is %v", err)
+	sharded := splitProtocol()
+	sharded.Sharded = true
+	for _, protocol := range []protocols.Protocol{lwt.Protocol(""), sharded} {
+		lab := newLab(t, protocol)
+		model, err := lab.ColdModel(protocol.Name, "")
+		must(t, err)
+		_, err = lab.CheckModel(t.Context(), model, scenarios.CheckOptions{Settings: map[string]string{"eventually": "on"}})
+		if err == nil || !strings.Contains(err.Error(), "sessions") {
+			t.Errorf("%s: the error is %v", protocol.Name, err)
+		}
 	}
 }
 

@@ -170,7 +170,7 @@ func (m *Model) retry(s *mutableState, client int, c clientState) {
 		}))
 		return
 	}
-	if mayRepeat && m.checksService {
+	if m.checksService {
 		s.setClient(client, m.clients.Intern(clientState{
 			invoked: c.invoked, isOpen: true, attempt: c.attempt, mayHaveExecuted: c.mayHaveExecuted, phase: phaseBackingOff, late: c.late,
 		}))

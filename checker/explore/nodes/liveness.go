@@ -34,12 +34,16 @@ import (
 
 // prepareLiveness sets up the model checker's liveness check. It chooses the condition that must
 // eventually hold, which depends on whether the protocol is one for atomic commit. It also prepares
-// to treat each timer as a fairness constraint. It returns an error if the model has no clients.
+// to treat each timer as a fairness constraint. It returns an error if the model has no clients,
+// or if they would have to repeat requests and may not.
 func (m *Model) prepareLiveness() error {
 	if len(m.config.Clients) == 0 {
 		return errors.New("eventually needs at least one client, because it checks what becomes of the clients' requests")
 	}
 	m.checksService = !m.isCommitProtocol
+	if m.checksService && m.retriesOnlyRefusals {
+		return errors.New("eventually must be off, because its clients repeat requests, and the protocol declares no sessions")
+	}
 	m.timerFairness.nodes = m.nodeCount
 	m.timerFairness.first = m.nodeCount*m.nodeCount + len(m.config.Clients) + 1
 	m.timerFairness.known = map[nodeTimer]int{}

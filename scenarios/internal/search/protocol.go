@@ -113,10 +113,6 @@ func (s *Subject) newClusterModel(values explore.Values) (explore.Model, error) 
 	if values.Int("first") > nodeCount {
 		return nil, &protocols.ParameterError{Name: "first", Value: values["first"], Must: fmt.Sprintf("one of the %d nodes", nodeCount)}
 	}
-	repeatsRequests := values["eventually"] != "off" && values.Int("clients") > 0 && !protocol.Sharded
-	if repeatsRequests && !protocol.DefaultCapabilities().Sessions {
-		return nil, &protocols.ParameterError{Name: "eventually", Value: values["eventually"], Must: "off, because its clients repeat requests, and the protocol declares no sessions"}
-	}
 	first := protocols.Config{Self: 1, Members: config.Members, Tick: config.Tick, Parameters: config.Parameters}
 	for i := range nodeCount {
 		config.Names, first.Nodes = append(config.Names, "n"+strconv.Itoa(i+1)), append(first.Nodes, protocols.NodeID(i+1))

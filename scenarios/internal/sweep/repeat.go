@@ -59,7 +59,6 @@ func (s *sweeper) repeatRuns(ctx context.Context) error {
 		}
 		at := slices.IndexFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.NoFailure })
 		failure := newFailure(r.scenario, result, result.Verdicts[at], r.id.Mode, r.options)
-		failure.Protocol = r.id.Protocol
 		if r.id.Mode == Slow {
 			failure.Mode, failure.IsSlow = Swarm, true
 		}
