@@ -11,7 +11,7 @@ const unhashedVisitsMax = 8
 
 // visitTable holds positions that a search has reached, with their states.
 type visitTable[S any] struct {
-	// slots is a hash table with linear probing, and is at most half full. With a map, the search takes a fifth longer.
+	// slots is a hash table with linear probing, and is at most half full. A map would need two lookups for a new visit.
 	slots  []slot
 	visits []visit[S]
 	// sets holds the sets spare and explained of each visit.
