@@ -143,8 +143,14 @@ func (OS) Lock(name string) (io.Closer, error) {
 	if err := lockFile(file); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return file, nil
+	return lockedFile{file}, nil
 }
+
+// lockedFile is a file on which lockFile has succeeded.
+type lockedFile struct{ *os.File }
+
+// Close releases the lock first. A child process that is just being started would otherwise hold it a little longer.
+func (f lockedFile) Close() error { return errors.Join(unlockFile(f.File), f.File.Close()) }
 
 // CreateEmptyFile creates an empty file and the missing folders above it, and returns when they are
 // durable. It is meant for a file that is put into a store's folder before the store is opened: the

@@ -17,3 +17,5 @@ func syncFolder(folder *os.File) error { return wasidisk.Sync(folder) }
 
 // lockFile does nothing, because WASI has no locks, and a simulated node has only one process.
 func lockFile(*os.File) error { return nil }
+
+func unlockFile(*os.File) error { return nil }

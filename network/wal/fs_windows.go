@@ -9,4 +9,6 @@ import (
 
 func lockFile(*os.File) error { return errors.ErrUnsupported }
 
+func unlockFile(*os.File) error { return errors.ErrUnsupported }
+
 func syncFolder(*os.File) error { return errors.ErrUnsupported }
