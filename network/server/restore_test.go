@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -218,6 +220,73 @@ func TestFileAppearsOnlyWhenCompleteAndSynced(t *testing.T) {
 			if left, _ := os.ReadDir(c.dir); len(left) > 0 && slices.Contains(steps[:2], failing) {
 				c.Errorf("failing step %q: %v is left", failing, left)
 			}
+		})
+	}
+}
+
+// backupOf returns a backup of the state that the command gives to an empty machine.
+func (c *testCluster) backupOf(machine protocols.StateMachine, command protocols.Command) string {
+	var backup strings.Builder
+	machine.Apply(command)
+	c.must(adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1}, machine))
+	return backup.String()
+}
+
+// A paused server may execute any request of a restore at any later time.
+func TestLateRequestsRestoreNoSubtree(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		servers := []*testServer{c.add(1, "zookeeper", "", 2, 3).start(), c.add(2, "zookeeper", "", 1, 3).start(), c.add(3, "zookeeper", "", 1, 2).start()}
+		backupWith := func(data string) string {
+			return c.backupOf(tree.New(), tree.Load{Part: 1, Last: true, Nodes: []tree.Znode{{Path: "/"}, {Path: "/a", Data: data}}})
+		}
+		prepare := func(data string) (commit string) {
+			response := servers[0].call("PUT /backup?subtree=/a&prepare", backupWith(data))
+			c.wantText(response, "200 OK", `"token":"`)
+			_, token, _ := strings.Cut(response, `"token":"`)
+			token, _, _ = strings.Cut(token, `"`)
+			return "POST /backup?commit=" + token
+		}
+		superseded, repeated := prepare("old"), prepare("old")
+		servers[1].want(superseded, "409")
+		servers[1].want(repeated, "200 OK", `"written":1`)
+		servers[2].want(repeated, "200 OK", `"written":1`)
+		servers[2].want(prepare("new"), "200 OK", `"changed":1`)
+
+		servers[1].want(repeated, "409")
+		c.wantText(servers[0].call("PUT /backup?subtree=/a", backupWith("old")), "400", "prepare")
+		c.wantText(servers[0].call("PUT /backup?prepare", backupWith("old")), "400", "subtree")
+		abandoned := prepare("old")
+		for _, malformed := range []string{"POST /backup", abandoned + "x", "POST /backup?commit=1-1", "POST /backup?commit=0-2"} {
+			servers[1].want(malformed, "400")
+		}
+		virtualtime.Sleep(zookeeper.OperatorTimeout + 5*time.Second)
+		servers[1].want(abandoned, "409")
+		servers[2].want("GET /backup", `"value":"new"`)
+	})
+}
+
+func TestLateRestoreBringsBackNoKey(t *testing.T) {
+	var puts kv.Transaction
+	for i := range 9 { // Each is a part of the backup.
+		puts.Commands = append(puts.Commands, kv.Command{Op: kv.Put, Key: fmt.Sprint(i), Value: strings.Repeat("v", 128<<10)})
+	}
+	for _, protocol := range []string{"raft", "twopc", "threepc", "paxoscommit"} {
+		t.Run(protocol, func(t *testing.T) {
+			withCluster(t, func(c *testCluster) {
+				var servers []*testServer
+				for id := 1; id <= 3; id++ {
+					s := c.add(id, protocol, "", 1, 2, 3)
+					s.syncTime = time.Duration(id*id) * time.Millisecond
+					servers = append(servers, s.launch())
+				}
+				virtualtime.Sleep(5 * time.Second)
+				backup := c.backupOf(kv.NewJournal(), puts)
+				c.wantText(servers[0].call("PUT /backup", backup), "200 OK", `"written":9`)
+				c.wantText(servers[1].call("PUT /backup", backup), "200 OK", `"written":0`)
+				c.wantText(servers[1].call("POST /v1/command", `{"op":"delete","key":"8"}`), "200 OK")
+				c.wantText(servers[2].call("PUT /backup", backup), "409", "have changed since")
+				servers[0].want("GET /backup", `"count":8,"end":true`)
+			})
 		})
 	}
 }

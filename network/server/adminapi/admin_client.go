@@ -39,10 +39,10 @@ const retryPeriod = 5 * time.Second
 func (r request) sendToAny(ctx context.Context, addresses []string) error {
 	retryCtx, cancel := context.WithTimeout(ctx, retryPeriod)
 	defer cancel()
-	outcomeUnknown, err := (&failover{addresses: addresses}).try(retryCtx, r.effect == unrepeatable, func(address string) error {
+	outcomeUnknown, err := (&failover{addresses: addresses}).try(retryCtx, false, func(address string) error {
 		return r.sendWhileAlive(ctx, address)
 	})
-	if outcomeUnknown && r.effect != harmless {
+	if outcomeUnknown && r.changesData {
 		return fmt.Errorf("%w: %w", tcp.ErrUnknown, err)
 	}
 	return err
@@ -133,7 +133,7 @@ func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZ
 	// A node writes each part as it arrives, so only a dry run can refuse a backup before any of it is written.
 	r := request{method: http.MethodPut, path: path + "&dry-run", body: backup, response: &result}
 	if err = r.sendToAny(ctx, addresses); err == nil {
-		r.path, r.effect = path, repeatable
+		r.path, r.changesData = path, true
 		err = r.sendToAny(ctx, addresses)
 	}
 	return result, err
@@ -143,12 +143,17 @@ func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZ
 // run only says what that would change.
 func RestoreSubtree(ctx context.Context, addresses []string, backup io.ReaderAt, root string, isDryRun bool) (result RestoreResult, err error) {
 	path := "/backup?timeout=1m&subtree=" + url.QueryEscape(root)
-	// A second restore would revert what clients have written since the first.
-	r := request{method: http.MethodPut, path: path, effect: unrepeatable, body: backup, response: &result}
+	r := request{method: http.MethodPut, path: path + "&prepare", body: backup, response: &result}
 	if isDryRun {
-		r.path, r.effect = path+"&dry-run", harmless
+		r.path = path + "&dry-run"
 	}
+	if err = r.sendToAny(ctx, addresses); err != nil || isDryRun {
+		return result, err
+	}
+	count := result.Count
+	r = request{method: http.MethodPost, path: "/backup?timeout=1m&commit=" + url.QueryEscape(result.Token), changesData: true, response: &result}
 	err = r.sendToAny(ctx, addresses)
+	result.Count = count
 	return result, err
 }
 
@@ -159,7 +164,7 @@ func CheckExports(ctx context.Context, addresses []string) ([]ExportFiles, []err
 
 // SetExportStage asks any node to move the cluster's export to another stage, and returns the stage that it has then.
 func SetExportStage(ctx context.Context, addresses []string, wanted ExportStage) (reached ExportStage, err error) {
-	err = request{method: http.MethodPut, path: "/export", effect: repeatable, body: wanted, response: &reached}.sendToAny(ctx, addresses)
+	err = request{method: http.MethodPut, path: "/export", changesData: true, body: wanted, response: &reached}.sendToAny(ctx, addresses)
 	return reached, err
 }
 

@@ -112,7 +112,7 @@ func backupLines(machine protocols.StateMachine) iter.Seq[backupLine] {
 	return func(yield func(backupLine) bool) {
 		switch m := machine.(type) {
 		case *kv.Journal:
-			for key, value := range m.Values.All() {
+			for key, value := range ClientKeys(m) {
 				if !yield(backupLine{Key: key, Value: NewValue(value)}) {
 					return
 				}

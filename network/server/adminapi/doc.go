@@ -18,7 +18,9 @@
 //	PUT  /backup     (a backup)               → {"count": 60, "written": 60}
 //	PUT  /backup?above=ZXID                   the same; zxids continue above ZXID as well as above the clock
 //	PUT  /backup?dry-run                      writes nothing, and fails if the backup exceeds the quota or another limit
-//	PUT  /backup?subtree=PATH                 the same for one subtree, in a cluster that may be in use; &dry-run only lists the changes
+//	PUT  /backup?subtree=PATH&dry-run         lists what the restore of one subtree would change, in a cluster that may be in use
+//	PUT  /backup?subtree=PATH&prepare         → {"count": 9, "token": "…"}: the subtree is staged, and the tree is unchanged
+//	POST /backup?commit=TOKEN                 applies it, at most once and at any node; a token ends after 20 s, or with the next prepare
 //	GET  /export                              → an ExportFiles: where this node would write its data for ZooKeeper
 //	PUT  /export     (an ExportStage)         moves the cluster's export to that stage, if it can
 //	POST /export                              → an ExportFiles: this node has written its frozen tree for ZooKeeper
@@ -99,7 +101,7 @@
 // all previous lines, including line ends; the last such line has "end": true.
 //
 // A backup is restored into a cluster that is empty, or that holds the first parts of the same backup,
-// so it can be sent again after an interruption. A part with a wrong checksum is not written, and
+// so it can be sent again after an interruption. No part is written twice, even if clients have deleted its data. A part with a wrong checksum is not written, and
 // neither is anything after it. A cluster of znodes accepts no clients until the restore is complete;
 // package tree explains how its zxids continue.
 //

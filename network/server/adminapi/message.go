@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -173,6 +174,12 @@ func (c Command) decodeSingle() (command kv.Command, err error) {
 // ProbeKey is a key that no client can write. A node reads it to test whether it can serve.
 const ProbeKey = "\x00probe"
 
+// RestoreKey is another such key. Its value is the BackupPart.SHA256 of the last part that a restore has written.
+const RestoreKey = "\x00restore"
+
+// ClientKeys returns the keys that clients can read, with their values, in increasing order.
+func ClientKeys(j *kv.Journal) iter.Seq2[string, string] { return j.Values.From("\x01") }
+
 // checkKey returns an error if a key for the key-value store is empty, too long or not UTF-8, or if
 // it begins with a zero byte, which is reserved for the server's own keys.
 func checkKey(key string) error {
@@ -326,10 +333,12 @@ type Digest struct {
 	SHA256 string `json:"sha256,omitempty"`
 }
 
-// RestoreResult is the response to PUT /backup.
+// RestoreResult is the response to PUT and POST /backup.
 type RestoreResult struct {
-	// Count is the number of keys or znodes in the backup, or in the subtree.
+	// Count is the number of keys or znodes in the backup, or in the subtree. It is 0 in the response to a commit.
 	Count int `json:"count"`
+	// Token is set if a subtree has been prepared. POST /backup?commit=TOKEN applies it.
+	Token string `json:"token,omitempty"`
 	// Written is the number of keys or znodes that this request wrote. It is less than Count if the
 	// request resumed an interrupted restore.
 	Written int `json:"written"`

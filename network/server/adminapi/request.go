@@ -21,11 +21,10 @@ import (
 )
 
 // httpClient keeps idle connections to nodes. Its dial timeout is short, so that a client soon moves on
-// from a machine that is down. It uploads a backup only once the node asks for it: a paused node would
-// otherwise find the backup in its socket, and restore it long after the operator has given up.
+// from a machine that is down.
 var httpClient = &http.Client{Transport: &http.Transport{
 	DialContext:         (&net.Dialer{Timeout: time.Second}).DialContext,
-	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: math.MaxInt64, DisableCompression: true,
+	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: time.Second, DisableCompression: true,
 }}
 
 // LoginVariable is the environment variable from which the command-line tools take the login
@@ -57,23 +56,11 @@ func WithTLS(ctx context.Context, config *tls.Config) context.Context {
 	return context.WithValue(ctx, clientKey{}, &http.Client{Transport: transport})
 }
 
-// effect says what it means if a request is executed, but its response is lost.
-type effect int
-
-const (
-	// harmless is the effect of a request that changes none of the cluster's data.
-	harmless effect = iota
-	// repeatable is that of a request that changes data, but may be sent again.
-	repeatable
-	// unrepeatable is that of a request that must be executed at most once.
-	unrepeatable
-)
-
 // request describes an HTTP request to a node, and where its response is to be stored.
 type request struct {
 	method, path string
-	// effect matters only to sendToAny.
-	effect effect
+	// changesData makes sendToAny report an unknown outcome if a response is lost.
+	changesData bool
 	// idempotencyKey is sent in the header Idempotency-Key, by which the cluster recognizes a
 	// repetition of the request. It may be "".
 	idempotencyKey string

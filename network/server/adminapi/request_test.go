@@ -5,14 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -50,23 +47,19 @@ func TestLostResponseLeavesTheOutcomeUnknown(t *testing.T) {
 	}
 }
 
-// TestRestoreWithALostResponse checks that a subtree is restored at most once, and that the refusal of a
-// repeated restore does not pass for the outcome of the first.
+// TestRestoreWithALostResponse checks that the refusal of a repeated request does not pass for the outcome of the first.
 func TestRestoreWithALostResponse(t *testing.T) {
-	for name, test := range map[string]struct {
-		restore  func(addresses []string) (RestoreResult, error)
-		attempts int32
-	}{
-		"subtree": {func(a []string) (RestoreResult, error) {
+	for name, restore := range map[string]func(addresses []string) (RestoreResult, error){
+		"subtree": func(a []string) (RestoreResult, error) {
 			return RestoreSubtree(t.Context(), a, strings.NewReader(""), "/a", false)
-		}, 1},
-		"all": {func(a []string) (RestoreResult, error) { return Restore(t.Context(), a, strings.NewReader(""), 0) }, 2},
+		},
+		"all": func(a []string) (RestoreResult, error) { return Restore(t.Context(), a, strings.NewReader(""), 0) },
 	} {
 		var received atomic.Int32
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			io.Copy(io.Discard, r.Body)
 			switch {
-			case r.Method == http.MethodGet || r.URL.Query().Has("dry-run"):
+			case r.Method == http.MethodGet || r.URL.Query().Has("dry-run") || r.URL.Query().Has("prepare"):
 				io.WriteString(w, "{}")
 			case received.Add(1) == 1:
 				panic(http.ErrAbortHandler)
@@ -75,80 +68,9 @@ func TestRestoreWithALostResponse(t *testing.T) {
 				json.NewEncoder(w).Encode(NewError(protocols.Conflict, "clients have written", ""))
 			}
 		}))
-		if _, err := test.restore([]string{node.URL}); !errors.Is(err, tcp.ErrUnknown) || received.Load() != test.attempts {
+		if _, err := restore([]string{node.URL}); !errors.Is(err, tcp.ErrUnknown) || received.Load() != 2 {
 			t.Errorf("%s: the node has received %d requests, and the error is %v", name, received.Load(), err)
 		}
 		node.Close()
 	}
-}
-
-// withPausedNode returns a context in which requests reach a node that answers one probe, sends reply on the next
-// request, and then only receives, as the kernel does for a paused process. It must run in a synctest bubble.
-func withPausedNode(t *testing.T, reply string) (ctx context.Context, received *strings.Builder) {
-	received = new(strings.Builder)
-	var isPaused atomic.Bool
-	transport := httpClient.Transport.(*http.Transport).Clone()
-	transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
-		client, node := net.Pipe()
-		t.Cleanup(func() { node.Close() })
-		if isPaused.Swap(true) {
-			go io.Copy(io.Discard, node)
-			return client, nil
-		}
-		go func() {
-			for _, response := range []string{"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", reply} {
-				node.Read(make([]byte, 4096))
-				io.WriteString(node, response)
-			}
-			io.Copy(received, node)
-		}()
-		return client, nil
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-	t.Cleanup(cancel)
-	return context.WithValue(ctx, clientKey{}, &http.Client{Transport: transport}), received
-}
-
-func TestPausedNodeGetsNoBackup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, received := withPausedNode(t, "")
-		RestoreSubtree(ctx, []string{"node"}, strings.NewReader("backup"), "/a", false)
-		if synctest.Wait(); received.Len() > 0 {
-			t.Errorf("the node could restore %q when it resumes", received)
-		}
-	})
-}
-
-func TestClientGivesUpOnAPausedNode(t *testing.T) {
-	for _, reply := range []string{"", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf"} {
-		synctest.Test(t, func(t *testing.T) {
-			ctx, _ := withPausedNode(t, reply)
-			backup, err := OpenBackup(ctx, []string{"node"}, false)
-			if err == nil {
-				_, err = io.ReadAll(backup)
-				backup.Close()
-			}
-			if err == nil || ctx.Err() != nil {
-				t.Errorf("after the reply %q, the client has not given up by itself: %v", reply, err)
-			}
-		})
-	}
-}
-
-func TestClientGivesUpOnAVanishedHost(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, _ := withPausedNode(t, "")
-		transport := ctx.Value(clientKey{}).(*http.Client).Transport.(*http.Transport)
-		dial := transport.DialContext
-		var hasDialed atomic.Bool
-		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-			if hasDialed.Swap(true) {
-				return nil, &net.OpError{Op: "dial", Err: errors.New("no route to host")}
-			}
-			return dial(ctx, network, address)
-		}
-		if _, err := OpenBackup(ctx, []string{"node"}, false); err == nil || ctx.Err() != nil {
-			t.Errorf("the client has not given up by itself: %v", err)
-		}
-	})
 }

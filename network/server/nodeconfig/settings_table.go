@@ -93,7 +93,7 @@ var settingsTable = []settingGroup{
 	honoured(security, "quorumlab.zookeeper.auditFiles quorumlab.zookeeper.auditFileBytes", "The audit log keeps this many files of this size, by default ten of 10 MiB. They take at most a quarter of the free space."),
 	honoured(noConcern, "admin.enableServer admin.serverAddress", "The admin port is open by default, at 0.0.0.0. Unless it is on loopback and the server has no logins of any kind, all but health, metrics and statistics need a login."),
 	honoured(noConcern, "admin.serverPort", "The default is 8080. If this is not set and that port is taken, the server warns and runs without an admin port."),
-	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup and the command snapshot, or PUT /backup and the command restore."),
+	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup and the command snapshot, or PUT and POST /backup and the command restore."),
 
 	honoured(security, "quorumlab.zookeeper.allowPlaintextKerberos", "If true, clients on other machines can log in by Kerberos without TLS, as they can in ZooKeeper. "+
 		"Whoever is on the way can then act as those clients. The default is false, but a migration from a ZooKeeper that allowed such logins needs an explicit value."),

@@ -80,6 +80,7 @@ func (s State) withCopy(c realnode.Copy) State {
 		s.Tree, s.Header.Time = m, time.UnixMilli(m.Time).UTC()
 	case *kv.Journal:
 		s.Keys = m
+		m.Values.Remove(adminapi.RestoreKey)
 	case *kv.KV:
 		s.Keys = kv.NewJournal()
 		s.setKeys(m.Values)
@@ -91,6 +92,7 @@ func (s State) setKeys(values map[string]string) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		s.Keys.Values.Set(key, values[key])
 	}
+	s.Keys.Values.Remove(adminapi.RestoreKey)
 }
 
 // Combine returns the most complete state that the given ones have, which must be of one cluster. Among replicas it

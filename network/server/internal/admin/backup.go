@@ -155,10 +155,12 @@ func commandsOf(entries []protocols.CommandCarrier) (commands []protocols.Comman
 
 // serveRestore serves PUT /backup: it writes a backup into the cluster through the log. The cluster must
 // be empty, except for the first parts of the same backup from an interrupted attempt. With the URL parameter
-// subtree it may be in use. With dry-run nothing is written, and the answer says whether the backup fits.
+// subtree it may be in use; see prepareSubtree. With dry-run nothing is written, and the answer says whether the backup fits.
 func (s *Service) serveRestore(r *request) (any, error) {
 	if r.URL.Query().Has("subtree") {
-		return s.restoreSubtree(r, r.URL.Query().Get("subtree"))
+		return s.prepareSubtree(r, r.URL.Query().Get("subtree"))
+	} else if r.URL.Query().Has("prepare") {
+		return nil, adminapi.NewError(adminapi.BadRequest, "only a subtree can be prepared", "add &subtree=PATH")
 	}
 	if err := s.catchUp(r); err != nil {
 		return nil, err
@@ -187,9 +189,11 @@ func (s *Service) serveRestore(r *request) (any, error) {
 // skipped.
 func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi.RestoreResult, err error) {
 	const foreignKeys = "the cluster has keys that are not from this backup"
-	nextExisting, stop := iter.Pull2(existing.Values.All())
+	nextExisting, stop := iter.Pull2(adminapi.ClientKeys(existing))
 	defer stop()
 	key, value, hasExisting := nextExisting()
+	progress, _ := existing.Values.Get(adminapi.RestoreKey)
+	previous := ""
 	_, result.Count, err = adminapi.ReadBackup(r.Body, func(_ adminapi.BackupHeader, part adminapi.BackupPart) error {
 		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
 		if len(part.Znodes) > 0 {
@@ -198,7 +202,10 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 		if err := adminapi.CheckValues(part.Puts); err != nil || r.URL.Query().Has("dry-run") {
 			return err
 		}
+		// A late copy of this request must not bring back keys that clients have deleted, so each part is written only once.
+		advance := kv.Command{Op: kv.CAS, Key: adminapi.RestoreKey, Absent: previous == "", Expect: previous, Value: part.SHA256}
 		puts := part.Puts
+		previous = part.SHA256
 		for ; hasExisting && len(puts) > 0; puts = puts[1:] {
 			if puts[0].Key != key || puts[0].Value != value {
 				return notEmptyError(foreignKeys)
@@ -208,8 +215,11 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 		if hasExisting || len(puts) == 0 {
 			return nil
 		}
+		if result.Written == 0 && progress != advance.Expect {
+			return notEmptyError("a backup has been restored into the cluster before, and keys have changed since")
+		}
 		result.Written += len(puts)
-		outcome, err := s.execute(r, "restore", s.submitWrite, kv.Transaction{Commands: puts})
+		outcome, err := s.execute(r, "restore", s.submitWrite, kv.Transaction{Commands: append(puts, advance)})
 		if isAborted(outcome, err) { // The next attempt finds out whose keys are there.
 			return busyError("another client is writing to the cluster, or an earlier attempt still is")
 		}

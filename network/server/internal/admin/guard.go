@@ -176,7 +176,7 @@ func operationOf(r *http.Request) string {
 	switch path := r.URL.Path; {
 	case path == "/members":
 		return OperationMembers
-	case path == "/backup" && r.Method == http.MethodPut, path == "/commands/restore", path == "/commands/rest":
+	case path == "/backup" && (r.Method == http.MethodPut || r.Method == http.MethodPost), path == "/commands/restore", path == "/commands/rest":
 		return OperationRestore
 	case path == "/backup", path == "/commands/snapshot", path == "/commands/snap":
 		return OperationBackup

@@ -211,3 +211,20 @@ func TestCompletedRestoreAdmitsClients(t *testing.T) {
 		})
 	}
 }
+
+// The server pauses before it submits a part. Meanwhile another restores the backup, and clients delete its keys.
+func TestStalledRestoreBringsBackNoKey(t *testing.T) {
+	backup := twoPartBackup(t, admin.JournalStore, "x")
+	withFixture(t, admin.JournalStore, func(f *fixture) {
+		keys := f.node.StateMachine()
+		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
+			if _, isPart := r.Command.(kv.Transaction); isPart {
+				keys.Apply(r.Command)
+				keys.Apply(kv.Command{Op: kv.Delete, Key: "a"})
+			}
+			f.followScript(r, out)
+		}
+		f.send("PUT /backup", backup).want(429)
+		f.send("GET /v1/status", "").want(200, `"keys":0`)
+	})
+}

@@ -26,14 +26,14 @@ func (s *Service) serveStatus(r *request) (any, error) {
 		status.Doubts = s.doubts.summarize(node)
 		switch m := stateMachineOf(node).(type) {
 		case *kv.KV:
-			status.Keys = len(m.Values)
+			status.Keys = countClientKeys(m, len(m.Values))
 		case *tree.Tree:
 			status.Revision, status.Keys = uint64(m.Zxid), m.Nodes.Count
 			status.Procedure = procedureOf(node)
 			quota := quotaOf(node)
 			status.Tree = adminapi.TreeUsage{Bytes: m.Bytes, Quota: quota.Bytes, LimitedBy: quota.Voter}
 		case *kv.Journal:
-			status.Revision, status.Keys = m.Revision, m.Values.Count
+			status.Revision, status.Keys = m.Revision, countClientKeys(m, m.Values.Count)
 		}
 	})
 	if !isRunning {
@@ -52,6 +52,14 @@ func (s *Service) serveStatus(r *request) (any, error) {
 		}
 	}
 	return status, nil
+}
+
+// countClientKeys leaves adminapi.RestoreKey out of the number of all keys of a store.
+func countClientKeys(store protocols.StateMachine, all int) int {
+	if result, _ := store.Query(kv.Command{Op: kv.Get, Key: adminapi.RestoreKey}); result.(kv.Result).Found {
+		return all - 1
+	}
+	return all
 }
 
 // procedureOf returns the procedure that is in progress at a node of the coordination service.

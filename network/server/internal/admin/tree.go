@@ -24,6 +24,7 @@ var SnapshotCommands = []string{"GET /commands/snapshot", "GET /commands/snap", 
 
 func (s *Service) addTreeEndpoints(mux *http.ServeMux) {
 	onTree := func(serve endpoint) endpoint { return s.ifSupported(s.config.Store == TreeStore, "znodes", serve) }
+	mux.Handle("POST /backup", s.handle(onTree(s.serveCommit)))
 	mux.Handle("GET /export", s.handle(onTree(s.serveExportCheck)))
 	mux.Handle("PUT /export", s.handle(onTree(s.serveExportStage)))
 	mux.Handle("POST /export", s.handle(onTree(s.serveExportFiles)))

@@ -202,7 +202,7 @@ func newClusterRestore(a *App) *cobra.Command {
 			"versions, and the others get their former data, ACL, kind and time to live. So do the subtree's quotas. None is\n" +
 			"deleted, and watchers are notified. The changes are listed first. A large subtree takes several steps, between\n" +
 			"which clients see a part of it. If this command is interrupted, the cluster completes it or changes nothing.\n\n" +
-			"The name - is the standard input. The admin address does the same for PUT /backup and /backup?subtree=PATH.",
+			"The name - is the standard input. The admin address does the same for PUT /backup.",
 		Example: "  quorumlab cluster restore monday.jsonl --servers zk1:8080\n" +
 			"  quorumlab cluster restore monday.jsonl --subtree /app\n  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
 	}
