@@ -165,42 +165,66 @@ func (r request) sendIfAlive(ctx context.Context, address, probePath string) err
 	return r.send(ctx, address)
 }
 
-// silenceTimeout is how long a node that works on a request may leave a probe unanswered.
+// silenceTimeout is how long a node that works on a request may give no sign of life.
 const silenceTimeout = 20 * time.Second
 
 // sendWhileAlive is like sendIfAlive, but goes on probing until the response has been read. A backup or a restore
 // may take any time, so no timeout could tell it from a node that has paused, whose connections stay open.
+// A transfer may leave no room on its link for probes, so its own progress counts too.
 func (r request) sendWhileAlive(ctx context.Context, address string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(silenceTimeout, func() { cancel(fmt.Errorf("the node has been silent for %v", silenceTimeout)) })
+	onProgress := func() { timer.Reset(silenceTimeout) }
 	go func() {
-		timer := time.AfterFunc(silenceTimeout, func() { cancel(fmt.Errorf("the node has been silent for %v", silenceTimeout)) })
 		defer timer.Stop()
 		for tcp.Sleep(ctx, probeTimeout) {
 			err := request{method: http.MethodGet, path: "/healthz"}.send(ctx, address)
 			if _, isUnreachable := errors.AsType[notSentError](err); !isUnreachable {
-				timer.Reset(silenceTimeout)
+				onProgress()
 			}
 		}
 	}()
+	if file, ok := r.body.(io.ReaderAt); ok {
+		r.body = watchedUpload{file, onProgress}
+	}
 	err := r.sendIfAlive(ctx, address, "/healthz")
 	if stream, ok := r.response.(*io.ReadCloser); ok && err == nil {
-		*stream = cancelingBody{*stream, cancel}
+		*stream = watchedDownload{*stream, onProgress, cancel}
 	} else {
 		cancel(nil)
 	}
 	return err
 }
 
-// cancelingBody is the body of a response, whose Close also cancels the context of its request.
-type cancelingBody struct {
+// watchedUpload is the body of a request, which reports each read.
+type watchedUpload struct {
+	io.ReaderAt
+	onRead func()
+}
+
+// ReadAt implements io.ReaderAt.
+func (u watchedUpload) ReadAt(b []byte, offset int64) (int, error) {
+	u.onRead()
+	return u.ReaderAt.ReadAt(b, offset)
+}
+
+// watchedDownload is the body of a response, which reports each read. Close also cancels the context of its request.
+type watchedDownload struct {
 	io.ReadCloser
+	onRead func()
 	cancel context.CancelCauseFunc
 }
 
+// Read implements io.Reader.
+func (d watchedDownload) Read(b []byte) (int, error) {
+	d.onRead()
+	return d.ReadCloser.Read(b)
+}
+
 // Close implements io.Closer.
-func (b cancelingBody) Close() error {
-	defer b.cancel(nil)
-	return b.ReadCloser.Close()
+func (d watchedDownload) Close() error {
+	defer d.cancel(nil)
+	return d.ReadCloser.Close()
 }
 
 // The bounds of the exponential backoff after a request has failed at every node, before the nodes

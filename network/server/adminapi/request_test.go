@@ -5,11 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -73,4 +76,110 @@ func TestRestoreWithALostResponse(t *testing.T) {
 		}
 		node.Close()
 	}
+}
+
+// withPausedNode returns a context in which requests reach a node that answers one probe, sends reply on the next
+// request, and then only receives, as the kernel does for a paused process. It must run in a synctest bubble.
+func withPausedNode(t *testing.T, reply string) context.Context {
+	var isPaused atomic.Bool
+	transport := httpClient.Transport.(*http.Transport).Clone()
+	transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
+		client, node := net.Pipe()
+		t.Cleanup(func() { node.Close() })
+		if isPaused.Swap(true) {
+			go io.Copy(io.Discard, node)
+			return client, nil
+		}
+		go func() {
+			for _, response := range []string{"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", reply} {
+				node.Read(make([]byte, 4096))
+				io.WriteString(node, response)
+			}
+			io.Copy(io.Discard, node)
+		}()
+		return client, nil
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+	t.Cleanup(cancel)
+	return context.WithValue(ctx, clientKey{}, &http.Client{Transport: transport})
+}
+
+func TestClientGivesUpOnAPausedNode(t *testing.T) {
+	for _, reply := range []string{"", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf"} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx := withPausedNode(t, reply)
+			backup, err := OpenBackup(ctx, []string{"node"}, false)
+			if err == nil {
+				_, err = io.ReadAll(backup)
+				backup.Close()
+			}
+			if err == nil || ctx.Err() != nil {
+				t.Errorf("after the reply %q, the client has not given up by itself: %v", reply, err)
+			}
+		})
+	}
+}
+
+func TestClientGivesUpOnAVanishedHost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx := withPausedNode(t, "")
+		transport := ctx.Value(clientKey{}).(*http.Client).Transport.(*http.Transport)
+		dial := transport.DialContext
+		var hasDialed atomic.Bool
+		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			if hasDialed.Swap(true) {
+				return nil, &net.OpError{Op: "dial", Err: errors.New("no route to host")}
+			}
+			return dial(ctx, network, address)
+		}
+		if _, err := OpenBackup(ctx, []string{"node"}, false); err == nil || ctx.Err() != nil {
+			t.Errorf("the client has not given up by itself: %v", err)
+		}
+	})
+}
+
+// slowLink is a transport on which only a backup gets through, at one byte a second.
+type slowLink struct{ hasProbed atomic.Bool }
+
+func (l *slowLink) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path == "/healthz" && l.hasProbed.Swap(true) {
+		return nil, &net.OpError{Op: "dial", Err: errors.New("i/o timeout")}
+	}
+	var body io.Reader = slowReader{r.Context(), strings.NewReader(strings.Repeat(" ", 60))}
+	if r.Body != nil {
+		body = slowReader{r.Context(), r.Body}
+	}
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(body)}, nil
+}
+
+type slowReader struct {
+	ctx context.Context
+	io.Reader
+}
+
+func (s slowReader) Read(b []byte) (int, error) {
+	if !tcp.Sleep(s.ctx, time.Second) {
+		return 0, s.ctx.Err()
+	}
+	return s.Reader.Read(b[:1])
+}
+
+func TestTransferOnAFullLinkGoesOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		onSlowLink := func() context.Context {
+			return context.WithValue(t.Context(), clientKey{}, &http.Client{Transport: new(slowLink)})
+		}
+		backup, err := OpenBackup(onSlowLink(), []string{"node"}, false)
+		if err == nil {
+			_, err = io.ReadAll(backup)
+			backup.Close()
+		}
+		if err != nil {
+			t.Errorf("download: %v", err)
+		}
+		echoed := strings.NewReader(strings.Repeat(" ", 60) + "{}")
+		if _, err := RestoreSubtree(onSlowLink(), []string{"node"}, echoed, "/a", true); err != nil {
+			t.Errorf("upload: %v", err)
+		}
+	})
 }
