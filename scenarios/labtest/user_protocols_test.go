@@ -1,6 +1,8 @@
 package labtest
 
 import (
+	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -257,6 +259,15 @@ func TestFairCyclesNeedSessions(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "sessions") {
 			t.Errorf("%s: the error is %v", protocol.Name, err)
 		}
+	}
+	lab, file := newLab(t, lwt.Protocol("")), filepath.Join(t.TempDir(), "write.yaml")
+	must(t, os.WriteFile(file, []byte("{name: write, protocol: lwt-fixed, cluster: {nodes: 1}, until: 3s, clients: [{name: a, at: n1}], "+
+		"workload: {script: [{at: 1s, client: a, write: x, value: A}]}}"), 0o600))
+	scenario, err := lab.Load(file)
+	must(t, err)
+	_, err = lab.Check(t.Context(), scenario, scenarios.CheckOptions{Settings: map[string]string{"eventually": "on", "from": "900ms"}})
+	if err == nil || !strings.Contains(err.Error(), "sessions") {
+		t.Errorf("a scenario: the error is %v", err)
 	}
 }
 

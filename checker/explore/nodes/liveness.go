@@ -41,7 +41,7 @@ func (m *Model) prepareLiveness() error {
 		return errors.New("eventually needs at least one client, because it checks what becomes of the clients' requests")
 	}
 	m.checksService = !m.isCommitProtocol
-	if m.checksService && m.retriesOnlyRefusals {
+	if m.checksService && !m.setup.Capabilities().Sessions {
 		return errors.New("eventually must be off, because its clients repeat requests, and the protocol declares no sessions")
 	}
 	m.timerFairness.nodes = m.nodeCount
