@@ -29,7 +29,7 @@ type PlannedFault struct {
 }
 
 // whyFaultsAreMissing says that a real cluster has not had the faults that it was to get, or returns the zero Message.
-// A few may be left out, if real processes cannot have them or there is no leader. None may be left out because
+// Of drawn faults a few may be left out, if real processes cannot have them or there is no leader, but none because
 // the lab has failed to find the leader.
 func (r *Recording) whyFaultsAreMissing() i18n.Message {
 	missed := slices.DeleteFunc(slices.Clone(r.PlannedFaults), func(f PlannedFault) bool { return f.WasPlayed })
@@ -38,7 +38,7 @@ func (r *Recording) whyFaultsAreMissing() i18n.Message {
 			return i18n.New("check.work.not-aimed", "Fault", f.Notation, "From", RoundTime(f.At))
 		}
 	}
-	if total := len(r.PlannedFaults); 2*len(missed) > total {
+	if total := len(r.PlannedFaults); 2*len(missed) > total || len(missed) > 0 && !r.Episodic {
 		return i18n.New("check.work.missed-faults", "Missed", len(missed), "Total", total, "Fault", missed[0].Notation, "From", RoundTime(missed[0].At))
 	}
 	return i18n.Message{}

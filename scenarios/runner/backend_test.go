@@ -104,20 +104,28 @@ func (b *aimlessBackend) InjectFault(f sim.Fault) error {
 
 func TestRealRunWithoutItsFaultsIsUndecided(t *testing.T) {
 	const pause, notAimed, missed = "{at: 1s, pause: n3, for: 1s}, ", "check.work.not-aimed", "check.work.missed-faults"
-	for timeline, want := range map[string]string{ // No write succeeds from 10s to 15s.
-		pause + pause + "{at: 5s, crash: leader}":             notAimed,
-		pause + pause + "{at: 5s, crash: leader, within: 4s}": notAimed,
-		pause + "{at: 10s, crash: leader, within: 4s}":        "",
-		pause + "{at: 5s, clock: n1, jump: 1s}":               "",
-		"{at: 10s, crash: leader, within: 4s}":                missed,
-		"{at: 5s, clock: n1, jump: 1s}":                       missed,
-		"{on: {invoke: c1}, crash: leader}":                   missed,
+	for _, test := range []struct { // No write succeeds from 10s to 15s.
+		timeline string
+		isDrawn  bool
+		want     string
+	}{
+		{pause + pause + "{at: 5s, crash: leader}", true, notAimed},
+		{pause + pause + "{at: 5s, crash: leader, within: 4s}", false, notAimed},
+		{pause + "{at: 10s, crash: leader, within: 4s}", true, ""},
+		{pause + "{at: 10s, crash: leader, within: 4s}", false, missed},
+		{pause + "{at: 5s, clock: n1, jump: 1s}", true, ""},
+		{pause + "{at: 5s, clock: n1, jump: 1s}", false, missed},
+		{pause, false, ""},
+		{"{at: 10s, crash: leader, within: 4s}", true, missed},
+		{"{at: 5s, clock: n1, jump: 1s}", true, missed},
+		{"{on: {invoke: c1}, crash: leader}", false, missed},
 	} {
 		options := Options{NewBackend: func(config BackendConfig) (Backend, error) {
 			return &aimlessBackend{scriptedBackend{config: config, outageFrom: 10 * time.Second, outageUntil: 15 * time.Second}}, nil
 		}}
 		s := newTestRun(t, "{name: real, title: real, protocol: raft, until: 20s, clients: [{name: c1, at: n1}], "+
-			"workload: {random: {until: 19s, rate: 5/s, mix: {write: 1}}}, timeline: ["+timeline+"]}", Options{})
+			"workload: {random: {until: 19s, rate: 5/s, mix: {write: 1}}}, timeline: ["+test.timeline+"]}", Options{})
+		s.scenario.Runs[0].Episodic = test.isDrawn
 		report, err := s.lab.Run(t.Context(), s.scenario, options)
 		if err != nil {
 			t.Fatal(err)
@@ -128,8 +136,8 @@ func TestRealRunWithoutItsFaultsIsUndecided(t *testing.T) {
 				got = v.Detail.ID
 			}
 		}
-		if got != want {
-			t.Errorf("%s: the run is undecided for the reason %q, want %q", timeline, got, want)
+		if got != test.want {
+			t.Errorf("%+v: the run is undecided for the reason %q", test, got)
 		}
 	}
 }

@@ -176,7 +176,7 @@ check.work.no-kill: "No node was killed, so a store that forgets everything woul
 check.work.no-fault: "None of the drawn faults has taken effect. Choose others with swarm.faults, or allow a single node to stop with swarm.down=1."
 check.work.late-faults: "{{.Late}} of the {{.Total}} faults were due to end before the lab could inject them. Use longer faults, or a less busy machine."
 check.work.not-aimed: "`{{.Fault}}` at {{.From}} was not played: writes succeeded, but no node was found to lead. Name a node instead, or repair the server's command `leader`; see commands.log."
-check.work.missed-faults: "{{.Missed}} of the {{.Total}} faults were not played, first `{{.Fault}}` at {{.From}}. Choose faults that real processes can have, and times at which the run lasts and has a leader."
+check.work.missed-faults: "The run lacks {{.Missed}} of its {{.Total}} faults, first `{{.Fault}}` at {{.From}}. Choose faults that real processes can have, and times at which the run lasts and has a leader."
 check.work.crossed: "During the partition {{.Groups}} from {{.From}} on, each side read what the other wrote. The clients or nodes bypass the network, as by a shared file or Unix socket, so the faults test nothing."
 check.work.served-while-down: "{{.Number}} requests succeeded while all nodes were down, from {{.From}} on. The clients answer by themselves or use another server, so the faults test nothing."
 check.final-reads.none: "The run ends without a healthy quorum, so nothing shows what the server has kept. Let the faults end before the run does."

@@ -72,7 +72,8 @@ func newTorture(l *lab) *cobra.Command {
 			"A run is inconclusive (enough-work) if too few operations are acknowledged while its\n" +
 			"faults last: drawn faults must let through a fifth of those due, or 40 a second, and\n" +
 			"scripted ones a fiftieth, unless the scenario bounds availability itself. It is also\n" +
-			"inconclusive if most of its faults were left out, or if one found no leader while writes succeeded.\n\n" +
+			"inconclusive if a scripted fault or most drawn ones were left out, or if one found no leader while\n" +
+			"writes succeeded.\n\n" +
 			"A restarted node must find every write whose fsync was acknowledged (fsync-durability), unless a\n" +
 			"fault replaced its disk. At the end the nodes that the leader reaches must hold equal data\n" +
 			"(copies-equal), as `cluster compare` checks. Each run's summary counts the maintenance jobs that\n" +
