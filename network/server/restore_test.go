@@ -252,7 +252,7 @@ func TestLateRequestsRestoreNoSubtree(t *testing.T) {
 		servers[2].want(repeated, "200 OK", `"written":1`)
 		servers[2].want(prepare("new"), "200 OK", `"changed":1`)
 
-		servers[1].want(repeated, "409")
+		servers[1].want(repeated, "409", `"done":"unknown"`)
 		c.wantText(servers[0].call("PUT /backup?subtree=/a", backupWith("old")), "400", "prepare")
 		c.wantText(servers[0].call("PUT /backup?prepare", backupWith("old")), "400", "subtree")
 		abandoned := prepare("old")

@@ -69,7 +69,7 @@
 //	401 unauthorized    no       the login is missing or wrong
 //	403 forbidden       no       the Origin or Host header is rejected, or the operation is disabled
 //	404 not-found       no       there is no such endpoint
-//	409 conflict        no       another command was in the way; also abort
+//	409 conflict        no       another command was in the way; also abort. A commit whose token has ended is unknown
 //	410 session-gone    unknown  the replicas no longer know whether they executed the request
 //	410 compacted       no       the mark is too old
 //	413 too-large       no       also unknown, if the node retried a write with a result above 64 KiB
@@ -100,10 +100,10 @@
 // and at the end, comes {"count": N, "sha256": …} with the number of entries so far and the checksum of
 // all previous lines, including line ends; the last such line has "end": true.
 //
-// A backup is restored into a cluster that is empty, or that holds the first parts of the same backup,
-// so it can be sent again after an interruption. No part is written twice, even if clients have deleted its data. A part with a wrong checksum is not written, and
-// neither is anything after it. A cluster of znodes accepts no clients until the restore is complete;
-// package tree explains how its zxids continue.
+// A backup is restored into a new cluster, or into one that holds the first parts of the same backup, so it can be
+// sent again after an interruption. No part is written twice, even if clients have deleted its data. A part with a wrong
+// checksum is not written, and neither is anything after it. A cluster of znodes accepts no clients until the
+// restore is complete; package tree explains how its zxids continue.
 //
 // A local backup treats the node's whole log as committed. After the loss of most nodes it may lack
 // writes that only those nodes had, and may include writes that were still in flight.

@@ -352,7 +352,7 @@ func (s *Service) LoadPart(ctx context.Context, part tree.PackedLoad) error {
 
 // notEmptyError returns the error for a restore into a cluster that holds other data.
 func notEmptyError(message string) error {
-	return adminapi.NewError(protocols.Conflict, message, "restore it into a new cluster, which clients do not use yet")
+	return adminapi.NewError(protocols.Conflict, message, "restore it into a new cluster, which clients do not use yet; only a subtree of znodes (--subtree) goes into one in use")
 }
 
 // wrongStoreError returns the error for restoring a backup of key-value pairs into a cluster that

@@ -92,21 +92,14 @@ func previewSubtree(r *request, root string, t *tree.Tree, meter *treeMeter) (ad
 	return result, err
 }
 
-// submitPart stages one part of a graft.
-func submitPart(part tree.StageGraft, execute executeFunc) (tree.GraftStatus, error) {
-	answer, err := execute(part)
-	status, _ := answer.(tree.GraftStatus)
-	isStaged := status.ID == part.ID && status.Parts == part.Part && part.Last != (status.Phase == tree.GraftReceiving)
-	if err == nil && !isStaged {
-		err = adminapi.NewError(protocols.Conflict, "another restore or an export has interfered, or this restore was too slow",
-			"try again once quorumlab cluster status shows neither")
-	}
-	return status, err
-}
-
 // commitSubtree submits the last part of a graft, and follows the graft to its end. It may be repeated.
 func commitSubtree(last tree.StageGraft, execute executeFunc) (result adminapi.RestoreResult, err error) {
-	status, err := submitPart(last, execute)
+	answer, err := execute(last)
+	status, _ := answer.(tree.GraftStatus)
+	if err == nil && (status.ID != last.ID || status.Phase == tree.GraftReceiving) { // The tree remembers only the latest graft.
+		return result, adminapi.NewUnknownError(protocols.Conflict, "the token has ended, because another restore has begun or the commit came too late",
+			"a dry run shows whether the subtree was restored before that")
+	}
 	for err == nil && status.Phase == tree.GraftApplying {
 		answer, _ := execute(tree.AdvanceGraft{Time: time.Now().UnixMilli()})
 		if status, _ = answer.(tree.GraftStatus); status.ID != last.ID { // A refusal of this step does not undo the others.
@@ -130,7 +123,7 @@ func stageSubtree(r *request, root string, meter *treeMeter, execute executeFunc
 	bytes, hasRoot, submittedAt := 0, false, time.Now()
 	flush := func() (err error) {
 		if meter.mayFit() {
-			_, err = submitPart(part, execute)
+			err = submitPart(part, execute)
 		}
 		part.Part++
 		part.Nodes = nil
@@ -174,4 +167,14 @@ func stageSubtree(r *request, root string, meter *treeMeter, execute executeFunc
 	err = flush()
 	part.Last = true
 	return part, count, err
+}
+
+// submitPart stages one part of a graft, which is not the last.
+func submitPart(part tree.StageGraft, execute executeFunc) error {
+	answer, err := execute(part)
+	if status, _ := answer.(tree.GraftStatus); err == nil && (status.ID != part.ID || status.Parts != part.Part) {
+		return adminapi.NewError(protocols.Conflict, "another restore or an export is in progress, or the upload was too slow",
+			"try again once quorumlab cluster status shows neither")
+	}
+	return err
 }

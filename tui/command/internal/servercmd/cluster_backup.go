@@ -189,7 +189,7 @@ func newClusterRestore(a *App) *cobra.Command {
 	var isDryRun bool
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster, or a subtree of it into one in use", Args: cli.OneArg("a file"),
-		Long: "Restore writes a backup into a running cluster that has no keys, through its log, some keys at a\n" +
+		Long: "Restore writes a backup into a new cluster that has no keys, through its log, some keys at a\n" +
 			"time. If it is interrupted, run it again with the same file: it continues after the keys that are\n" +
 			"already there. Let clients in only when it is done. The revisions of keys start again from 0.\n\n" +
 			"Znodes are restored into a cluster with --protocol zookeeper that has none. It accepts no clients\n" +
@@ -202,7 +202,8 @@ func newClusterRestore(a *App) *cobra.Command {
 			"versions, and the others get their former data, ACL, kind and time to live. So do the subtree's quotas. None is\n" +
 			"deleted, and watchers are notified. The changes are listed first. A large subtree takes several steps, between\n" +
 			"which clients see a part of it. If this command is interrupted, the cluster completes it or changes nothing.\n\n" +
-			"The name - is the standard input. The admin address does the same for PUT /backup.",
+			"The name - is the standard input. The admin address does the same for PUT /backup. A subtree takes two\n" +
+			"requests there: PUT /backup?subtree=PATH&prepare, and within 20 s POST /backup?commit=TOKEN.",
 		Example: "  quorumlab cluster restore monday.jsonl --servers zk1:8080\n" +
 			"  quorumlab cluster restore monday.jsonl --subtree /app\n  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
 	}
