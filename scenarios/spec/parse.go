@@ -273,7 +273,8 @@ func (d *decoder) resolveProtocol() {
 		d.decodeInto(applications, &d.run.Applications)
 	}
 	if d.protocol, found = d.vocabulary.Protocol(d.run); !found {
-		d.failUnknown(name.position, "protocol", name.text, known)
+		d.fail(name.position, "the unknown protocol "+quote(name.text), "one of "+joinNames(known),
+			cmp.Or(didYouMean(name.text, known), "a protocol of your own needs a main.go that passes it to command.Main"))
 		return
 	}
 	d.validateParameters(child(d.document, "parameters"))

@@ -308,7 +308,7 @@ func (d *decoder) validateProgramWorkload() {
 	registers := p != nil && p.Workload == workloads.Registers
 	for i, o := range d.run.Script {
 		switch where := d.workloadSection("script").items[i].position; {
-		case p == nil && o.Kind == Request:
+		case p == nil && o.Kind == Request && d.protocol.Name != "":
 			d.fail(where, "a `request`", "another kind of operation", "requests are for a program: `protocol: {program: node.wasm}`")
 		case p == nil, o.Kind == Request, o.Kind == "":
 		case !registers:
