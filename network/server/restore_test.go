@@ -1,6 +1,7 @@
 package server
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -270,7 +271,7 @@ func TestLateRestoreBringsBackNoKey(t *testing.T) {
 	for i := range 9 { // Each is a part of the backup.
 		puts.Commands = append(puts.Commands, kv.Command{Op: kv.Put, Key: fmt.Sprint(i), Value: strings.Repeat("v", 128<<10)})
 	}
-	for _, protocol := range []string{"raft", "twopc", "threepc", "paxoscommit"} {
+	for protocol, copies := range map[string]int{"raft": 3, "twopc": 1, "threepc": 1, "paxoscommit": 1} {
 		t.Run(protocol, func(t *testing.T) {
 			withCluster(t, func(c *testCluster) {
 				var servers []*testServer
@@ -286,6 +287,16 @@ func TestLateRestoreBringsBackNoKey(t *testing.T) {
 				c.wantText(servers[1].call("POST /v1/command", `{"op":"delete","key":"8"}`), "200 OK")
 				c.wantText(servers[2].call("PUT /backup", backup), "409", "have changed since")
 				servers[0].want("GET /backup", `"count":8,"end":true`)
+				virtualtime.Sleep(time.Second)
+				keys := 0
+				for _, s := range servers {
+					var status adminapi.Status
+					c.must(json.Unmarshal([]byte(strings.TrimPrefix(s.call("GET /v1/status", ""), "200 OK")), &status))
+					keys += status.Keys
+				}
+				if keys != 8*copies {
+					c.Errorf("the nodes count %d keys", keys)
+				}
 			})
 		})
 	}

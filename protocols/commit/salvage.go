@@ -17,6 +17,8 @@ type Shard interface {
 	Owner(key string) protocols.NodeID
 	// Contents returns what the node holds now. The caller must not modify it.
 	Contents() Contents
+	// CommittedKeys returns only the keys of Contents, in constant time.
+	CommittedKeys() *kv.KV
 	// LoggedOutcomes returns the outcome of each transaction for which the readable records of a disk have one.
 	LoggedOutcomes(disk protocols.Disk) map[uint64]string
 	// IsBehind reports whether this node's disk lacks its part of the last transaction that it shares with the given disk of

@@ -11,6 +11,7 @@ import (
 	"quorumlab/network/version"
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -24,7 +25,11 @@ func (s *Service) serveStatus(r *request) (any, error) {
 	isRunning := r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) {
 		status.Recovering = isRecovering(node)
 		status.Doubts = s.doubts.summarize(node)
-		switch m := stateMachineOf(node).(type) {
+		machine := stateMachineOf(node)
+		if shard, isShard := protocols.As[commit.Shard](node); isShard {
+			machine = shard.CommittedKeys()
+		}
+		switch m := machine.(type) {
 		case *kv.KV:
 			status.Keys = countClientKeys(m, len(m.Values))
 		case *tree.Tree:

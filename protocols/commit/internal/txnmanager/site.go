@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/kv"
 )
 
 // Site is the state that a node has under every commit protocol: its keys, its log, its
@@ -153,6 +154,9 @@ func (s *Site) Owner(key string) protocols.NodeID { return s.Ownership.Owner(key
 
 // Contents implements commit.Shard.
 func (s *Site) Contents() commit.Contents { return s.Store.Contents(s.Self) }
+
+// CommittedKeys implements commit.Shard.
+func (s *Site) CommittedKeys() *kv.KV { return &s.Store.Committed }
 
 // LoggedOutcomes implements commit.Shard.
 func (*Site) LoggedOutcomes(disk protocols.Disk) map[uint64]string {
