@@ -82,6 +82,9 @@ type Load struct {
 	// ProtectsWrites keeps a takeover from replacing what others have written, and makes an abandoned load put the
 	// built-in znodes back. Old logs of format 7 lack it, and have the first rule from their first budget on.
 	ProtectsWrites bool
+	// NeedsCanLoad refuses a tree that has been restored before, even if clients have emptied it. Otherwise a late
+	// attempt could undo what they have done since another has succeeded. Old logs of format 7 lack it.
+	NeedsCanLoad bool
 }
 
 // Restore is the command that loads the last part of a backup, and says where the zxids continue.
@@ -198,13 +201,15 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
 	case (l.ProtectsWrites || t.Budget > 0) && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver():
 		return refused(OtherData, "the cluster has already been written to")
-	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == builtinCount):
+	case l.Part == 1 && (t.CanLoad() || !l.NeedsCanLoad && t.Nodes.Count == builtinCount):
 		if l.ProtectsWrites && !t.LoadStatus.InProgress() {
 			t.SavedBuiltins = slices.Collect(t.Znodes())
 		}
 		t.clear()
 	case t.CanLoad():
 		return refused(PartMissing, "the cluster lacks an earlier part of this backup")
+	case t.Nodes.Count == builtinCount:
+		return refused(OtherData, "another backup has been restored into the cluster before")
 	default:
 		return refused(OtherData, "the cluster has znodes that are not from this backup")
 	}

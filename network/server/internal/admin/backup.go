@@ -177,10 +177,16 @@ func (s *Service) serveRestore(r *request) (any, error) {
 	case *tree.Tree:
 		result, err = s.restoreTree(r, m)
 	}
-	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && apiError.IsOutcomeUnknown() {
-		apiError.Message, apiError.Hint = "the restore is incomplete: "+apiError.Message, "send the same backup again"
+	if err == nil {
+		return result, nil
 	}
-	return result, err
+	apiError := toAPIError(err)
+	if apiError.IsOutcomeUnknown() {
+		apiError.Hint = ""
+	} else if result.Written == 0 {
+		return nil, err
+	}
+	return nil, adminapi.NewUnknownError(apiError.Kind, "the restore is incomplete: "+apiError.Message, cmp.Or(apiError.Hint, "send the same backup again"))
 }
 
 // restoreKeys writes the keys of the backup in r's body to the cluster, with one transaction for
@@ -218,10 +224,11 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 		if result.Written == 0 && progress != advance.Expect {
 			return notEmptyError("a backup has been restored into the cluster before, and keys have changed since")
 		}
-		result.Written += len(puts)
 		outcome, err := s.execute(r, "restore", s.submitWrite, kv.Transaction{Commands: append(puts, advance)})
 		if isAborted(outcome, err) { // The next attempt finds out whose keys are there.
-			return busyError("another client is writing to the cluster, or an earlier attempt still is")
+			return busyError("a node is down, another client is writing to the cluster, or an earlier attempt still is")
+		} else if err == nil {
+			result.Written += len(puts)
 		}
 		return err
 	})
@@ -246,7 +253,7 @@ func isAborted(outcome protocols.Result, err error) bool {
 // each checksummed part of the backup. The parts that an earlier attempt has written to the existing
 // tree are skipped. The cluster accepts no clients until it has all parts.
 func (s *Service) restoreTree(r *request, existing *tree.Tree) (result adminapi.RestoreResult, err error) {
-	load := tree.Load{ProtectsWrites: true}
+	load := tree.Load{ProtectsWrites: true, NeedsCanLoad: true}
 	var skipped int64
 	progress := existing.LoadStatus
 	meter := s.newTreeMeter(r, tree.New())
@@ -279,14 +286,16 @@ func (s *Service) restoreTree(r *request, existing *tree.Tree) (result adminapi.
 			return nil
 		}
 		load.Nodes, load.Last = part.Znodes, part.IsLast
-		result.Written += len(part.Znodes)
 		var command protocols.Command = load
 		if load.Last {
 			command = tree.Restore{Load: load, Floor: floor}
 		}
 		outcome, err := s.execute(r, "load", s.node.SubmitIdempotent, command)
 		loaded, _ := outcome.(tree.LoadStatus)
-		return cmp.Or(loadError(loaded), err)
+		if err = cmp.Or(loadError(loaded), err); err == nil {
+			result.Written += len(part.Znodes)
+		}
+		return err
 	})
 	return result, err
 }

@@ -41,8 +41,10 @@ func TestRestoreResumesAfterAnyFailure(t *testing.T) {
 			for fault, status := range map[string]int{loseReply: 504, protocols.NoQuorum: 503} {
 				withFixture(t, store, func(f *fixture) {
 					f.play(append(slices.Repeat([]string{apply}, n), fault, apply)...)
-					if e := f.send("PUT /backup", backup).want(status); fault == loseReply {
+					if e := f.send("PUT /backup", backup).want(status); fault == loseReply || n > 1 {
 						e.want(status, unknown)
+					} else {
+						e.want(status, noEffect)
 					}
 					f.wantRequests(n + 1)
 					f.send("PUT /backup", backup).want(200)
@@ -226,5 +228,13 @@ func TestStalledRestoreBringsBackNoKey(t *testing.T) {
 		}
 		f.send("PUT /backup", backup).want(429)
 		f.send("GET /v1/status", "").want(200, `"keys":0`)
+	})
+}
+
+// Clients have emptied a restored tree when an earlier attempt with another file arrives.
+func TestTreeIsRestoredOnlyOnce(t *testing.T) {
+	withFixture(t, admin.TreeStore, func(f *fixture) {
+		f.send("PUT /backup", emptyTreeBackup(f.t, 5, time.Now())).want(200)
+		f.send("PUT /backup", twoPartBackup(f.t, admin.TreeStore, "x")).want(409, noEffect, "before")
 	})
 }

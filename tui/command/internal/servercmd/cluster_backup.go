@@ -191,7 +191,8 @@ func newClusterRestore(a *App) *cobra.Command {
 		Use: "restore FILE", Short: "Write a backup into a new cluster, or a subtree of it into one in use", Args: cli.OneArg("a file"),
 		Long: "Restore writes a backup into a new cluster that has no keys, through its log, some keys at a\n" +
 			"time. If it is interrupted, run it again with the same file: it continues after the keys that are\n" +
-			"already there. Let clients in only when it is done. The revisions of keys start again from 0.\n\n" +
+			"already there. Let clients in only when it has succeeded: until then a paused server may go on with\n" +
+			"an attempt that you have given up. The revisions of keys start again from 0.\n\n" +
 			"Znodes are restored into a cluster with --protocol zookeeper that has none. It accepts no clients\n" +
 			"until all are there. Then the clients of the old cluster can continue with it: they are told that\n" +
 			"their sessions have expired, and see the znodes with the same versions and zxids. New zxids and\n" +
