@@ -181,12 +181,13 @@ func (s *Service) serveRestore(r *request) (any, error) {
 		return result, nil
 	}
 	apiError := toAPIError(err)
-	if apiError.IsOutcomeUnknown() {
-		apiError.Hint = ""
-	} else if result.Written == 0 {
+	if !apiError.IsOutcomeUnknown() && result.Written == 0 {
 		return nil, err
 	}
-	return nil, adminapi.NewUnknownError(apiError.Kind, "the restore is incomplete: "+apiError.Message, cmp.Or(apiError.Hint, "send the same backup again"))
+	if apiError.Hint == "" || apiError.Hint == checkOutcome {
+		apiError.Hint = "send the same backup again"
+	}
+	return nil, adminapi.NewUnknownError(apiError.Kind, "the restore is incomplete: "+apiError.Message, apiError.Hint)
 }
 
 // restoreKeys writes the keys of the backup in r's body to the cluster, with one transaction for
@@ -307,8 +308,8 @@ func loadError(status tree.LoadStatus) error {
 		return notEmptyError(status.Error)
 	case status.Refusal == tree.PartMissing:
 		return adminapi.NewError(protocols.Conflict, status.Error, "another restore has interfered; send the backup again")
-	case status.Error != "":
-		return errors.New(status.Error)
+	case status.Error != "": // The tree may have been cleared for this part.
+		return adminapi.NewUnknownError(adminapi.BadRequest, status.Error, "restore another backup")
 	}
 	return nil
 }

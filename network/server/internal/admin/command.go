@@ -66,10 +66,12 @@ func (s *Service) execute(r *request, operation string, submit submitFunc, comma
 	return answer.Result, nil
 }
 
+// checkOutcome is the hint for a command whose outcome is unknown.
+const checkOutcome = "check whether the request took effect before you send it again"
+
 // answerError converts the consensus node's answer to a request into an error for the HTTP client.
 // It returns nil if the node executed the request and returned a result.
 func answerError(answer tcp.Response) error {
-	const checkOutcome = "check whether the request took effect before you send it again"
 	switch {
 	case errors.Is(answer.Err, tcp.ErrBusy):
 		return busyError(answer.Err.Error())

@@ -159,7 +159,7 @@ func TestRestoreReportsARejectedPart(t *testing.T) {
 		f := newFixture(t, admin.Config{Store: admin.TreeStore}, func(r protocols.Requested, out *protocols.Effects) {
 			out.Reply(r.Client, r.Request, tree.LoadStatus{Error: "no parent"})
 		})
-		f.send("PUT /backup", twoPartBackup(t, admin.TreeStore, "x")).want(400, "no parent")
+		f.send("PUT /backup", twoPartBackup(t, admin.TreeStore, "x")).want(400, "no parent", unknown)
 	})
 }
 
