@@ -33,7 +33,7 @@ func testTorture(t *testing.T, protocol string) {
 	if jsonErr := json.Unmarshal(out, &r); err != nil || jsonErr != nil {
 		t.Fatalf("%v, %v: %s%s", err, jsonErr, out, errText.String())
 	}
-	if len(r.Unplayed) != 1 || !r.Unplayed[0].Has("cluster.skipped.impossible") {
+	if len(r.Unplayed) > 0 {
 		t.Errorf("not played: %q", r.Unplayed)
 	}
 	// The files that torture leaves can be checked and replayed by hand.
@@ -52,12 +52,13 @@ func testTorture(t *testing.T, protocol string) {
 }
 
 // Clients that nobody serves while the faults last skip their backlog, and the run is inconclusive.
+// A fault that real processes cannot have is reported.
 func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "idle.yaml")
 	const text = `{name: idle, protocol: zab, until: 4500ms, clients: [{at: n1, timeout: 1s}], workload: {random: {rate: 200/s}},
-  timeline: [{at: 500ms, pause: all, for: 2s}]}`
+  timeline: [{at: 500ms, pause: all, for: 2s}, {at: 3s, clock: n1, jump: -1s}]}`
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -69,6 +70,9 @@ func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
 	}
 	if code, work := command.ProcessState.ExitCode(), r.Work[0]; code != cli.ExitInconclusive || work.Acknowledged >= work.Needed || work.Skipped < 100 {
 		t.Errorf("exit code %d, %+v", code, work)
+	}
+	if len(r.Unplayed) != 1 || !r.Unplayed[0].Has("cluster.skipped.impossible") {
+		t.Errorf("not played: %q", r.Unplayed)
 	}
 }
 

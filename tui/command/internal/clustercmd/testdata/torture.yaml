@@ -22,7 +22,6 @@ timeline:
   - {at: 4200ms, pause: n2, for: 500ms}
   - {at: 5s, partition: {isolate: n3}, for: 1s}
   - {at: 5s, clock: n1, jump: 2s}
-  - {at: 5s, clock: n1, jump: -1s}
   - {at: 6200ms, disk: n2, full: true, for: 200ms}
   - {at: 6600ms, restart: all}
   - {at: 6700ms, disk: n1, slow: 20ms, for: 300ms}
