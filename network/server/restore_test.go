@@ -277,7 +277,7 @@ func TestLateRestoreBringsBackNoKey(t *testing.T) {
 				var servers []*testServer
 				for id := 1; id <= 3; id++ {
 					s := c.add(id, protocol, "", 1, 2, 3)
-					s.syncTime = time.Duration(id*id) * time.Millisecond
+					s.onSync(func(string) error { virtualtime.Sleep(time.Duration(id*id) * time.Millisecond); return nil })
 					servers = append(servers, s.launch())
 				}
 				virtualtime.Sleep(5 * time.Second)
