@@ -52,13 +52,12 @@ func testTorture(t *testing.T, protocol string) {
 }
 
 // Clients that nobody serves while the faults last skip their backlog, and the run is inconclusive.
-// A fault that real processes cannot have is reported.
 func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "idle.yaml")
 	const text = `{name: idle, protocol: zab, until: 4500ms, clients: [{at: n1, timeout: 1s}], workload: {random: {rate: 200/s}},
-  timeline: [{at: 500ms, pause: all, for: 2s}, {at: 3s, clock: n1, jump: -1s}]}`
+  timeline: [{at: 500ms, pause: all, for: 2s}]}`
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -71,8 +70,29 @@ func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
 	if code, work := command.ProcessState.ExitCode(), r.Work[0]; code != cli.ExitInconclusive || work.Acknowledged >= work.Needed || work.Skipped < 100 {
 		t.Errorf("exit code %d, %+v", code, work)
 	}
+}
+
+// Real processes cannot have their clock set back.
+func TestTortureWithoutAScriptedFaultIsInconclusive(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "clock.yaml")
+	const text = `{name: clock, protocol: zab, until: 4s, clients: [{at: n1}], workload: {random: {rate: 20/s}},
+  timeline: [{at: 1s, clock: n1, jump: 1s}, {at: 1s, clock: n2, jump: -1s}]}`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command := exec.Command(cli.ProgramName, "torture", file, "--dir", filepath.Join(dir, "torture"), "--json")
+	out, _ := command.Output()
+	var r runner.Report
+	if err := json.Unmarshal(out, &r); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
 	if len(r.Unplayed) != 1 || !r.Unplayed[0].Has("cluster.skipped.impossible") {
 		t.Errorf("not played: %q", r.Unplayed)
+	}
+	if code := command.ProcessState.ExitCode(); code != cli.ExitInconclusive || !strings.Contains(string(out), "check.work.missed-faults") {
+		t.Errorf("exit code %d: %s", code, out)
 	}
 }
 
