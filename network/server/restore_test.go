@@ -257,7 +257,7 @@ func TestLateRequestsRestoreNoSubtree(t *testing.T) {
 		c.wantText(servers[0].call("PUT /backup?subtree=/a", backupWith("old")), "400", "prepare")
 		c.wantText(servers[0].call("PUT /backup?prepare", backupWith("old")), "400", "subtree")
 		abandoned := prepare("old")
-		for _, malformed := range []string{"POST /backup", abandoned + "x", "POST /backup?commit=1-1", "POST /backup?commit=0-2"} {
+		for _, malformed := range []string{"POST /backup", abandoned + "x", abandoned + "&dry-run", "POST /backup?commit=1-1", "POST /backup?commit=0-2"} {
 			servers[1].want(malformed, "400")
 		}
 		virtualtime.Sleep(zookeeper.OperatorTimeout + 5*time.Second)

@@ -50,6 +50,9 @@ func (s *Service) prepareSubtree(r *request, root string) (adminapi.RestoreResul
 
 // serveCommit serves POST /backup?commit=TOKEN: it applies the subtree that prepareSubtree has staged.
 func (s *Service) serveCommit(r *request) (any, error) {
+	if r.URL.Query().Has("dry-run") {
+		return nil, adminapi.NewError(adminapi.BadRequest, "a commit has no dry run", "PUT /backup?subtree=PATH&dry-run lists the changes")
+	}
 	token, last := r.URL.Query().Get("commit"), tree.StageGraft{Last: true}
 	fmt.Sscanf(token, tokenFormat, &last.ID, &last.Part) // The comparison finds all errors.
 	if token != fmt.Sprintf(tokenFormat, last.ID, last.Part) || last.ID == 0 || last.Part < 2 {
