@@ -166,7 +166,7 @@ func (r request) sendIfAlive(ctx context.Context, address, probePath string) err
 	return r.send(ctx, address)
 }
 
-// silenceTimeout is how long a node that works on a request may give no sign of life.
+// silenceTimeout is how long a node that works on a request may neither answer a probe nor transfer data.
 const silenceTimeout = 20 * time.Second
 
 // sendWhileAlive is like sendIfAlive, but goes on probing until the response has been read. A backup or a restore

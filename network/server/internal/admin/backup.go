@@ -154,7 +154,7 @@ func commandsOf(entries []protocols.CommandCarrier) (commands []protocols.Comman
 }
 
 // serveRestore serves PUT /backup: it writes a backup into the cluster through the log. The cluster must
-// be empty, except for the first parts of the same backup from an interrupted attempt. With the URL parameter
+// be new, and empty except for the first parts of the same backup from an interrupted attempt. With the URL parameter
 // subtree it may be in use; see prepareSubtree. With dry-run nothing is written, and the answer says whether the backup fits.
 func (s *Service) serveRestore(r *request) (any, error) {
 	if r.URL.Query().Has("subtree") {
