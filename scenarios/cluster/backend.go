@@ -88,7 +88,9 @@ type backend struct {
 	clientProxy *proxy.Mesh
 	// startTime is the wall-clock time that corresponds to time 0 of the scenario.
 	startTime time.Time
-	clients   clients
+	// stopTime is the time of the scenario at which the nodes were told to stop, once that has happened.
+	stopTime time.Duration
+	clients  clients
 	// foreign is nil unless the nodes are those of a foreign server.
 	foreign *foreignCluster
 	// fuzzers holds the scenario's clients that use ZooKeeper's whole API.
@@ -542,6 +544,7 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	} else {
 		ownVerdicts = append(ownVerdicts, compared)
 	}
+	b.stopTime = b.now()
 	b.supervisor.Close()
 	if b.clientProxy != nil {
 		b.clientProxy.Close()
@@ -605,6 +608,9 @@ func (b *backend) forwardStep(run *nodetrace.Run, step *sim.Step) {
 		return
 	}
 	shifted := sim.Step{Time: max(0, step.Time-b.startTime.Sub(run.StartTime())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
+	if shifted.Time > b.stopTime { // A leader that stops hands over, and the scenario has not asked for that election.
+		return
+	}
 	b.config.Table.World.Nodes[step.Node-1].Node = run.Node(step.Node) // The observers must not see the node from before a restart.
 	b.config.Table.Publish(&shifted)
 }

@@ -139,3 +139,19 @@ func TestTracedClusterReplays(t *testing.T) {
 		}
 	}
 }
+
+// The leader hands over when torture stops the cluster.
+func TestTortureDoesNotCountTheElectionAtItsEnd(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "calm.yaml")
+	const text = `{name: calm, protocol: zab, parameters: {syncLimit: 600, initLimit: 600}, until: 2s, clients: [{at: n1}],
+  workload: {random: {rate: 20/s}}, timeline: [{at: 0s, disk: n1, slow: 1ms, for: 1s}],
+  expect: {all: {happens: [{note: role, during: after, count: 0, phrase: no role changes}]}}}`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command(cli.ProgramName, "torture", file, "--dir", filepath.Join(dir, "torture")).CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}
