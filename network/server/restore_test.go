@@ -301,3 +301,20 @@ func TestLateRestoreBringsBackNoKey(t *testing.T) {
 		})
 	}
 }
+
+// The operator has given up a restore, clients have used the cluster, and then a paused server resumes.
+func TestAbandonedRestoreBringsBackNoKey(t *testing.T) {
+	for _, protocol := range []string{"raft", "paxos", "zab", "twopc", "threepc", "paxoscommit"} {
+		t.Run(protocol, func(t *testing.T) {
+			withCluster(t, func(c *testCluster) {
+				servers := []*testServer{c.add(1, protocol, "", 2, 3).launch(), c.add(2, protocol, "", 1, 3).launch(), c.add(3, protocol, "", 1, 2).launch()}
+				virtualtime.Sleep(5 * time.Second)
+				c.wantText(servers[0].call("POST /v1/command", `{"op":"put","key":"a","value":"new"}`), "200 OK")
+				c.wantText(servers[0].call("POST /v1/command", `{"op":"delete","key":"a"}`), "200 OK")
+				backup := c.backupOf(kv.NewJournal(), kv.Command{Op: kv.Put, Key: "a", Value: "old"})
+				c.wantText(servers[1].call("PUT /backup", backup), "409", "clients have written", `"done":"no"`)
+				servers[0].want("GET /backup", `{"end":true`)
+			})
+		})
+	}
+}

@@ -16,6 +16,8 @@ type Journal struct {
 	Values pages.Map
 	// Revision counts the commands that have changed the content. Equal logs give equal revisions.
 	Revision uint64
+	// LoadedRevision is the revision after the last transaction of Load commands.
+	LoadedRevision uint64
 	// Marked is a copy of the content that every replica took at the same log position, for
 	// comparison.
 	Marked MarkedState
@@ -47,16 +49,18 @@ const (
 // keys and values changes, the name under which this type is registered must change too, so that
 // older snapshots are refused.
 type journalSnapshot struct {
-	Revision uint64
-	Values   pages.Map
+	Revision       uint64
+	Values         pages.Map
+	LoadedRevision uint64
 }
 
-// journalPart is one chunk of a snapshot of the compact key-value store. The store's revision and
+// journalPart is one chunk of a snapshot of the compact key-value store. The store's revisions and
 // its number of keys are repeated in every chunk.
 type journalPart struct {
-	Revision uint64
-	Count    int
-	Values   pages.Part
+	Revision       uint64
+	Count          int
+	Values         pages.Part
+	LoadedRevision uint64
 }
 
 // get returns the value of a key, and whether the key exists.
@@ -91,11 +95,19 @@ func (j *Journal) Apply(command protocols.Command) protocols.Result {
 		j.Marked = MarkedState{Name: c.Value, Revision: j.Revision, Values: j.Values.Copy()}
 		return emptyResult
 	}
+	t, _ := command.(Transaction)
+	isLoad := len(t.Commands) > 0 && t.Commands[0].Op == Load
+	if isLoad && j.Revision != j.LoadedRevision {
+		return TransactionResult{Aborted: true, Error: "clients have written to the store"}
+	}
 	before := j.Revision
 	result := apply(j, command)
 	j.Revision = min(j.Revision, before+1) // A transaction counts as one change.
 	if done, ok := result.(TransactionResult); ok && done.Aborted {
 		j.Revision = before
+	}
+	if isLoad {
+		j.LoadedRevision = j.Revision
 	}
 	if j.Marked.Name != "" {
 		j.Marked.Bytes += SizeOf(command)
@@ -114,7 +126,7 @@ func (j *Journal) Query(command protocols.Command) (protocols.Result, bool) {
 // Snapshot returns a copy of the keys, the values and the revision. It is cheap, because the copy
 // shares memory with the store until the store changes.
 func (j *Journal) Snapshot() protocols.Record {
-	return journalSnapshot{Revision: j.Revision, Values: j.Values.Copy()}
+	return journalSnapshot{Revision: j.Revision, LoadedRevision: j.LoadedRevision, Values: j.Values.Copy()}
 }
 
 // Restore replaces the store's content with that of a snapshot, or empties the store if the
@@ -124,7 +136,7 @@ func (j *Journal) Restore(snapshot protocols.Record) {
 	if snapshot != nil {
 		restored = snapshot.(journalSnapshot)
 	}
-	*j = Journal{Values: restored.Values.Copy(), Revision: restored.Revision}
+	*j = Journal{Values: restored.Values.Copy(), Revision: restored.Revision, LoadedRevision: restored.LoadedRevision}
 }
 
 // SplitSnapshot cuts a snapshot of the store into chunks, so that it can be sent in several
@@ -133,7 +145,7 @@ func (j *Journal) SplitSnapshot(snapshot protocols.Record, size int) []protocols
 	whole := snapshot.(journalSnapshot)
 	var parts []protocols.Record
 	for _, part := range whole.Values.Split(size - partOverhead) {
-		parts = append(parts, journalPart{Revision: whole.Revision, Count: whole.Values.Count, Values: part})
+		parts = append(parts, journalPart{Revision: whole.Revision, LoadedRevision: whole.LoadedRevision, Count: whole.Values.Count, Values: part})
 	}
 	return parts
 }
@@ -160,7 +172,7 @@ func (j *Journal) JoinSnapshot(parts []protocols.Record) (protocols.Record, erro
 		if !ok {
 			return nil, fmt.Errorf("kv: a part of a Journal's snapshot is a %T", record)
 		}
-		whole.Revision = part.Revision
+		whole.Revision, whole.LoadedRevision = part.Revision, part.LoadedRevision
 		whole.Values.Count = part.Count
 		pieces[i] = part.Values
 	}

@@ -138,3 +138,26 @@ func TestMark(t *testing.T) {
 		t.Errorf("a snapshot has a mark: %+v", journal.Marked)
 	}
 }
+
+func TestJournalLoadsUntilAClientWrites(t *testing.T) {
+	journal := NewJournal()
+	load := func(key string) bool { // The journal moves to another node first.
+		moved, err := journal.JoinSnapshot(journal.SplitSnapshot(journal.Snapshot(), 1000))
+		if err != nil {
+			t.Fatal(err)
+		}
+		journal.Restore(moved)
+		return !journal.Apply(Transaction{Commands: []Command{{Op: Load, Key: key, Absent: true}}}).(TransactionResult).Aborted
+	}
+	if !load("a") || load("a") || !load("b") {
+		t.Error("each key must be loaded once")
+	}
+	journal.Apply(Command{Op: Delete, Key: "absent"})
+	journal.Apply(Transaction{Commands: []Command{{Op: Put, Key: "c"}, {Op: CAS, Key: "absent"}}})
+	if !load("c") {
+		t.Error("commands without an effect have ended the restore")
+	}
+	if journal.Apply(Command{Op: Delete, Key: "a"}); load("a") {
+		t.Error("a deleted key is back")
+	}
+}

@@ -40,6 +40,10 @@ const (
 	// ReadCopy reads a part of the copy that a node of a commit protocol has kept for a Mark. The result is a part of
 	// KV.SplitSnapshot, or the zero Result after the last. Clients do not use it.
 	ReadCopy Op = "read-copy"
+	// Load is the CAS of which the transactions of a restore consist. A paused server may submit one at any time, so
+	// a store refuses it if it could bring back a deleted key: a Journal after any other change, and a node of a
+	// commit protocol after any deletion. KV keeps no history, and does not. Clients do not use it.
+	Load Op = "load"
 )
 
 // Separator separates the elements of a list that Append operations build up in a key's value. No
@@ -150,7 +154,7 @@ func execute(s store, c Command) Result {
 	case Put:
 		s.set(c.Key, c.Value)
 		return Result{}
-	case CAS:
+	case CAS, Load:
 		result := s.get(c.Key)
 		result.Swapped = c.Absent && !result.Found || !c.Absent && result.Found && result.Value == c.Expect
 		if result.Swapped {
@@ -342,9 +346,9 @@ func (t Transaction) WithRead(key string) Transaction {
 }
 
 // Failed reports whether the command's result aborts a transaction: the command is invalid, or it
-// is a CAS or an Add that did not take effect.
+// is a CAS, a Load or an Add that did not take effect.
 func (c Command) Failed(result Result) bool {
-	return result.Error != "" || (c.Op == CAS || c.Op == Add) && !result.Swapped
+	return result.Error != "" || (c.Op == CAS || c.Op == Load || c.Op == Add) && !result.Swapped
 }
 
 // maxResultBytes limits how much a transaction may read, because nodes send its results in one

@@ -126,7 +126,7 @@ func (o *Operator) drawProcedure(now time.Duration, below func(int) int) []proto
 	case kind == 0, o.Begun == 0 && below(2) == 0:
 		znodes := subtree(loadedRoot, name)
 		return []protocols.Command{
-			tree.Load{Backup: name, Part: 1, Nodes: znodes[:1], ProtectsWrites: true, NeedsCanLoad: true},
+			tree.Load{Backup: name, Part: 1, Nodes: znodes[:1], ProtectsWrites: true, UndoesNoWrite: true},
 			tree.Load{Backup: name, Part: 2, Nodes: znodes[1:2]},
 			tree.Restore{Backup: name, Part: 3, Last: true, Nodes: znodes[2:], Floor: tree.RestoreFloor(0, 0, max(0, int64(now)))},
 		}

@@ -159,7 +159,7 @@ func WriteBackup(w io.Writer, header BackupHeader, machine protocols.StateMachin
 
 // BackupPart holds the entries of a backup between two checksums.
 type BackupPart struct {
-	// Puts holds the keys in this part of a backup. Each is in the form of a key-value command that
+	// Puts holds the keys in this part of a backup. Each is in the form of a kv.Load that
 	// creates the key if it is absent.
 	Puts []kv.Command
 	// Znodes holds the znodes, each after its parent.
@@ -231,7 +231,7 @@ func ReadBackup(r io.Reader, onPart func(BackupHeader, BackupPart) error) (heade
 func (p *BackupPart) add(line *backupLine) error {
 	value, err := line.required()
 	if line.Path == "" {
-		p.Puts = append(p.Puts, kv.Command{Op: kv.CAS, Key: line.Key, Value: value, Absent: true})
+		p.Puts = append(p.Puts, kv.Command{Op: kv.Load, Key: line.Key, Value: value, Absent: true})
 		return errors.Join(err, checkKey(line.Key))
 	}
 	line.Data, line.ACL = value, convertAll(line.Grants, aclEntry.decode)

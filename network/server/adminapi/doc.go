@@ -101,9 +101,10 @@
 // all previous lines, including line ends; the last such line has "end": true.
 //
 // A backup is restored into a new cluster, or into one that holds the first parts of the same backup, so it can be
-// sent again after an interruption. No part is written twice, even if clients have deleted its data. A part with a wrong
-// checksum is not written, and neither is anything after it. A cluster of znodes accepts no clients until the
-// restore is complete; package tree explains how its zxids continue.
+// sent again after an interruption. A paused server may execute it much later, so the state machine refuses a part that
+// could undo what a client has written or deleted. A part with a wrong checksum is not written, and neither is anything
+// after it. A cluster of znodes accepts no clients until the restore is complete;
+// package tree explains how its zxids continue.
 //
 // A local backup treats the node's whole log as committed. After the loss of most nodes it may lack
 // writes that only those nodes had, and may include writes that were still in flight.

@@ -21,11 +21,10 @@ import (
 )
 
 // httpClient keeps idle connections to nodes. Its dial timeout is short, so that a client soon moves on
-// from a machine that is down. It uploads a backup only once the node asks for it: a paused node would
-// otherwise find the backup in its socket, and begin a restore long after the operator has given up.
+// from a machine that is down.
 var httpClient = &http.Client{Transport: &http.Transport{
 	DialContext:         (&net.Dialer{Timeout: time.Second}).DialContext,
-	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: math.MaxInt64, DisableCompression: true,
+	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: time.Second, DisableCompression: true,
 }}
 
 // LoginVariable is the environment variable from which the command-line tools take the login

@@ -80,8 +80,7 @@ func TestRestoreWithALostResponse(t *testing.T) {
 
 // withPausedNode returns a context in which requests reach a node that answers one probe, sends reply on the next
 // request, and then only receives, as the kernel does for a paused process. It must run in a synctest bubble.
-func withPausedNode(t *testing.T, reply string) (ctx context.Context, received *strings.Builder) {
-	received = new(strings.Builder)
+func withPausedNode(t *testing.T, reply string) context.Context {
 	var isPaused atomic.Bool
 	transport := httpClient.Transport.(*http.Transport).Clone()
 	transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
@@ -96,29 +95,19 @@ func withPausedNode(t *testing.T, reply string) (ctx context.Context, received *
 				node.Read(make([]byte, 4096))
 				io.WriteString(node, response)
 			}
-			io.Copy(received, node)
+			io.Copy(io.Discard, node)
 		}()
 		return client, nil
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	t.Cleanup(cancel)
-	return context.WithValue(ctx, clientKey{}, &http.Client{Transport: transport}), received
-}
-
-func TestPausedNodeGetsNoBackup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, received := withPausedNode(t, "")
-		Restore(ctx, []string{"node"}, strings.NewReader("backup"), 0)
-		if synctest.Wait(); received.Len() > 0 {
-			t.Errorf("the node could restore %q when it resumes", received)
-		}
-	})
+	return context.WithValue(ctx, clientKey{}, &http.Client{Transport: transport})
 }
 
 func TestClientGivesUpOnAPausedNode(t *testing.T) {
 	for _, reply := range []string{"", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf"} {
 		synctest.Test(t, func(t *testing.T) {
-			ctx, _ := withPausedNode(t, reply)
+			ctx := withPausedNode(t, reply)
 			backup, err := OpenBackup(ctx, []string{"node"}, false)
 			if err == nil {
 				_, err = io.ReadAll(backup)
@@ -133,7 +122,7 @@ func TestClientGivesUpOnAPausedNode(t *testing.T) {
 
 func TestClientGivesUpOnAVanishedHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, _ := withPausedNode(t, "")
+		ctx := withPausedNode(t, "")
 		transport := ctx.Value(clientKey{}).(*http.Client).Transport.(*http.Transport)
 		dial := transport.DialContext
 		var hasDialed atomic.Bool

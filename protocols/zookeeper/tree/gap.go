@@ -119,7 +119,8 @@ func (r *replay) advancesLoad(command protocols.Command) bool {
 // continueLoad loads a part that follows a gap, although earlier ones may be lost. It leaves out the znodes
 // that depend on those, because one of them would clear the tree.
 func (r *replay) continueLoad(part Load, floor int64) {
-	if !r.CanLoad() || part.Part == 1 || r.LoadStatus.Parts > 0 && !r.advancesLoad(part) {
+	hasOtherData := r.LoadStatus.Done || r.LoadStatus.Parts == 0 && r.Nodes.Count > builtinCount
+	if hasOtherData || part.Part == 1 || r.LoadStatus.Parts > 0 && !r.advancesLoad(part) {
 		r.load(part, floor, nil)
 		return
 	}

@@ -82,9 +82,11 @@ type Load struct {
 	// ProtectsWrites keeps a takeover from replacing what others have written, and makes an abandoned load put the
 	// built-in znodes back. Old logs of format 7 lack it, and have the first rule from their first budget on.
 	ProtectsWrites bool
-	// NeedsCanLoad refuses a tree that has been restored before, even if clients have emptied it. Otherwise a late
-	// attempt could undo what they have done since another has succeeded. Old logs of format 7 lack it.
-	NeedsCanLoad bool
+	// IsOnce refuses a tree that has been loaded before. Only old logs of format 7 have it.
+	IsOnce bool
+	// UndoesNoWrite refuses a tree for which CanLoad is false, and keeps the ACLs that clients have given the built-in
+	// znodes, because a paused server may submit a load at any later time. Old logs of format 7 lack it.
+	UndoesNoWrite bool
 }
 
 // Restore is the command that loads the last part of a backup, and says where the zxids continue.
@@ -168,18 +170,27 @@ const zxidsPerCluster = 1 << 40
 // builtinCount is the number of znodes in a new tree.
 var builtinCount = New().Nodes.Count
 
-// CanLoad reports whether the tree has not been loaded completely, and has no znodes from elsewhere.
+// CanLoad reports whether the tree has only the first parts of a backup, or has been neither loaded nor written to.
+// Changes of ACLs do not count, because an operator may need the root's as the login for a restore.
 func (t *Tree) CanLoad() bool {
-	return t.LoadStatus.InProgress() || !t.LoadStatus.Done && t.Nodes.Count == builtinCount
+	if t.LoadStatus.Parts > 0 || t.Nodes.Count > builtinCount {
+		return t.LoadStatus.InProgress()
+	}
+	for z := range t.Znodes() {
+		if z.Pzxid != 0 || z.Version != initialVersion(z.Path) {
+			return false
+		}
+	}
+	return true
 }
 
-// CanTakeOver is like CanLoad, but also requires that no restore has begun and that SumChanges shows no write,
-// not even to the ACL of the root. Only an operator may overwrite those, and a takeover begins without one.
+// CanTakeOver is like CanLoad, but requires that no restore has begun and that SumChanges shows no write,
+// not even to the ACL of the root.
 func (t *Tree) CanTakeOver() bool {
 	if t.LoadStatus.InProgress() {
 		return strings.HasPrefix(t.LoadStatus.Backup, takeoverPrefix)
 	}
-	return t.CanLoad() && SumChanges(t.Znodes()) == 0
+	return !t.LoadStatus.Done && t.Nodes.Count == builtinCount && SumChanges(t.Znodes()) == 0
 }
 
 // load adds one part of a backup to the tree, and returns how much of the backup has been loaded.
@@ -191,6 +202,7 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 		return done
 	}
 	same := l.Backup == t.LoadStatus.Backup && t.LoadStatus.Parts > 0
+	isEmptyEnough := !l.UndoesNoWrite && t.Nodes.Count == builtinCount && !(l.IsOnce && t.LoadStatus.Done) // As old logs have it.
 	switch {
 	case len(l.Backup) > maxBackupNameBytes || l.Part < 1 || l.Zxid < 0 || max(l.Zxid, floor) > MaxLoadedZxid:
 		return refused(InvalidPart, "the backup has an invalid name, part number or zxid")
@@ -201,7 +213,7 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
 	case (l.ProtectsWrites || t.Budget > 0) && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver():
 		return refused(OtherData, "the cluster has already been written to")
-	case l.Part == 1 && (t.CanLoad() || !l.NeedsCanLoad && t.Nodes.Count == builtinCount):
+	case l.Part == 1 && (t.CanLoad() || isEmptyEnough):
 		if l.ProtectsWrites && !t.LoadStatus.InProgress() {
 			t.SavedBuiltins = slices.Collect(t.Znodes())
 		}
@@ -209,7 +221,7 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 	case t.CanLoad():
 		return refused(PartMissing, "the cluster lacks an earlier part of this backup")
 	case t.Nodes.Count == builtinCount:
-		return refused(OtherData, "another backup has been restored into the cluster before")
+		return refused(OtherData, "the cluster has been written to or restored before")
 	default:
 		return refused(OtherData, "the cluster has znodes that are not from this backup")
 	}
@@ -224,6 +236,9 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 		t.abandonLoad()
 		return refused(InvalidPart, err.Error())
 	}
+	if l.UndoesNoWrite {
+		t.keepChangedACLs()
+	}
 	t.LoadStatus = LoadStatus{Backup: l.Backup, Parts: l.Part, Done: l.Last}
 	if !l.Last {
 		return t.LoadStatus
@@ -236,6 +251,16 @@ func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 	}
 	t.Time = max(t.Time, min(l.Time, math.MaxInt64/2))
 	return t.LoadStatus
+}
+
+// keepChangedACLs gives the built-in znodes the ACLs that clients had set before the load.
+func (t *Tree) keepChangedACLs() {
+	for _, z := range t.SavedBuiltins {
+		if n, exists := t.node(z.Path); exists && z.Aversion != initialVersion(z.Path) {
+			n.ACL = packACL(z.ACL)
+			t.Nodes.Set(nodeKey(z.Path), n.pack())
+		}
+	}
 }
 
 func (t *Tree) addSession(s LoadedSession) {

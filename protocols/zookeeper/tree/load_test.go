@@ -141,3 +141,51 @@ func TestCountQuotas(t *testing.T) {
 		t.Errorf("%+v", n)
 	}
 }
+
+// A paused server submits a restore after clients have used the tree. An old log has loaded it all the same.
+func TestLoadUndoesNoWrite(t *testing.T) {
+	for name, operations := range map[string][]Operation{
+		"no write":             {at(GetData, "/"), at(Delete, "/absent")},
+		"data of the root":     {at(SetData, "/")},
+		"list of servers":      {at(SetData, configPath)},
+		"deletion":             {create("/a", Persistent), at(Delete, "/a")},
+		"deletion of a quota":  {create(quotaRoot+"/a", Persistent), at(Delete, quotaRoot+"/a")},
+		"deletion below those": {create(configPath+"/a", Persistent), at(Delete, configPath+"/a")},
+	} {
+		tree := New()
+		c := openSession(tree, Identity{Scheme: "super"})
+		for _, o := range operations {
+			c.do(o)
+		}
+		late := Load{Backup: "late", Part: 1, Last: true, Nodes: []Znode{{Path: "/"}, {Path: "/a"}}, ProtectsWrites: true, UndoesNoWrite: true}
+		if status := tree.Apply(late).(LoadStatus); status.Done != (name == "no write") {
+			t.Errorf("%s: %+v", name, status)
+		}
+		late.UndoesNoWrite, late.IsOnce = false, true
+		if status := tree.Apply(late).(LoadStatus); !status.Done {
+			t.Errorf("%s, in an old log: %+v", name, status)
+		}
+	}
+}
+
+func TestLoadKeepsTheACLsThatClientsHaveSet(t *testing.T) {
+	own, saved := []ACL{{Permissions: Read, Identity: anyone}}, []ACL{{Permissions: Write, Identity: anyone}}
+	builtins := []Znode{{Path: "/", ACL: saved}, {Path: "/zookeeper", ACL: saved}, {Path: configPath, ACL: saved}}
+	for _, changed := range builtins {
+		tree := New()
+		openSession(tree, Identity{Scheme: "super"}).do(Operation{Op: SetACL, Path: changed.Path, Version: -1, ACL: own})
+		for _, l := range []Load{{Backup: "given up", Part: 1}, {Backup: "next", Part: 1}, {Backup: "next", Part: 2, Last: true}} {
+			l.Nodes, l.ProtectsWrites, l.UndoesNoWrite = builtins, true, true
+			tree.Apply(l)
+			for _, builtin := range builtins {
+				want := saved
+				if builtin.Path == changed.Path {
+					want = own
+				}
+				if z, _ := tree.Znode(builtin.Path); !slices.Equal(z.ACL, want) {
+					t.Errorf("with an ACL on %s, part %d of %q gives %+v", changed.Path, l.Part, l.Backup, z)
+				}
+			}
+		}
+	}
+}

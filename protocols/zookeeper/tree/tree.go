@@ -56,10 +56,18 @@ func New() *Tree {
 	set("/", node{Children: 1})
 	set("/zookeeper", node{Children: 2})
 	set(quotaRoot, node{})
-	// These are the versions that ZooKeeper gives this znode. Only the superuser may write it.
-	set(configPath, node{Version: -1, Aversion: -1, ACL: packACL([]ACL{{Permissions: Read, Identity: anyone}})})
+	version := initialVersion(configPath) // Only the superuser may write this znode.
+	set(configPath, node{Version: version, Aversion: version, ACL: packACL([]ACL{{Permissions: Read, Identity: anyone}})})
 	t.countBytes()
 	return t
+}
+
+// initialVersion returns the version that ZooKeeper gives the data and the ACL of a built-in znode in a new tree.
+func initialVersion(path string) int32 {
+	if path == configPath {
+		return -1
+	}
+	return 0
 }
 
 // Put adds a child of the root with the given data, without using a zxid. It sets up the initial

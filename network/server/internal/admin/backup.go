@@ -154,8 +154,9 @@ func commandsOf(entries []protocols.CommandCarrier) (commands []protocols.Comman
 }
 
 // serveRestore serves PUT /backup: it writes a backup into the cluster through the log. The cluster must
-// be new, and empty except for the first parts of the same backup from an interrupted attempt. With the URL parameter
-// subtree it may be in use; see prepareSubtree. With dry-run nothing is written, and the answer says whether the backup fits.
+// be empty except for the first parts of the same backup from an interrupted attempt; see also kv.Load and
+// tree.Tree.CanLoad. With the URL parameter subtree it may be in use; see prepareSubtree.
+// With dry-run nothing is written, and the answer says whether the backup fits.
 func (s *Service) serveRestore(r *request) (any, error) {
 	if r.URL.Query().Has("subtree") {
 		return s.prepareSubtree(r, r.URL.Query().Get("subtree"))
@@ -209,8 +210,8 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 		if err := adminapi.CheckValues(part.Puts); err != nil || r.URL.Query().Has("dry-run") {
 			return err
 		}
-		// A late copy of this request must not bring back keys that clients have deleted, so each part is written only once.
-		advance := kv.Command{Op: kv.CAS, Key: adminapi.RestoreKey, Absent: previous == "", Expect: previous, Value: part.SHA256}
+		// Each part follows its own predecessor, so that the parts of two backups cannot mix.
+		advance := kv.Command{Op: kv.Load, Key: adminapi.RestoreKey, Absent: previous == "", Expect: previous, Value: part.SHA256}
 		puts := part.Puts
 		previous = part.SHA256
 		for ; hasExisting && len(puts) > 0; puts = puts[1:] {
@@ -226,9 +227,7 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 			return notEmptyError("a backup has been restored into the cluster before, and keys have changed since")
 		}
 		outcome, err := s.execute(r, "restore", s.submitWrite, kv.Transaction{Commands: append(puts, advance)})
-		if isAborted(outcome, err) { // The next attempt finds out whose keys are there.
-			return busyError("a node is down, another client is writing to the cluster, or an earlier attempt still is")
-		} else if err == nil {
+		if err = partError(outcome, err); err == nil {
 			result.Written += len(puts)
 		}
 		return err
@@ -242,19 +241,29 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 	return result, err
 }
 
-// isAborted reports whether a transaction has failed because of another. A commit protocol says so by a refusal.
-func isAborted(outcome protocols.Result, err error) bool {
-	if refusal, ok := errors.AsType[*adminapi.Error](err); ok {
-		return slices.Contains([]string{protocols.Declined, protocols.Conflict, protocols.Aborted}, refusal.Kind)
+// partError returns the error for a transaction that has not restored its keys, and otherwise nil.
+// A journal gives the reason in the outcome, and a commit protocol by a refusal.
+func partError(outcome protocols.Result, err error) error {
+	done, _ := outcome.(kv.TransactionResult)
+	var refusal string
+	if apiError, ok := errors.AsType[*adminapi.Error](err); ok {
+		refusal = apiError.Kind
 	}
-	return err == nil && outcome.(kv.TransactionResult).Aborted
+	switch {
+	case done.Error != "", refusal == protocols.Unsupported:
+		return notEmptyError("clients have written to the cluster")
+	case done.Aborted, slices.Contains([]string{protocols.Declined, protocols.Conflict, protocols.Aborted}, refusal):
+		// The next attempt finds out whose keys are there.
+		return busyError("a node is down, another client is writing to the cluster, or an earlier attempt still is")
+	}
+	return err
 }
 
 // restoreTree writes the znodes of the backup in r's body to the cluster, with one log entry for
 // each checksummed part of the backup. The parts that an earlier attempt has written to the existing
 // tree are skipped. The cluster accepts no clients until it has all parts.
 func (s *Service) restoreTree(r *request, existing *tree.Tree) (result adminapi.RestoreResult, err error) {
-	load := tree.Load{ProtectsWrites: true, NeedsCanLoad: true}
+	load := tree.Load{ProtectsWrites: true, UndoesNoWrite: true}
 	var skipped int64
 	progress := existing.LoadStatus
 	meter := s.newTreeMeter(r, tree.New())
@@ -362,7 +371,7 @@ func (s *Service) LoadPart(ctx context.Context, part tree.PackedLoad) error {
 
 // notEmptyError returns the error for a restore into a cluster that holds other data.
 func notEmptyError(message string) error {
-	return adminapi.NewError(protocols.Conflict, message, "restore it into a new cluster, which clients do not use yet; only a subtree of znodes (--subtree) goes into one in use")
+	return adminapi.NewError(protocols.Conflict, message, "restore it into a new cluster, on empty folders; of znodes, a subtree (--subtree) can go into one in use")
 }
 
 // wrongStoreError returns the error for restoring a backup of key-value pairs into a cluster that

@@ -134,7 +134,7 @@ func TestRestoreNoticesOtherWriters(t *testing.T) {
 			}
 			f.followScript(r, out)
 		}
-		f.send("PUT /backup", backup).want(429)
+		f.send("PUT /backup", backup).want(409, "clients have written")
 	})
 }
 
@@ -202,6 +202,9 @@ func TestCompletedRestoreAdmitsClients(t *testing.T) {
 				f.emit(test.effects...)
 				f.emit()
 				f.send("GET /backup?local=yes", "").want(200)
+				if step.inProgress == 1 {
+					f.send("GET /readyz", "").want(503, "until a backup has been restored")
+				}
 				if f.wantMetric("restore_in_progress", step.inProgress); calls != step.calls {
 					t.Errorf("OnRestored has been called %d times at %+v", calls, step.status)
 				}
@@ -226,8 +229,24 @@ func TestStalledRestoreBringsBackNoKey(t *testing.T) {
 			}
 			f.followScript(r, out)
 		}
-		f.send("PUT /backup", backup).want(429)
+		f.send("PUT /backup", backup).want(409, "clients have written")
 		f.send("GET /v1/status", "").want(200, `"keys":0`)
+	})
+}
+
+// The server pauses between two parts. The operator gives up, and a client writes and deletes a key of the second.
+func TestHalfDoneRestoreBringsBackNoKey(t *testing.T) {
+	withFixture(t, admin.JournalStore, func(f *fixture) {
+		keys := f.node.StateMachine()
+		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
+			if part, isPart := r.Command.(kv.Transaction); isPart && part.Commands[0].Key == "b" {
+				keys.Apply(kv.Command{Op: kv.Put, Key: "b"})
+				keys.Apply(kv.Command{Op: kv.Delete, Key: "b"})
+			}
+			f.followScript(r, out)
+		}
+		f.send("PUT /backup", twoPartBackup(t, admin.JournalStore, "x")).want(409, "clients have written", unknown)
+		f.send("GET /v1/status", "").want(200, `"keys":1`)
 	})
 }
 
@@ -236,5 +255,21 @@ func TestTreeIsRestoredOnlyOnce(t *testing.T) {
 	withFixture(t, admin.TreeStore, func(f *fixture) {
 		f.send("PUT /backup", emptyTreeBackup(f.t, 5, time.Now())).want(200)
 		f.send("PUT /backup", twoPartBackup(f.t, admin.TreeStore, "x")).want(409, noEffect, "before")
+	})
+}
+
+// The server pauses before it submits a part, and another begins to restore a backup with other keys.
+func TestTwoBackupsDoNotMix(t *testing.T) {
+	withFixture(t, admin.JournalStore, func(f *fixture) {
+		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
+			if _, isPart := r.Command.(kv.Transaction); isPart {
+				f.node.StateMachine().Apply(kv.Transaction{Commands: []kv.Command{
+					{Op: kv.Load, Key: "other", Absent: true}, {Op: kv.Load, Key: adminapi.RestoreKey, Absent: true, Value: "its checksum"},
+				}})
+			}
+			f.followScript(r, out)
+		}
+		f.send("PUT /backup", twoPartBackup(t, admin.JournalStore, "x")).want(429, noEffect)
+		f.send("GET /v1/status", "").want(200, `"keys":1`)
 	})
 }

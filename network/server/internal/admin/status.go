@@ -111,7 +111,7 @@ func (s *Service) checkReady(ctx context.Context) error {
 	if s.node.Driver() == nil {
 		return stoppedError()
 	}
-	if s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
+	if s.restoring.Load() || s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
 		return errors.New("the node accepts no clients until a backup has been restored")
 	}
 	if tree.ExportStage(s.exportStage.Load()) == tree.Frozen {

@@ -17,6 +17,8 @@ import (
 type Store struct {
 	// Committed holds the committed values of the keys that the node owns.
 	Committed kv.KV
+	// HasDeleted is true once a transaction has left absent a key that it writes. A kv.Load is refused from then on.
+	HasDeleted bool
 	// Locks holds the lock of each key that is locked.
 	Locks map[string]Lock
 	// Branches holds this node's part of each transaction that it has executed and that is not yet
@@ -163,7 +165,8 @@ func (s *Store) Execute(r Request) ExecResult {
 	if blocked {
 		return ExecResult{Vote: No, Refusal: protocols.Conflict, Blocker: blocker}
 	}
-	if s.rewrittenBytes(r.Commands) > resultBytesMax {
+	isLateLoad := s.HasDeleted && slices.ContainsFunc(r.Commands, func(c kv.Command) bool { return c.Op == kv.Load })
+	if isLateLoad || s.rewrittenBytes(r.Commands) > resultBytesMax {
 		return ExecResult{Vote: No, Refusal: protocols.Unsupported}
 	}
 	shared, exclusive := keysOf(r.Commands)
@@ -282,6 +285,9 @@ func (s *Store) Resolve(id ID, decision Decision) {
 func (s *Store) commitBranch(branch *Branch) {
 	for _, image := range branch.Images {
 		s.setValue(image.Key, image.After)
+	}
+	for _, key := range branch.Exclusive { // A key that is written and deleted again has no image.
+		s.HasDeleted = s.HasDeleted || !valueIn(s.Committed.Values, key).Present
 	}
 	if len(branch.Exclusive) > 0 {
 		s.updateSession(branch, "")

@@ -267,6 +267,8 @@ type Snapshot struct {
 	AboveWatermarks map[protocols.NodeID][]Range
 	// Heuristics holds the guesses that are unconfirmed or wrong, sorted by ID.
 	Heuristics []Heuristic
+	// HasDeleted is Store.HasDeleted.
+	HasDeleted bool
 }
 
 // GuardedCheckpoint keeps a version that does not know Snapshot.AboveWatermarks from starting on a snapshot that

@@ -189,14 +189,15 @@ func newClusterRestore(a *App) *cobra.Command {
 	var isDryRun bool
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster, or a subtree of it into one in use", Args: cli.OneArg("a file"),
-		Long: "Restore writes a backup into a new cluster that has no keys, through its log, some keys at a\n" +
-			"time. If it is interrupted, run it again with the same file: it continues after the keys that are\n" +
-			"already there. Let clients in only when it has succeeded: until then a paused server may go on with\n" +
-			"an attempt that you have given up. The revisions of keys start again from 0.\n\n" +
-			"Znodes are restored into a cluster with --protocol zookeeper that has none. It accepts no clients\n" +
-			"until all are there. Then the clients of the old cluster can continue with it: they are told that\n" +
-			"their sessions have expired, and see the znodes with the same versions and zxids. New zxids and\n" +
-			"session IDs start at the server's clock, in nanoseconds since 1970. They are therefore above all that\n" +
+		Long: "Restore writes a backup into a new cluster, through its log, some keys at a time. If it is\n" +
+			"interrupted, run it again with the same file: it continues after the keys that are already there.\n" +
+			"Let clients in only when it has succeeded. A restore never undoes what they have written or deleted:\n" +
+			"it fails instead, and you need another new cluster. The revisions of keys start again from 0.\n\n" +
+			"Znodes are restored into a new cluster with --protocol zookeeper. It accepts no clients\n" +
+			"meanwhile, but 20 s after an interruption it is empty again, and lets them in unless it has the\n" +
+			"setting awaitRestore. After the restore the clients of the old cluster can continue: they are told\n" +
+			"that their sessions have expired, and see the znodes with the same versions and zxids. New zxids\n" +
+			"and session IDs start at the server's clock, in nanoseconds since 1970. They are therefore above all that\n" +
 			"the old cluster assigned, or one into which the backup was restored before. If a clock is or was\n" +
 			"wrong, or an earlier restore used --above-zxid, use that flag with a zxid that no client has seen.\n\n" +
 			"With --subtree the cluster may be in use. Missing znodes are created with their former data, ACLs and\n" +
@@ -231,7 +232,10 @@ func newClusterRestore(a *App) *cobra.Command {
 			return a.restoreSubtree(ctx, c, file, subtree, isDryRun)
 		}
 		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file, aboveZxid)
-		if err != nil {
+		if err != nil && errors.Is(ctx.Err(), context.Canceled) {
+			a.Hint("the restore was interrupted, and may be incomplete: keep clients away, and run this command again")
+			return ctx.Err()
+		} else if err != nil {
 			return restoreError(err)
 		}
 		a.Hint("the cluster has all %d entries of the backup; %d were written now", restored.Count, restored.Written)
