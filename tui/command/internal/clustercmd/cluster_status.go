@@ -22,10 +22,7 @@ func writeStatus(w io.Writer, s *ensemble.Status, electsLeader bool) {
 		switch {
 		case node.Report != nil:
 			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", servercmd.DescribeRole(node.Report), display.Term(node.Report.Epoch), node.Report.Revision, node.Clients, node.PID)
-			if node.Report.Recovering {
-				fmt.Fprint(w, "  recovering")
-			}
-			fmt.Fprint(w, servercmd.DescribeDoubts(node.Report))
+			fmt.Fprint(w, servercmd.DescribeCondition(node.Report))
 		case node.State == supervisor.Running:
 			fmt.Fprintf(w, "  does not answer  %s  pid %d", node.Clients, node.PID)
 		case node.ExitStatus != "":

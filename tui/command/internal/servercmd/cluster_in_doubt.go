@@ -96,8 +96,8 @@ func describeTentative(decision string, isCertain bool) string {
 	return ""
 }
 
-// DescribeDoubts returns the end of a node's line in `cluster status`. It leaves out transactions that are just in progress.
-func DescribeDoubts(report *adminapi.Status) (text string) {
+// describeDoubts returns the end of a node's line in `cluster status`. It leaves out transactions that are just in progress.
+func describeDoubts(report *adminapi.Status) (text string) {
 	if report.Doubts.OldestSeconds >= 1 {
 		text += fmt.Sprintf("  in doubt: %d", report.Doubts.InDoubt)
 	}

@@ -87,6 +87,17 @@ func (a *App) printRemoteStatus(ctx context.Context, c ensemble.Ensemble, conn c
 	return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(reason)}
 }
 
+// DescribeCondition returns what is unusual about a node, for the end of its line in a status, or "".
+func DescribeCondition(report *adminapi.Status) (text string) {
+	if report.Recovering {
+		text = "  recovering"
+	}
+	if report.Procedure != "" {
+		text += fmt.Sprintf("  %s in progress", report.Procedure)
+	}
+	return text + describeDoubts(report)
+}
+
 // writeRemoteStatus writes the status of a remote cluster as text, with one line for each server.
 func writeRemoteStatus(w io.Writer, s *ensemble.Status) {
 	for _, node := range s.Nodes {
@@ -99,13 +110,7 @@ func writeRemoteStatus(w io.Writer, s *ensemble.Status) {
 		if since := node.Report.HistorySince; !since.IsZero() {
 			fmt.Fprint(w, "  history since ", since.Add(time.Second).Format(time.RFC3339)) // The format rounds down.
 		}
-		if node.Report.Recovering {
-			fmt.Fprint(w, "  recovering")
-		}
-		if node.Report.Procedure != "" {
-			fmt.Fprintf(w, "  %s in progress", node.Report.Procedure)
-		}
-		fmt.Fprint(w, DescribeDoubts(node.Report))
+		fmt.Fprint(w, DescribeCondition(node.Report))
 		if problem != "" {
 			fmt.Fprint(w, "  not ready: ", problem)
 		}
