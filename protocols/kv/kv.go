@@ -42,7 +42,8 @@ const (
 	ReadCopy Op = "read-copy"
 	// Load is the CAS of which the transactions of a restore consist. A paused server may submit one at any time, so
 	// a store refuses it if it could bring back a deleted key: a Journal after any other change, and a node of a
-	// commit protocol after any deletion. KV keeps no history, and does not. Clients do not use it.
+	// commit protocol after any write that has left its key absent. KV keeps no history, and refuses none.
+	// Clients do not use it.
 	Load Op = "load"
 )
 
