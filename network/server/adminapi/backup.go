@@ -60,6 +60,16 @@ type BackupHeader struct {
 	LostShardsTime time.Time `json:"lost_shards_time,omitzero"`
 	// Time is when the backup was taken, or zero if the folder from which it was made does not say.
 	Time time.Time `json:"time,omitzero"`
+	// Ancestors describes the backups from which the cluster descends by restores, oldest first.
+	Ancestors []Ancestor `json:"ancestors,omitempty"`
+}
+
+// An Ancestor is a backup that was restored. Its fields are those of that backup's header.
+type Ancestor struct {
+	Identity string    `json:"identity"`
+	Epoch    uint64    `json:"epoch"`
+	Revision uint64    `json:"revision"`
+	Time     time.Time `json:"time,omitzero"`
 }
 
 // backupLine is a line of a backup after the header: a key with its value, a znode with its data, or a
