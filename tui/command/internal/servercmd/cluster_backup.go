@@ -185,8 +185,7 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 // cluster.
 func newClusterRestore(a *App) *cobra.Command {
 	var aboveZxid int64
-	var subtree string
-	var isDryRun bool
+	var undo undoFlags
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster, or a subtree of it into one in use", Args: cli.OneArg("a file"),
 		Long: "Restore writes a backup into a new cluster, through its log, some keys at a time. If it is\n" +
@@ -200,27 +199,12 @@ func newClusterRestore(a *App) *cobra.Command {
 			"and session IDs start at the server's clock, in nanoseconds since 1970. They are therefore above all that\n" +
 			"the old cluster assigned, or one into which the backup was restored before. If a clock is or was\n" +
 			"wrong, or an earlier restore used --above-zxid, use that flag with a zxid that no client has seen.\n\n" +
-			"With --subtree the cluster may be in use. Missing znodes are created with their former data, ACLs and\n" +
-			"versions, and the others get their former data, ACL, kind and time to live. So do the subtree's quotas. None is\n" +
-			"deleted, and watchers are notified. The changes are listed first. A large subtree takes several steps, between\n" +
-			"which clients see a part of it. If this command is interrupted, the cluster completes it or changes nothing.\n\n" +
-			"The name - is the standard input. The admin address does the same for PUT /backup. A subtree takes two\n" +
-			"requests there: PUT /backup?subtree=PATH&prepare, and within 20 s POST /backup?commit=TOKEN.",
+			"The name - is the standard input. The admin address does the same for PUT /backup.\n\n" + undoHelp,
 		Example: "  quorumlab cluster restore monday.jsonl --servers zk1:8080\n" +
 			"  quorumlab cluster restore monday.jsonl --subtree /app\n  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
 	}
 	cmd.Flags().Int64Var(&aboveZxid, "above-zxid", 0, "assign only zxids above this `zxid`, whatever the clock says")
-	cmd.Flags().StringVar(&subtree, "subtree", "", "restore only the znodes at and below this `path`, into a cluster that may be in use")
-	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "with --subtree: only list what would change")
-	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
-		if isDryRun && subtree == "" {
-			return cli.UsageError("add --subtree PATH", "only the restore of a subtree has a dry run")
-		}
-		if cmd.Flags().Changed("subtree") && !tree.ValidPath(subtree) {
-			return cli.UsageError("for example /app", "--subtree: %q is not the path of a znode", subtree)
-		}
-		return cli.RejectTogether(cmd, "subtree", "", "above-zxid")
-	}
+	undo.addTo(cmd)
 	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, args []string) error {
 		file, header, err := a.openVerifiedBackup(args[0])
 		if err != nil {
@@ -228,8 +212,8 @@ func newClusterRestore(a *App) *cobra.Command {
 		}
 		defer file.Close()
 		a.printBackupTime(header)
-		if subtree != "" {
-			return a.restoreSubtree(ctx, c, file, subtree, isDryRun)
+		if undo.subtree != "" {
+			return a.restoreSubtree(ctx, c, file, undo)
 		}
 		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file, aboveZxid)
 		if err != nil && errors.Is(ctx.Err(), context.Canceled) {
@@ -244,38 +228,6 @@ func newClusterRestore(a *App) *cobra.Command {
 		}
 		return nil
 	})
-}
-
-// restoreSubtree lists what the restore of the znodes at and below root would change, and then does it unless isDryRun is true.
-func (a *App) restoreSubtree(ctx context.Context, c Cluster, backup io.ReaderAt, root string, isDryRun bool) error {
-	result, err := adminapi.RestoreSubtree(ctx, c.AdminAddresses(), backup, root, true)
-	if err != nil {
-		return restoreError(err)
-	}
-	for _, change := range result.Changes {
-		fmt.Fprintln(a.Out, strings.TrimSpace(fmt.Sprintf("%-6s  %s  %s", change.Action, quoteIfOdd(change.Path), strings.Join(change.Fields, ", "))))
-	}
-	if unlisted := result.Written + result.Skipped - len(result.Changes); unlisted > 0 {
-		fmt.Fprintf(a.Out, "and %d more\n", unlisted)
-	}
-	a.Hint("the backup has %s for %s: %d to create, %d to revert, %d to skip", cli.Plural(result.Count, "znode"), root, result.Written-result.Changed, result.Changed, result.Skipped)
-	if result.Kept > 0 {
-		a.Hint("the backup lacks %s of this subtree, which will stay; quorumlab data diff lists them", cli.Plural(result.Kept, "znode"))
-	}
-	if isDryRun {
-		a.Hint("nothing was changed")
-		return nil
-	}
-	if result, err = adminapi.RestoreSubtree(ctx, c.AdminAddresses(), backup, root, false); err != nil {
-		return restoreError(err)
-	}
-	a.Hint("%d created, %d reverted", result.Written-result.Changed, result.Changed)
-	if result.Skipped > 0 {
-		paths := cli.Map(result.Changes, func(change tree.GraftChange) string { return quoteIfOdd(change.Path) })
-		return Failure(fmt.Errorf("%s could not be restored, because an ephemeral znode is in the way: %s\n"+
-			"  hint: stop the client that owns it, and run this command again", cli.Plural(result.Skipped, "znode"), strings.Join(paths, " ")))
-	}
-	return nil
 }
 
 // printBackupTime lets an operator notice a file that is left from an earlier incident.
