@@ -56,10 +56,10 @@ const (
 const (
 	// ProtocolVersion is the newest version. It must be raised when messages change in a way that older nodes would
 	// misunderstand; see Versions in package codec.
-	ProtocolVersion = 14
+	ProtocolVersion = 15
 	// OldestProtocolVersion is that of the previous release, with which a cluster can be upgraded and downgraded.
 	// The first release speaks only its own.
-	OldestProtocolVersion = 14
+	OldestProtocolVersion = 15
 )
 
 // hello is the first frame that the dialer of a connection sends.

@@ -54,7 +54,9 @@
 //
 // # Versions
 //
-// The folder states its [FormatVersion], and a program that cannot read it refuses it. No part of
+// The folder states its [FormatVersion], and a program that cannot read it refuses it. A folder of
+// format 7 is read too. Recover gives both its label files the present version before it writes a frame, so
+// after a crash an earlier program either finds nothing new, or refuses the folder. No part of
 // the format depends on a Go identifier: frames have a fixed binary layout, and records carry the
 // stable names from protocols.Types. Within one version, a record may have more or fewer fields than
 // the program knows (see package codec). A record of an unknown type is never skipped; the store

@@ -12,7 +12,15 @@ import (
 
 // FormatVersion is the version of all files that this package writes, including the records in
 // them.
-const FormatVersion = 7
+const FormatVersion = 8
+
+// oldestFormatVersion is the oldest version that this package reads. Format 7 has the same files, but its programs
+// would misread later records.
+const oldestFormatVersion = 7
+
+func isReadable(version uint64) bool {
+	return oldestFormatVersion <= version && version <= FormatVersion
+}
 
 // frameKind says what the payload of a frame is. A frame is one checksummed entry in a file of the
 // write-ahead log. The values are part of the format on disk.
@@ -187,14 +195,14 @@ func checkSegmentStart(payload []byte, wantIdentity string) error {
 
 // newFormatError returns the error for files of another version of the format.
 func newFormatError(version uint64) error {
-	return fmt.Errorf("the folder has format %d, but this program reads format %d\n  hint: run the version of quorumlab that wrote it; "+
-		"to change to this version, take a backup with that one and restore it into a new cluster", version, FormatVersion)
+	return fmt.Errorf("the folder has format %d, but this program reads formats %d to %d\n  hint: run the version of quorumlab that wrote it; "+
+		"to change to this version, take a backup with that one and restore it into a new cluster", version, oldestFormatVersion, FormatVersion)
 }
 
 // checkIdentity returns an error unless this program reads the given version of the format, and identity,
 // the text that names a file's cluster and node, is wantIdentity.
 func checkIdentity(version uint64, identity, wantIdentity string) error {
-	if version != FormatVersion {
+	if !isReadable(version) {
 		return newFormatError(version)
 	}
 	if identity != wantIdentity {

@@ -52,6 +52,9 @@ func (s *Store) ReadLabel() (protocols.Record, error) {
 	return label, s.wrapError(err)
 }
 
+// Format returns the format that Check or Recover has found in the folder, or 0 if the folder was new.
+func (s *Store) Format() uint64 { return s.format }
+
 // loadLabel sets s.label to the label in the files, and returns it decoded.
 func (s *Store) loadLabel() (_ protocols.Record, err error) {
 	if s.label, err = s.findLabel(); err != nil {
@@ -100,7 +103,7 @@ func (s *Store) findLabel() (numberedLabel, error) {
 
 // readLabelFile reads one copy of the label, the record that identifies this disk and its cluster,
 // and returns it undecoded. It fails if the file is damaged, has another format version, or belongs
-// to another node. It sets s.firstKeyedSegment.
+// to another node. It sets s.firstKeyedSegment and s.format.
 func (s *Store) readLabelFile(name string) (label numberedLabel, _ error) {
 	content, err := s.readFile(name)
 	if err != nil {
@@ -113,7 +116,7 @@ func (s *Store) readLabelFile(name string) (label numberedLabel, _ error) {
 	payload := rest[:len(rest)-trailerBytes]
 	trailer := string(rest[len(payload):])
 	isIntact := scanned >= 1
-	if version == FormatVersion {
+	if isReadable(version) {
 		isIntact = len(payload) >= 8 && trailer == labelTrailer(content[:len(content)-trailerBytes])
 	}
 	if !isIntact {
@@ -124,7 +127,7 @@ func (s *Store) readLabelFile(name string) (label numberedLabel, _ error) {
 		return label, err
 	}
 	s.firstKeyedSegment = binary.BigEndian.Uint64(payload)
-	label.payload = payload[8:]
+	s.format, label.payload = version, payload[8:]
 	return label, nil
 }
 
@@ -168,6 +171,7 @@ func (s *Store) copyLabel() error {
 
 // recoverLabel returns the later of the label in the files and the last one in the log, and writes it to the files under a
 // new number. It does so in either case, because a killed process may have replaced only one file, or not synced the folder.
+// That also raises the folder's format, so it must precede the first new frame.
 func (s *Store) recoverLabel(logged numberedLabel) (protocols.Record, error) {
 	if s.label.precedes(logged) {
 		s.label.payload = bytes.Clone(logged.payload)

@@ -75,6 +75,8 @@ type Store struct {
 	segments []segment
 	// firstKeyedSegment is 1, unless the folder was converted from format 6. The segments before it cannot be read.
 	firstKeyedSegment uint64
+	// format is the version that the label files had when they were read.
+	format uint64
 	// snapshots lists the numbers of the existing snapshot files.
 	snapshots   []uint64
 	segmentFile File
