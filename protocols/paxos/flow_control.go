@@ -33,6 +33,8 @@ type Peer struct {
 	Received uint64
 	// FirstUnsynced is as in its last HeartbeatReply.
 	FirstUnsynced uint64
+	// Durability says whether its disk keeps up with the chosen slots.
+	Durability catchup.Durability
 }
 
 // recordSent records that the leader has sent the peer p a message with values of the given size.
@@ -61,6 +63,12 @@ func (n *Node) firstUnsyncedSlot() uint64 {
 		}
 	}
 	return 0
+}
+
+// unsyncedSlots returns the value of HeartbeatReply.Unsynced.
+func (n *Node) unsyncedSlots(received uint64) uint64 {
+	first := lowestSlot(n.Storage.FirstQueuedSlot, n.Storage.FirstWritingSlot)
+	return received + 1 - lowestSlot(first, received+1)
 }
 
 // recordArrival records that the messages up to the given slot have left the link to n.Nodes[from], and sends more.
@@ -92,7 +100,8 @@ func (n *Node) recordAccepted(now time.Duration, from int, m Accepted, out *prot
 func (n *Node) isCaughtUp(position int) bool {
 	p := &n.Proposer.Peers[position]
 	isResponsive := n.Proposer.Silence[position] <= n.Options.ElectionTimeout
-	return isResponsive && p.Received+1 >= n.Log.First && catchup.IsCaughtUp(n.Log.valuesBetween(p.Received, n.Chosen), &p.Window)
+	return isResponsive && p.Received+1 >= n.Log.First &&
+		p.Durability.IsCaughtUp(catchup.UnreceivedBytes(n.Log.valuesBetween(p.Received, n.Chosen), &p.Window), &p.Window)
 }
 
 // issueReceipt returns the receipt for the next heartbeats.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/internal/pending"
 )
 
@@ -41,9 +42,10 @@ func (m Heartbeat) handle(n *Node, now time.Duration, from int, out *protocols.E
 	n.grantLease(now, n.Nodes[from])
 	n.Writes.Starvation.OnHeartbeat(m.Padding)
 	n.Writes.OnReceipt(now, m.Receipt)
+	received := n.lastReceivedSlot()
 	out.Send(n.Nodes[from], HeartbeatReply{
 		Ballot: m.Ballot, Round: m.Round, Disk: n.Incarnation.Disk, LastLostSlot: n.openLostVotes().Slot,
-		StarvedBytes: n.starvedBytes(), Padding: m.Padding, Received: n.lastReceivedSlot(), FirstUnsynced: n.firstUnsyncedSlot(),
+		StarvedBytes: n.starvedBytes(), Padding: m.Padding, Received: received, FirstUnsynced: n.firstUnsyncedSlot(), Unsynced: n.unsyncedSlots(received),
 	})
 	n.learnCommit(now, from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
 }
@@ -67,8 +69,13 @@ func (m HeartbeatReply) handle(n *Node, now time.Duration, from int, out *protoc
 	if m.Round <= proposer.AckedRound[from] {
 		return
 	}
+	p := &proposer.Peers[from]
+	if proposer.AckedDisk[from] != m.Disk {
+		p.Durability = catchup.Durability{}
+	}
 	proposer.AckedRound[from], proposer.AckedDisk[from] = m.Round, m.Disk
-	proposer.Peers[from].Received, proposer.Peers[from].FirstUnsynced = m.Received, m.FirstUnsynced
+	p.Received, p.FirstUnsynced = m.Received, m.FirstUnsynced
+	p.Durability.OnReport(now, m.Received-min(m.Unsynced, m.Received), n.Chosen, n.Options.electionTimeout())
 	n.recordGrant(from, m.Round)
 	n.renewLease(out)
 	n.confirmReads(now, out)

@@ -320,7 +320,7 @@ func (n *Node) readmit(r Readmission, out *protocols.Effects) {
 
 // proposeReadmissions restores the voting rights of nodes whose disks were replaced. Such a node
 // may not vote, because it has forgotten its promises. When its heartbeat replies reveal the new
-// disk, the leader proposes a log entry that lets the node vote again.
+// disk, and it has caught up, the leader proposes a log entry that lets the node vote again.
 func (n *Node) proposeReadmissions(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if !n.isLeader() {
@@ -329,7 +329,7 @@ func (n *Node) proposeReadmissions(now time.Duration, out *protocols.Effects) {
 	for p, id := range n.Nodes {
 		r := Readmission{Node: id, Disk: proposer.AckedDisk[p]}
 		isSame := func(value protocols.Record) bool { return value == r }
-		if proposer.AckedRound[p] > 0 && n.Disks[p] != r.Disk && !n.isProposing(isSame) {
+		if proposer.AckedRound[p] > 0 && n.Disks[p] != r.Disk && n.isCaughtUp(p) && !n.isProposing(isSame) {
 			proposer.Queue = append(proposer.Queue, r)
 		}
 	}

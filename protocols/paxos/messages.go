@@ -184,6 +184,8 @@ type HeartbeatReply struct {
 	Received uint64
 	// FirstUnsynced is the first slot whose Accepted waits for the sender's disk, or 0.
 	FirstUnsynced uint64
+	// Unsynced is the number of slots that end at Received, and may not be on the sender's disk yet.
+	Unsynced uint64
 }
 
 // PreVote asks whether the receiver would promise a ballot. It changes no durable state.

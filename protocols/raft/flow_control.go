@@ -49,6 +49,7 @@ func (n *Node) onArrival(now time.Duration, from protocols.NodeID, m Arrival) {
 		return
 	}
 	p.MissedHeartbeats = 0
+	p.Durability.OnReport(now, p.Match, n.CommitIndex, n.Options.electionTimeout())
 	if m.Last.Term == m.Term && m.Last.Index < p.Next { // Its log then matches the leader's.
 		p.Received = max(p.Received, m.Last.Index)
 		p.Window.AckThrough(now, m.Last.Index, n.Options.electionTimeout())

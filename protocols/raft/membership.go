@@ -133,7 +133,8 @@ func (n *Node) isCaughtUp(p *Progress) bool {
 	}
 	isConnected := p.Match > 0 && n.isResponsive(p) && !p.Disconnected
 	last := max(p.Match, p.Received)
-	return isConnected && last >= n.Log.Base.Index && catchup.IsCaughtUp(n.Log.valuesBetween(last, n.CommitIndex), &p.Window)
+	return isConnected && last >= n.Log.Base.Index &&
+		p.Durability.IsCaughtUp(catchup.UnreceivedBytes(n.Log.valuesBetween(last, n.CommitIndex), &p.Window), &p.Window)
 }
 
 // isReady reports whether the server p has caught up, and knows the current members.

@@ -138,6 +138,7 @@ func (n *Node) onAppendReply(now time.Duration, from protocols.NodeID, m AppendR
 			n.sendAppend(p, guess.Index, nil, out)
 		}
 	}
+	p.Durability.OnReport(now, p.Match, n.CommitIndex, n.Options.electionTimeout())
 }
 
 // advanceCommit commits the entries that a quorum has on disk, if the last of them is from the

@@ -168,6 +168,8 @@ type Progress struct {
 	PendingSnapshot SnapshotTransfer
 	// CatchUp decides how long the leader keeps its log for a server that has been sent a snapshot.
 	CatchUp catchup.Progress
+	// Durability says whether the server's disk keeps up with the commit index.
+	Durability catchup.Durability
 	// AwaitedIndex is a log index that the server waits to see committed, usually on behalf of its
 	// clients. The leader reports that commit at once, instead of with the next heartbeat.
 	AwaitedIndex uint64

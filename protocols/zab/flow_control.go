@@ -25,10 +25,15 @@ func (n *Node) recordArrival(l *Learner, zxid Zxid) {
 	l.CatchUp.OnIndex(uint64(zxid))
 }
 
+// recordDurable records that the learner l has the log on disk up to zxid.
+func (n *Node) recordDurable(l *Learner, zxid Zxid) {
+	l.Durability.OnReport(n.Now, uint64(zxid), uint64(n.Leading.Committed), n.Options.syncTimeout())
+}
+
 // isCaughtUp reports whether n.Nodes[position] could vote or lead without delaying commits.
 func (n *Node) isCaughtUp(position int) bool {
 	l := &n.Leading.Learners[position]
-	return l.Stage == Serving && l.Window.BytesThrough(uint64(n.Leading.Committed)) <= catchup.Tolerance(&l.Window)
+	return l.Stage == Serving && l.Durability.IsCaughtUp(l.Window.BytesThrough(uint64(n.Leading.Committed)), &l.Window)
 }
 
 // minPartsPerTick is the lowest rate at which a learner is assumed to write a snapshot to its disk. With parts of

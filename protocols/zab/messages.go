@@ -279,6 +279,8 @@ type Pong struct {
 	Padding grayfailure.Padding
 	// Zxid is the end of the sender's log, which may not be on disk yet.
 	Zxid Zxid
+	// Durable is the last zxid on the disk of a synchronized observer, which sends no ACKs. Otherwise it is 0.
+	Durable Zxid
 }
 
 // Touch tells the leader which clients have recently read at the sending follower or observer, so

@@ -92,7 +92,11 @@ func (n *Node) ping(roundsBehind uint64, receipt pending.Receipt, out *protocols
 func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.Writes.Starvation.OnHeartbeat(m.Padding)
 	n.Writes.OnReceipt(n.Now, m.Receipt)
-	out.Send(n.Following.Leader, Pong{Epoch: m.Epoch, Round: m.Round, Padding: m.Padding, Zxid: n.History.Last()})
+	pong := Pong{Epoch: m.Epoch, Round: m.Round, Padding: m.Padding, Zxid: n.History.Last()}
+	if n.Following.Stage == NewLeaderAcked && !n.isVoter(n.Position) {
+		pong.Durable = n.lastDurableZxid()
+	}
+	out.Send(n.Following.Leader, pong)
 }
 
 // handleAtLeader records, at the leader, that the follower or observer n.Nodes[position] has
@@ -100,6 +104,7 @@ func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	l.AnsweredRound = m.Round
+	n.recordDurable(l, max(l.Acked, m.Durable))
 	if l.Stage == Serving { // Until then it must make progress on its disk.
 		n.recordArrival(l, m.Zxid)
 	}

@@ -362,6 +362,8 @@ type Learner struct {
 	Transfer catchup.Transfer
 	// CatchUp says up to which zxid the learner has received the log, and whether it keeps up.
 	CatchUp catchup.Progress
+	// Durability says whether its disk keeps up with the commits.
+	Durability catchup.Durability
 	// IsSyncing is true from the learner's first report of progress until it acknowledges NEWLEADER.
 	IsSyncing bool
 	// Window holds the transactions that may still be in the link. It only measures, and holds none back.

@@ -66,7 +66,7 @@ protocols/internal/ordered pure ranges:
 protocols/internal/queue pure:
 protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
-protocols/internal/catchup pure: protocols/kv
+protocols/internal/catchup pure: protocols/kv protocols/support/grayfailure
 protocols/internal/pending pure: protocols/kv protocols/support/grayfailure
 protocols/kv pure: protocols/codec protocols/support/pages
 protocols/support/statemachine pure: protocols/codec protocols/kv

@@ -87,19 +87,8 @@ func (p *Progress) Tick(lag Lag, limit uint64) {
 }
 
 // Tolerance returns how many committed bytes a node that has caught up may lack: what its link delivers in a fraction of
-// the failure timeout. Such a node can get a vote or the leadership, and no client has to wait for it.
+// the failure timeout.
 func Tolerance(link *flow.Window) int { return 2 * link.Capacity() }
-
-// IsCaughtUp reports whether the committed entries that a node lacks are within the Tolerance of its link.
-func IsCaughtUp(missing iter.Seq[protocols.Record], link *flow.Window) bool {
-	room := Tolerance(link)
-	for value := range missing {
-		if room -= SizeOf(value); room < 0 {
-			return false
-		}
-	}
-	return true
-}
 
 // Bytes returns the total size of some entries of a log.
 func Bytes(values iter.Seq[protocols.Record]) (bytes int) {
