@@ -93,6 +93,21 @@ func TestKeptFolderIsRead(t *testing.T) {
 	}
 }
 
+// An earlier program uses either label file that it can read, so both must have the new format before anything else is written.
+func TestKeptFolderIsMarkedByTheFirstStart(t *testing.T) {
+	d := &storeDisk{t: t, dir: t.TempDir()}
+	if err := os.CopyFS(d.dir, os.DirFS("testdata/format-7")); err != nil {
+		t.Fatal(err)
+	}
+	d.restart()
+	defer d.store.Close()
+	for _, name := range []string{"label", "label-copy"} {
+		if content, err := os.ReadFile(filepath.Join(d.dir, name)); !bytes.HasPrefix(content, fmt.Appendf(nil, "%d/", wal.FormatVersion)) {
+			t.Errorf("%s is %q (error: %v)", name, content, err)
+		}
+	}
+}
+
 // An earlier build has converted the second folder, which has a new label and still its first segment.
 func TestFormat6IsRefused(t *testing.T) {
 	for _, kept := range []string{"testdata/format-6", "testdata/format-6-converted"} {

@@ -50,17 +50,7 @@ func TestClusterStartsOnKeptDataFolders(t *testing.T) {
 		t.Run(protocol, func(t *testing.T) {
 			t.Parallel()
 			c := startCluster(t, "--protocol", protocol)
-			c.mustRun("cluster", "down")
-			for _, node := range []string{"n1", "n2", "n3"} {
-				data := filepath.Join(c.dir, node, "data")
-				if err := os.RemoveAll(data); err != nil {
-					t.Fatal(err)
-				}
-				if err := os.CopyFS(data, os.DirFS(filepath.Join(keptData, protocol, node))); err != nil {
-					t.Fatal(err)
-				}
-			}
-			c.mustRun("cluster", "up", "--dir", c.dir)
+			c.restartOn(keptFolders(t, filepath.Join(keptData, protocol)))
 			for i := 1; i <= 7; i++ {
 				if got, want := strings.TrimSpace(c.mustRun("kv", "get", fmt.Sprint("key", i))), fmt.Sprint("value", i); got != want {
 					t.Errorf("key%d is %q, want %q", i, got, want)
