@@ -145,10 +145,14 @@ func (c *Checker) violateMissingEvent(s *server, conn *connection, event zookeep
 }
 
 // executeWatchRequest executes a request that adds, checks, removes or restores watches in the state
-// at the given zxid, and returns its error code. The server must have sent the events that it fires.
+// at the given zxid, and returns its error code. The server must have sent the events that it fires,
+// except for existing znodes that the client may not read.
 func (c *Checker) executeWatchRequest(s *server, conn *connection, r *zookeeper.Request, zxid int64) tree.Code {
 	code, fired := conn.execute(r, c.stateAt(zxid))
 	for _, change := range fired {
+		if n := c.stateAt(zxid).get(change.Path); n != nil && !permits(n.acl, tree.Read, c.clientAt(conn, zxid).identities) {
+			continue
+		}
 		event := zookeeper.WatchEvent{Zxid: -1, Change: change}
 		if at := slices.IndexFunc(conn.restoreEvents, func(sent zookeeper.WatchEvent) bool { return isSameEvent(sent, event) }); at >= 0 {
 			conn.restoreEvents = slices.Delete(conn.restoreEvents, at, at+1)

@@ -329,7 +329,7 @@ func (s *Server) respondLocally(client protocols.NodeID, c *Connection, request 
 	protocols.Assert(len(c.Pending) == 0 || request.Operation.Op == Ping, "only a ping overtakes a client's earlier requests")
 	var result tree.Result
 	if isServerOp(request.Operation.Op) {
-		result = s.processWatchRequest(client, request, out)
+		result, work = s.processWatchRequest(client, c, request, out)
 	} else {
 		result, work = s.tree().MeasureRead(c.Session, request.Operation)
 		if work > maxCheapReadWork && !s.HasSeenSlowRead {

@@ -96,7 +96,8 @@
 //   - Large writes that fail may share a zxid with the write before them.
 //   - Under load, a cheap write may pass an expensive one of another session that arrived earlier.
 //   - If one write causes more than about 250,000 watch events at a server, or those that are applied
-//     together eight times as many, the clients that would get the rest are disconnected.
+//     together eight times as many, the clients that would get the rest are disconnected. So is a client
+//     that restores watches on changed znodes whose ACLs have about a million entries together.
 //   - Classes in Java cannot be plugged in, such as authentication providers (also
 //     ZooKeeper's own for the scheme ensemble), and the digest scheme cannot be switched off.
 //   - Nodes with a time to live can always be created. ZooKeeper requires

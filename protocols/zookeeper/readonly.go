@@ -91,7 +91,7 @@ func (s *Server) processReadOnlyRequest(client protocols.NodeID, c *Connection, 
 	case op == tree.Reconfigure, IsWrite(op):
 		result.Code = tree.NotReadOnly
 	case isServerOp(op):
-		result = s.processWatchRequest(client, request, out)
+		result, _ = s.processWatchRequest(client, c, request, out)
 	default:
 		request.Operation.Identities = c.Identities
 		result = s.tree().Read(0, request.Operation)

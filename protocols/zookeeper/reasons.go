@@ -87,6 +87,8 @@ func closingReason(op tree.Op, code tree.Code) Reason {
 		return ReasonSessionExpired
 	case code == tree.SessionMoved:
 		return ReasonSessionMoved
+	case code == tree.Throttled && (op == SetWatches || op == SetWatches2): // Clients ignore the code, and would miss events.
+		return ReasonTooManyEvents
 	}
 	return ""
 }

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -378,6 +379,36 @@ func TestEmptyContainerIsDeletedWithinOneInterval(t *testing.T) {
 
 // TestWatchEventsFollowIdentitiesInLogOrder checks that a client's identities at the time of a change
 // decide whether it is notified, although they change again in the same log entry.
+func TestRestoredWatchesFollowTheACL(t *testing.T) {
+	ann := tree.Identity{Scheme: "digest", ID: "ann:hash"}
+	acl := []tree.ACL{{Permissions: tree.All, Identity: ann}}
+	for i := range 1000 {
+		acl = append(acl, tree.ACL{Permissions: tree.Read, Identity: tree.Identity{Scheme: "digest", ID: fmt.Sprint(i, ":hash")}})
+	}
+	b := newFixture(t)
+	b.connect(5, "ann")
+	b.connect(6, "stranger")
+	b.call(5, tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{ann}}, false)
+	b.step(protocols.Received{From: 5, Message: Request{Operation: tree.Operation{Op: tree.Create, Path: "/x", ACL: acl}}})
+	b.commit()
+	restore := func(client protocols.NodeID, paths ...string) (events int) {
+		b.got[client] = nil
+		watches := WatchRequest{Data: paths, Exist: paths, Children: paths}
+		b.step(protocols.Received{From: client, Message: Request{Operation: tree.Operation{Op: SetWatches}, WatchRequest: watches}})
+		return len(slices.DeleteFunc(b.got[client], func(m protocols.Message) bool { _, isEvent := m.(WatchEvent); return !isEvent }))
+	}
+	if owner, stranger := restore(5, "/x"), restore(6, "/x"); owner != 3 || stranger != 0 || len(b.server.Watches.ByPath) != 0 {
+		t.Errorf("the owner gets %d events and the stranger %d, and the watches %v remain", owner, stranger, b.server.Watches.ByPath)
+	}
+	if events := restore(6, "/x/absent"); events != 2 {
+		t.Errorf("a znode that does not exist has no ACL, but causes %d events", events)
+	}
+	restore(6, slices.Repeat([]string{"/x"}, 10_000)...)
+	if _, isConnected := b.server.Connections[6]; isConnected {
+		t.Error("the work of checking ACLs has no limit")
+	}
+}
+
 func TestWatchEventsFollowIdentitiesInLogOrder(t *testing.T) {
 	ann := []tree.Identity{{Scheme: "digest", ID: "ann:hash"}}
 	logIn := tree.Operation{Op: tree.Authenticate, Identities: ann}

@@ -88,6 +88,43 @@ func (p PackedACL) allowsWithin(limit Work, wanted Permissions, identities []Ide
 	return false, work
 }
 
+// MayRead reports whether a client with the given identities may read the znode at path, which is true if there is none.
+// It also returns the work of finding that out.
+func (t *Tree) MayRead(path string, identities []Identity) (isAllowed bool, work Work) {
+	n, _ := t.node(path)
+	isAllowed, work = n.ACL.Allows(Read, identities)
+	return isAllowed, work + Work(n.ACL.Length)*entryWork // The whole ACL has been passed to find its end.
+}
+
+// PublicFilter returns a function that reports whether everybody may read all znodes at and above a path. A path shows
+// the names of its ancestors, which the ACLs of their parents protect. The tree must not change while the function is used.
+func (t *Tree) PublicFilter() func(path string) bool {
+	const maxShortWork = 1000
+	longChecks := map[string]bool{}
+	return func(path string) bool {
+		for end := 1; end <= len(path); end++ {
+			if end > 1 && end < len(path) && path[end] != '/' {
+				continue
+			}
+			above := path[:end]
+			if _, exists := t.metadata(above); !exists {
+				break
+			}
+			isAllowed, isKnown := longChecks[above]
+			if !isKnown {
+				var work Work
+				if isAllowed, work = t.MayRead(above, nil); work > maxShortWork {
+					longChecks[above] = isAllowed
+				}
+			}
+			if !isAllowed {
+				return false
+			}
+		}
+		return true
+	}
+}
+
 // saslSuper is the SASL user whom ZooKeeper lets match every identity of the scheme sasl. Unlike the
 // superuser, this user gains nothing in other schemes.
 var saslSuper = Identity{Scheme: "sasl", ID: "super"}
