@@ -76,6 +76,23 @@ func TestRootACLCountsOnlyOnceTheServerHasCaughtUp(t *testing.T) {
 		s.start()
 		virtualtime.Sleep(10 * time.Second)
 		grantRoot()
-		s.want("GET /backup?local=yes", "401")
+		s.want("GET /backup?local=yes", "503", "needs a quorum")
+	})
+}
+
+func TestRootACLCountsAsSoonAsTheServerIsReady(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "http: {rootACL: true}\ntick: 1s").start()
+		owner := s.wantSession(true)
+		c.ask(owner, digestLogin)
+		c.ask(owner, tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: []tree.ACL{{Permissions: tree.All, Identity: tree.Identity{Scheme: "auth"}}}})
+		c.must(s.stop())
+		s.login = "ann:pw"
+		for s.launch(); !strings.HasPrefix(s.call("GET /readyz", ""), "200") && time.Since(s.started) < time.Minute; {
+			virtualtime.Sleep(time.Millisecond)
+		}
+		s.want("GET /backup", "200 OK")
+		s.login = "ann:guess"
+		s.want("GET /backup", "401")
 	})
 }

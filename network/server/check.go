@@ -123,7 +123,7 @@ func (s *server) describeListeners() (rows [][2]string) {
 	add("metrics", httpAddress(c.Listen.Metrics), "only /metrics; no login is needed")
 	admin := "no login is needed"
 	if needsLogin := s.adminNeedsLogin(isLoopback(httpAddress(c.Listen.Admin))); needsLogin && !s.hasAdminLogin() {
-		admin = "only health, metrics and statistics, because no login is configured"
+		admin = "all but health, metrics and statistics are only for the owner of the data folder, because no login is configured"
 	} else if needsLogin {
 		admin = "all but health, metrics and statistics need a login"
 	}

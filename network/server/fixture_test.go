@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"quorumlab/network/internal/virtualtime"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -253,6 +255,18 @@ func (s *testServer) stop() error {
 	return s.wait()
 }
 
+// noLogin, as testServer.login, makes requests anonymous. By default they have the owner's login.
+const noLogin = "none"
+
+// ownerLogin returns the login in the data folder, or noLogin.
+func (s *testServer) ownerLogin() string {
+	header, err := os.ReadFile(filepath.Join(s.data, adminapi.OwnerFileName))
+	if words := strings.Fields(string(header)); err == nil && len(words) == 3 {
+		return words[2]
+	}
+	return noLogin
+}
+
 // call sends a request such as "GET /readyz", and returns the status and the body, or the error.
 func (s *testServer) call(line, body string) string {
 	method, path, _ := strings.Cut(line, " ")
@@ -264,7 +278,9 @@ func (s *testServer) call(line, body string) string {
 		DisableKeepAlives: true, DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return s.dial(ctx, address) },
 	}}
 	request, _ := http.NewRequest(method, "http://"+address+path, strings.NewReader(body))
-	request.Header.Set("Authorization", "digest "+s.login)
+	if login := cmp.Or(s.login, s.ownerLogin()); login != noLogin {
+		request.Header.Set("Authorization", "digest "+login)
+	}
 	response, err := client.Do(request)
 	if err != nil {
 		return err.Error()

@@ -203,6 +203,7 @@ func (s *server) startDriver(ctx context.Context, config realnode.Config, incarn
 		identity.GuardReloads(config.ID, config.Cluster, ownAddress(s.config), driver)
 	}
 	s.incarnationClosers = append(s.incarnationClosers, s.driver)
+	s.saveOwnerLogin()
 	s.admin.SetDriver(s.driver)
 	if s.port != nil {
 		s.port.SetDriver(s.driver)

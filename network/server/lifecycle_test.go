@@ -195,7 +195,8 @@ func TestFailedRestartIsAFailureUnlessTheServerIsStopping(t *testing.T) {
 
 func TestServerStopsCleanlyWhileItWaitsForPeers(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
-		s := c.add(1, "zookeeper", "", 2).start()
+		s := c.add(1, "zookeeper", `http: {login: "ops:x"}`, 2).start()
+		s.login = "ops:x"
 		s.want("GET /healthz", "503")
 		s.want("POST /reload", "exceeded")
 		c.must(s.stop())

@@ -8,11 +8,15 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"syscall"
 	"time"
 
+	"quorumlab/network/privatefile"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
@@ -142,12 +146,13 @@ func (s *server) listenForAdmins() error {
 		HostHint: "use the node's address, log in, or set " + c.SettingSyntax("http.hosts", "NAME"),
 	}
 	if access.NeedsLogin && !s.hasAdminLogin() {
-		access.LoginHint = "this node has no login yet: set " + c.SettingSyntax("http.login", "NAME:PASSWORD")
-		if nodeconfig.IsZooKeeper(c.Protocol) {
-			access.LoginHint += " or " + c.SettingSyntax("zookeeper.superDigest", "NAME:DIGEST")
+		if access.OwnerFolder, err = filepath.Abs(c.Data); err != nil {
+			return err
 		}
-		access.LoginHint += ", and restart the node"
-		s.log.Warn("the admin address serves only health, metrics and statistics", "address", listener.Addr().String(), "hint", access.LoginHint)
+		s.ownerLogin = adminapi.NewOwnerLogin()
+		access.Owner = s.ownerLogin
+		access.LoginHint = "this node's only login is in the file " + adminapi.OwnerFileName + " of its data folder: run the command on its machine as the folder's owner, " +
+			"use curl -H @FILE, or set " + c.SettingSyntax("http.login", "NAME:PASSWORD") + " and restart the node"
 	}
 	handler := s.admin.AdminHandler()
 	if s.port != nil {
@@ -159,19 +164,20 @@ func (s *server) listenForAdmins() error {
 		}
 		handler = mux
 		access.IsPublic, access.Audit = zkport.IsPublicCommand, s.port.AuditAdmin
-		access.IsAdministrator = func(login string) bool { return s.port.IsSuperuser(login) || c.HTTP.RootACL && s.port.OwnsRoot(login) }
+		if access.IsAdministrator = s.port.IsSuperuser; c.HTTP.RootACL {
+			access.OwnsRoot = s.port.OwnsRoot
+		}
 	}
 	s.adminListener = tcp.LimitListener(tcp.ThrottleListener(listener), s.connectionLimits.Admin)
 	s.serveHTTP(s.withAdminTLS(s.adminListener), s.admin.GuardAdmin(handler, access))
 	return nil
 }
 
-// adminNeedsLogin reports whether callers of the admin HTTP API must log in. onLoopback says
-// whether that API listens only on loopback. Even there a login is needed if the configuration has logins of
-// any kind, because any local user could otherwise download a backup or change the members.
+// adminNeedsLogin reports whether callers of the admin HTTP API must log in. onLoopback says whether that API listens
+// only on loopback. Even there a local user must not get around ACLs, or logins of any kind, by a backup.
 func (s *server) adminNeedsLogin(onLoopback bool) bool {
 	c, z := s.config, &s.config.ZooKeeper
-	clientsLogIn := len(z.RequireAuth) > 0 || z.SASL.JAAS != "" || z.SuperSubject != "" || z.TLS != nil && z.ClientAuth != "none"
+	clientsLogIn := nodeconfig.IsZooKeeper(c.Protocol) || len(z.RequireAuth) > 0 || z.SASL.JAAS != "" || z.SuperSubject != "" || z.TLS != nil && z.ClientAuth != "none"
 	peersLogIn := c.TLS != nil || z.SASL.Peers != nil
 	return !onLoopback || s.hasAdminLogin() || clientsLogIn || peersLogIn || c.Admin.NeedClientAuth && c.Admin.Unified
 }
@@ -180,6 +186,24 @@ func (s *server) adminNeedsLogin(onLoopback bool) bool {
 // API.
 func (s *server) hasAdminLogin() bool {
 	return s.config.HTTP.Login != "" || s.config.HTTP.RootACL || s.config.ZooKeeper.SuperDigest != ""
+}
+
+// saveOwnerLogin puts the owner's login, if there is one, into the data folder, which the node must have locked.
+// It need not be durable, because it ends with the process.
+func (s *server) saveOwnerLogin() {
+	name := filepath.Join(s.config.Data, adminapi.OwnerFileName)
+	os.Remove(name) // A new file has the right mode, and no other link.
+	if s.ownerLogin == "" {
+		return
+	}
+	file, err := privatefile.Open(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
+	if err == nil {
+		_, err = file.Write(s.ownerLogin.FileContent())
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		s.log.Warn("nobody can log in at the admin address", "error", err, "hint", "set "+s.config.SettingSyntax("http.login", "NAME:PASSWORD"))
+	}
 }
 
 // disabledOperations maps each admin operation that the configuration turns off to a hint on how to

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -163,7 +164,7 @@ func TestHTTPAccessFollowsTheConfiguration(t *testing.T) {
 			if s.edit(s.address(adminPort), test.host+":3"); test.host != "" {
 				s.host = test.host
 			}
-			s.login = test.login
+			s.login = cmp.Or(test.login, noLogin)
 			s.start().want(test.line, test.want)
 		})
 	}

@@ -17,6 +17,7 @@ import (
 
 	"quorumlab/network/internal/realnode"
 	"quorumlab/network/keystore"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/network/server/internal/auditfile"
 	"quorumlab/network/server/internal/zkport"
@@ -106,6 +107,8 @@ type server struct {
 	httpServers   []*http.Server
 	// adminListener is that of the admin port, below its TLS, or nil.
 	adminListener *tcp.LimitedListener
+	// ownerLogin is the login of the admin port if that needs one and the configuration has none, and otherwise "".
+	ownerLogin adminapi.OwnerLogin
 	// closers holds the HTTP listeners and the audit log file, which are closed when the server
 	// shuts down.
 	closers []io.Closer

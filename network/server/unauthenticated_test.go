@@ -71,21 +71,18 @@ func TestOnlyALoginOpensASessionInTheEnsemble(t *testing.T) {
 	})
 }
 
-func TestAnyLoginClosesTheAdminPortOnLoopback(t *testing.T) {
+func TestAnyLoginClosesTheAdminPortOfKeysOnLoopback(t *testing.T) {
 	const stores = "tls: {certificate: DIR/key, authority: DIR/key}"
 	for settings, want := range map[string]string{
 		"":                                "200 OK",
-		"http: {rootACL: true}":           "401",
 		stores + "\npeerTLS: {name: any}": "401",
-		`zookeeper: {superDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU="}`: "401",
-		"zookeeper: {sasl: {jaas: DIR/jaas}}":                            "401",
-		"zookeeper: {" + stores + "}":                                    "401",
-		"zookeeper: {clientAuth: none, " + stores + "}":                  "200 OK",
+		"zookeeper: {" + stores + "}":     "401",
+		"zookeeper: {clientAuth: none, " + stores + "}": "200 OK",
 	} {
 		withCluster(t, func(c *testCluster) {
 			c.issue("key", nil, "127.0.0.1", 1)
-			c.must(os.WriteFile(c.dir+"/jaas", []byte(`Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="b"; };`), 0o600))
-			s := c.add(1, "zookeeper", settings).start()
+			s := c.add(1, "zab", settings).start()
+			s.login = noLogin
 			s.want("GET /backup", want)
 			s.want("GET /readyz", "200 OK")
 			s.want("GET /metrics", "200 OK")

@@ -84,9 +84,12 @@
 // a login: http: {login: "NAME:PASSWORD"}.
 //
 // At the admin address, health and metrics are served under any host name and without a login.
-// Everything else needs a login, unless the address is on loopback and the node has no logins of any kind,
-// not even certificates of clients or peers. /v1/status needs one only if http.login is set. Each such
+// Everything else needs a login, except at a cluster of keys whose address is on loopback and that has no logins
+// of any kind, not even certificates of clients or peers. /v1/status needs one only if http.login is set. Each such
 // request is logged and audited with the caller's address; those that are rejected, at a limited rate.
+//
+// If the configuration has no login for the admin address, the node keeps an [OwnerLogin] in its data folder. The
+// functions of this package find it by themselves, on the node's machine. For curl, use -H @FOLDER/admin-login.
 //
 // A login is sent as HTTP Basic, or as "Authorization: digest NAME:PASSWORD". It is in clear text, so
 // admin.tls is needed outside a trusted network. Requests from other sites' web pages are rejected.

@@ -12,6 +12,8 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"net/http/httptrace"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +72,8 @@ type request struct {
 	// body, which the caller must close. Any other pointer receives the decoded first JSON object
 	// of the body. If it is nil, nothing is stored.
 	response any
+	// onHeader, if not nil, is called with the header of the response.
+	onHeader func(http.Header)
 }
 
 // notSentError wraps the error of a request that certainly did not reach its node.
@@ -120,6 +124,9 @@ func (r request) send(ctx context.Context, address string) error {
 	} else if err != nil {
 		return err
 	}
+	if r.onHeader != nil {
+		r.onHeader(response.Header)
+	}
 	return r.readResponse(response)
 }
 
@@ -155,12 +162,22 @@ const probeTimeout = 2 * time.Second
 
 // sendIfAlive sends the request only if the node at address first answers a GET of probePath in
 // time. This keeps a request that may take long, or that must not be repeated, from getting stuck
-// at a paused node.
+// at a paused node. If the answer leads to an OwnerLogin, the request carries that.
 func (r request) sendIfAlive(ctx context.Context, address, probePath string) error {
 	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if err := (request{method: http.MethodGet, path: probePath}).send(probeCtx, address); err != nil {
+	var reached net.Addr
+	probeCtx = httptrace.WithClientTrace(probeCtx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reached = c.Conn.RemoteAddr() }})
+	var owner OwnerLogin
+	findOwner := func(header http.Header) { owner = readOwnerLogin(header.Get(OwnerFolderHeader)) }
+	if err := (request{method: http.MethodGet, path: probePath, onHeader: findOwner}).send(probeCtx, address); err != nil {
 		return notSentError{err}
+	}
+	if owner != "" {
+		ctx = WithLogin(ctx, owner.At(reached))
+		if !strings.HasPrefix(address, "https://") { // The next time, a name may lead to somebody else.
+			address = (&url.URL{Scheme: "http", Host: reached.String()}).String()
+		}
 	}
 	return r.send(ctx, address)
 }

@@ -38,10 +38,9 @@ var settingsTable = []settingGroup{
 		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Classes that are not part of ZooKeeper are refused."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
 	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads. After a restart it does so only if it was idle when it stopped, or has had a leader since."),
-	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
+	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered. The words dump, wchc and wchp leave out the paths that ACLs hide from a client without a login."),
 	honoured(security, "enforce.auth.enabled enforce.auth.schemes", "The schemes are digest, sasl, x509 and ip. A request before such a login gets error -124, and the connection is closed. "+
-		"As in ZooKeeper, every password is a digest login and every client has an ip, so only sasl, x509 or ACLs keep others out. "+
-		"The admin port then needs a login on loopback, too."),
+		"As in ZooKeeper, every password is a digest login and every client has an ip, so only sasl, x509 or ACLs keep others out."),
 	honoured(security, "java.security.auth.login.config sasl.serverconfig", "Clients log in by SASL with DIGEST-MD5. The users are the options user_NAME of "+
 		"ZooKeeper's DigestLoginModule or Kafka's PlainLoginModule in the section Server of this JAAS file, or in the section that sasl.serverconfig names. "+
 		"The file is read at the start. With a Krb5LoginModule there, which must have useKeyTab=true, keyTab and principal, they log in by Kerberos with AES. Other modules are refused."),
@@ -91,16 +90,16 @@ var settingsTable = []settingGroup{
 		"With admin.needClientAuth, every caller that uses HTTPS needs a trusted certificate, even for health and metrics. A certificate does not replace a login."),
 	honoured(security, "audit.enable", "Changes by clients and requests at the admin port are recorded in zookeeper_audit.log in dataDir. It is rolled over when it is full, and opened again at SIGHUP."),
 	honoured(security, "quorumlab.zookeeper.auditFiles quorumlab.zookeeper.auditFileBytes", "The audit log keeps this many files of this size, by default ten of 10 MiB. They take at most a quarter of the free space."),
-	honoured(noConcern, "admin.enableServer admin.serverAddress", "The admin port is open by default, at 0.0.0.0. Unless it is on loopback and the server has no logins of any kind, all but health, metrics and statistics need a login."),
+	honoured(noConcern, "admin.enableServer admin.serverAddress", "The admin port is open by default, at 0.0.0.0. All but health, metrics and statistics need a login. If none is configured, the commands find one in the data folder."),
 	honoured(noConcern, "admin.serverPort", "The default is 8080. If this is not set and that port is taken, the server warns and runs without an admin port."),
 	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup and the command snapshot, or PUT and POST /backup and the command restore."),
 
 	honoured(security, "quorumlab.zookeeper.allowPlaintextKerberos", "If true, clients on other machines can log in by Kerberos without TLS, as they can in ZooKeeper. "+
 		"Whoever is on the way can then act as those clients. The default is false, but a migration from a ZooKeeper that allowed such logins needs an explicit value."),
-	honoured(security, "quorumlab.http.login", "NAME:PASSWORD is a login for the admin port, which then needs a login on loopback, too."),
+	honoured(security, "quorumlab.http.login", "NAME:PASSWORD is a login for the admin port."),
 	honoured(security, "quorumlab.http.rootACL", "If true, digest users with all permissions on the root znode can log in at the admin port. "+
 		"Protect the root first: by default any client can change its ACL."),
-	honoured(security, "quorumlab.http.hosts", "The admin port answers requests without a login under these host names, separated by commas."),
+	honoured(security, "quorumlab.http.hosts", "Where no login is needed, a cluster of keys answers under these host names, separated by commas."),
 	honoured(security, "quorumlab.tls.certificate quorumlab.tls.key quorumlab.tls.authority", "These PEM files turn on mutual TLS between servers. The certificate of server N needs the DNS name node-N.CLUSTER."),
 	honoured(quorums, "quorumlab.cluster", "Servers with another cluster name are rejected. The default is zookeeper."),
 	honoured(dataLocation, "quorumlab.awaitRestore", "If true, a server without data of its own accepts no clients until a backup has been restored into its cluster."),

@@ -40,9 +40,8 @@ type Layout struct {
 	Token string `json:"token,omitempty"`
 }
 
-// NodeLayout holds the addresses of one node of a local cluster, each as host:port. A node in its
-// own network namespace does not listen on loopback and therefore requires a login. So does a node
-// with TLS. Its HTTP addresses then begin with NAME:PASSWORD@.
+// NodeLayout holds the addresses of one node of a local cluster, each as host:port. A node of a cluster of keys
+// requires a login if it has TLS or a network namespace of its own. Its HTTP addresses then begin with NAME:PASSWORD@.
 type NodeLayout struct {
 	// ID is the node's ID.
 	ID protocols.NodeID `json:"id"`
@@ -184,19 +183,13 @@ func (n *NodeLayout) clientHostPort() (host string, port int) {
 	return host, port
 }
 
-// requireLogin prefixes the node's admin address with the given NAME:PASSWORD. It does the same to
-// the client address if clients use HTTP.
-func (n *NodeLayout) requireLogin(login string, clientsSpeakHTTP bool) {
-	if n.Admin = login + "@" + n.Admin; clientsSpeakHTTP {
-		n.Clients = login + "@" + n.Clients
-	}
-}
-
-// addLogins gives a login to each of the nodes that needs one and has none.
+// addLogins gives a login to each of the nodes whose clients need one and that has none.
 func (s *Supervisor) addLogins(nodes []NodeLayout) {
+	needsLogin := s.options.Foreign == nil && !nodeconfig.IsZooKeeper(s.options.Protocol) && (s.namespaces != nil || s.options.TLS)
 	for i := range nodes {
-		if login, _ := splitLogin(nodes[i].Admin); login == "" && s.options.Foreign == nil && (s.namespaces != nil || s.options.TLS) {
-			nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !nodeconfig.IsZooKeeper(s.options.Protocol))
+		if login, _ := splitLogin(nodes[i].Admin); login == "" && needsLogin {
+			login = "supervisor:" + cryptorand.Text() + "@"
+			nodes[i].Admin, nodes[i].Clients = login+nodes[i].Admin, login+nodes[i].Clients
 		}
 	}
 }

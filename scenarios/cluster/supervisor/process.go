@@ -79,7 +79,7 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 	case p.isAlive():
 		return p.sendFault(sim.Fault{Kind: sim.RestartNode, Node: id})
 	}
-	log, err := os.OpenFile(s.LogFile(id), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	log, err := os.OpenFile(s.LogFile(id), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}

@@ -93,7 +93,7 @@ func (s *Service) CompleteExports(ctx context.Context) {
 	const retryInterval = time.Minute
 	for s.config.Store == TreeStore && tcp.Sleep(ctx, time.Second) {
 		// A node that replays its log passes through exports that were canceled long ago. The probe ends that.
-		if !s.isExportDue.Load() || answerError(s.probe()) != nil || !s.isExportDue.Swap(false) {
+		if !s.isExportDue.Load() || answerError(s.probe(probeRead)) != nil || !s.isExportDue.Swap(false) {
 			continue
 		}
 		t, err := copyLocalTree(ctx, s.node.Driver())

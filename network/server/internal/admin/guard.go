@@ -13,6 +13,8 @@ import (
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // A listener that needs no login trusts anyone who reaches it. That must not include a web page open
@@ -39,9 +41,14 @@ func (s *Service) GuardClients(next http.Handler) http.Handler {
 // Access says who may do what through a node's admin API.
 type Access struct {
 	// NeedsLogin is true if every admin request except for health and metrics needs a login, even
-	// if the node's own login (Config.Login) is not set. It must be true unless the admin API
-	// listens only on loopback and the node has no logins of any kind.
+	// if the node's own login (Config.Login) is not set.
 	NeedsLogin bool
+	// Owner, if not "", is a login that is kept in OwnerFolder, an absolute path.
+	Owner       adminapi.OwnerLogin
+	OwnerFolder string
+	// OwnsRoot, if not nil, reports whether the ACL of the root znode makes a login an administrator's. isCurrent is true
+	// if the node has just answered a linearizable read.
+	OwnsRoot func(login string, isCurrent bool) bool
 	// IsAdministrator, if not nil, reports whether a login (NAME:PASSWORD) gives access to the
 	// admin API. It allows for logins besides the one in the node's configuration.
 	IsAdministrator func(login string) bool
@@ -51,7 +58,7 @@ type Access struct {
 	// Disabled has an entry for each admin operation that is turned off (OperationMembers,
 	// OperationBackup or OperationRestore). The value tells the operator how to turn it on.
 	Disabled map[string]string
-	// LoginHint tells an operator how to configure a login.
+	// LoginHint tells an operator how to get a login.
 	LoginHint string
 	// HostHint tells an operator how to allow another name in the Host header of admin requests.
 	HostHint string
@@ -73,18 +80,26 @@ const (
 func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		login, path := loginOf(r), r.URL.Path
-		loggedIn := s.isOwnLogin(login) || login != "" && access.IsAdministrator != nil && access.IsAdministrator(login)
+		public := path == "/healthz" || path == "/readyz" || path == "/metrics" || access.IsPublic != nil && access.IsPublic(path)
+		loggedIn := s.isAdministrator(r, access, login)
 		rejection := s.checkAccess(r, access.NeedsLogin || s.config.Login != "", loggedIn)
+		isOpen := public || path == "/v1/status" && s.config.Login == ""
+		if !isOpen && login != "" && access.OwnsRoot != nil && rejection != nil && rejection.Kind == adminapi.Unauthorized {
+			loggedIn, rejection = s.checkCurrentRoot(r, access, login)
+		}
+		if path == "/healthz" && access.Owner != "" {
+			w.Header().Set(adminapi.OwnerFolderHeader, url.QueryEscape(access.OwnerFolder))
+		}
 		if loggedIn {
 			protectConnection(r)
 		}
 		if rejection == nil {
 			r = r.WithContext(context.WithValue(r.Context(), authorizedKey{}, true))
 		}
-		public := path == "/healthz" || path == "/readyz" || path == "/metrics" || access.IsPublic != nil && access.IsPublic(path)
-		if public || path == "/v1/status" && (rejection == nil || s.config.Login == "") {
+		if isOpen || path == "/v1/status" && rejection == nil {
 			// A right login protects the connection, and may show more, so any path can serve to guess passwords.
-			if login != "" && !loggedIn {
+			// The owner's login is too long for that, and commands send their client's login until they have found it.
+			if login != "" && !loggedIn && access.Owner == "" {
 				s.refusals.Log("operation", operationOf(r), "address", r.RemoteAddr, "reason", "the login is wrong")
 			}
 			next.ServeHTTP(w, r)
@@ -107,6 +122,33 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 		}
 		s.serveAudited(w, r, next, access, user, rejection)
 	})
+}
+
+// isAdministrator reports whether the login of a request is one of the admin API.
+func (s *Service) isAdministrator(r *http.Request, access Access, login string) bool {
+	if login == "" {
+		return false
+	}
+	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok && access.Owner != "" {
+		return isSameLogin(login, access.Owner.At(local)) || isSameLogin(login, string(access.Owner))
+	}
+	return s.isOwnLogin(login) || access.IsAdministrator != nil && access.IsAdministrator(login) || access.OwnsRoot != nil && access.OwnsRoot(login, false)
+}
+
+// checkCurrentRoot judges a login by the root's ACL once the node has caught up, which a node that has just started has not.
+func (s *Service) checkCurrentRoot(r *http.Request, access Access, login string) (loggedIn bool, rejection *adminapi.Error) {
+	answer, ok := s.rootProbes.GetUnless(r.Context().Done(), func() tcp.Response {
+		if s.node.Driver() == nil {
+			return tcp.Response{Err: tcp.ErrStopped}
+		}
+		return s.probe(tree.Probe{})
+	})
+	if !ok || answerError(answer) != nil {
+		return false, adminapi.NewError(protocols.NoQuorum, "the login is wrong, or this node needs a quorum to check it against the ACL of the root",
+			"try another node, or the login of http.login")
+	}
+	loggedIn = access.OwnsRoot(login, true)
+	return loggedIn, s.checkAccess(r, true, loggedIn)
 }
 
 // connectionKey is the key of a request's net.Conn in its context.
@@ -244,9 +286,13 @@ func loginOf(r *http.Request) string {
 	return ""
 }
 
-// isOwnLogin reports whether the given NAME:PASSWORD is the login in the node's configuration. The
-// comparison takes constant time.
+// isOwnLogin reports whether the given NAME:PASSWORD is the login in the node's configuration.
 func (s *Service) isOwnLogin(login string) bool {
-	given, want := sha256.Sum256([]byte(login)), sha256.Sum256([]byte(s.config.Login))
-	return subtle.ConstantTimeCompare(given[:], want[:]) == 1 && s.config.Login != ""
+	return isSameLogin(login, s.config.Login) && s.config.Login != ""
+}
+
+// isSameLogin compares two logins in constant time.
+func isSameLogin(a, b string) bool {
+	one, other := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
+	return subtle.ConstantTimeCompare(one[:], other[:]) == 1
 }

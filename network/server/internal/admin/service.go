@@ -113,8 +113,8 @@ type Service struct {
 	startDelay atomic.Pointer[string]
 	// refusals and clientRefusals log the requests that are refused at the admin and the client address.
 	refusals, clientRefusals *tcp.LimitedLog
-	// probes lets concurrent requests for /readyz share one read.
-	probes metric.Coalescer[tcp.Response]
+	// probes lets concurrent requests for /readyz share one read, and rootProbes the logins that wait for the root's ACL.
+	probes, rootProbes metric.Coalescer[tcp.Response]
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
 	// operatorSlots is the same for an operator's requests.
 	largeSlots, operatorSlots chan struct{}

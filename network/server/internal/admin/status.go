@@ -117,7 +117,7 @@ func (s *Service) checkReady(ctx context.Context) error {
 	if tree.ExportStage(s.exportStage.Load()) == tree.Frozen {
 		return errors.New("the data has been exported to ZooKeeper, and the node accepts no clients unless the export is canceled")
 	}
-	answer, ok := s.probes.GetUnless(ctx.Done(), s.probe)
+	answer, ok := s.probes.GetUnless(ctx.Done(), func() tcp.Response { return s.probe(probeRead) })
 	if !ok {
 		return ctx.Err()
 	}
@@ -131,13 +131,16 @@ func (s *Service) checkReady(ctx context.Context) error {
 	return err
 }
 
-// probe submits the read of a readiness check. It does not end when its caller disconnects: the node would keep
+// probeRead is the read of a readiness check.
+var probeRead = kv.Command{Op: kv.Get, Key: adminapi.ProbeKey}
+
+// probe submits a read that anybody may cause. It does not end when its caller disconnects: the node would keep
 // the read, so anybody could pile up thousands of them.
-func (s *Service) probe() tcp.Response {
+func (s *Service) probe(read protocols.Command) tcp.Response {
 	// Slow links need long timeouts between nodes, so the read's timeout grows with those.
 	ctx, cancel := context.WithTimeout(tcp.AsOperator(context.Background()), max(minProbeTimeout, s.config.FailureTimeout/4))
 	defer cancel()
-	return s.submitOnce(ctx, kv.Command{Op: kv.Get, Key: adminapi.ProbeKey})
+	return s.submitOnce(ctx, read)
 }
 
 // DiskStall describes an fsync that has been outstanding for so long that the other nodes would

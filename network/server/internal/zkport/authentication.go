@@ -32,8 +32,8 @@ func (p *Port) IsSuperuser(login string) bool {
 // OwnsRoot reports whether the ACL of the root znode grants all permissions to login,
 // "user:password", by ZooKeeper's digest scheme. An entry for world:anyone does not count, because
 // it proves nothing about the user. Nor does the tree of a restarted server before it has caught up,
-// because its ACL may have been revoked long ago.
-func (p *Port) OwnsRoot(login string) (isOwner bool) {
+// because its ACL may have been revoked long ago. isCurrent is true if the caller knows that it has.
+func (p *Port) OwnsRoot(login string, isCurrent bool) (isOwner bool) {
 	digest := digestOf(login)
 	grantsAll := func(entry tree.ACL) bool {
 		return entry.Permissions&tree.All == tree.All && entry.Identity.Scheme == "digest" && isSameDigest(entry.Identity.ID, digest)
@@ -43,7 +43,7 @@ func (p *Port) OwnsRoot(login string) (isOwner bool) {
 			root := tree.Operation{Op: tree.GetACL, Path: "/", Identities: []tree.Identity{{Scheme: "super"}}}
 			acl := replica.StateMachine().(*tree.Tree).Read(0, root).ACL
 			// Status visits the whole tree and all watchers, so an unauthenticated client's guess must not get that far.
-			isOwner = slices.ContainsFunc(acl, grantsAll) && s.Status().HasCaughtUp
+			isOwner = slices.ContainsFunc(acl, grantsAll) && (isCurrent || s.Status().HasCaughtUp)
 		}
 	})
 	return isOwner

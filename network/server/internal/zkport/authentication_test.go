@@ -73,7 +73,7 @@ func TestWrongLoginDoesNotVisitTheTree(t *testing.T) {
 	s := start(t, zkport.Config{Words: []string{"*"}}, driver)
 	s.awaitService()
 	before := node.calls.Load()
-	s.port.OwnsRoot("ann:guess")
+	s.port.OwnsRoot("ann:guess", false)
 	if calls := node.calls.Load() - before; before == 0 || calls > 0 {
 		t.Errorf("the status was computed %d times for monitoring, and %d times for a wrong login", before, calls)
 	}
@@ -88,20 +88,20 @@ func TestOwnsRoot(t *testing.T) {
 		c.ask(tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: []tree.ACL{{Permissions: permissions, Identity: tree.Identity{Scheme: "auth"}}}})
 	}
 	grant(tree.All)
-	for limit := time.Now().Add(waitTimeout); !s.port.OwnsRoot("ann:pw"); { // The server learns within a tick that it has caught up.
+	for limit := time.Now().Add(waitTimeout); !s.port.OwnsRoot("ann:pw", false); { // The server learns within a tick that it has caught up.
 		if time.Now().After(limit) {
 			t.Fatal("the root's owner is refused")
 		}
 	}
-	if s.port.OwnsRoot("ann:other") || s.port.IsSuperuser("") {
+	if s.port.OwnsRoot("ann:other", false) || s.port.IsSuperuser("") {
 		t.Error("a wrong login is accepted")
 	}
 	grant(tree.Read | tree.Admin)
-	if s.port.OwnsRoot("ann:pw") {
+	if s.port.OwnsRoot("ann:pw", false) {
 		t.Error("a login without all permissions is accepted")
 	}
 	c.ask(tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: tree.OpenACL()})
-	if s.port.OwnsRoot("ann:pw") {
+	if s.port.OwnsRoot("ann:pw", false) {
 		t.Error("an ACL for everybody counts")
 	}
 }

@@ -173,7 +173,7 @@ type Port struct {
 	statuses metric.Coalescer[zookeeper.Status]
 	// listings lets concurrent monitoring requests share one dump of the node's sessions and
 	// watches.
-	listings metric.Coalescer[zookeeper.Dump]
+	listings metric.Coalescer[listing]
 	// nextStatus and nextListing are the earliest times for the next computation of statuses and of
 	// listings. Only those computations use them.
 	nextStatus, nextListing time.Time

@@ -61,12 +61,12 @@ var fourLetterWords = map[string]func(portStatus) string{
 	},
 	"crst": func(q portStatus) string { q.resetConnectionStats(); return "Connection stats reset.\n" },
 	"srst": func(q portStatus) string { q.stats.reset(); return "Server stats reset.\n" },
-	"dump": func(q portStatus) string { return sessionLines(q.dump()) },
+	"dump": func(q portStatus) string { return sessionLines(q.publicDump()) },
 	"wchs": func(q portStatus) string {
 		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", q.Watchers, q.WatchedPaths, q.Watches)
 	},
-	"wchc": func(q portStatus) string { return groupLines(q.dump().Watched, "%s\n") + "\n" },
-	"wchp": func(q portStatus) string { return watcherLines(q.dump()) },
+	"wchc": func(q portStatus) string { return groupLines(q.publicDump().Watched, "%s\n") + "\n" },
+	"wchp": func(q portStatus) string { return watcherLines(q.publicDump()) },
 	// Nothing is traced, and replicas are compared at the admin address (GET /digest).
 	"gtmk": func(portStatus) string { return "306" }, // This is ZooKeeper's default trace mask.
 	"stmk": func(portStatus) string { return "0" },
@@ -205,18 +205,49 @@ func (p *Port) status() portStatus {
 	return portStatus{Port: p, Status: status, isIncomplete: new(false)}
 }
 
-// dump returns a listing of the node's ZooKeeper sessions, ephemeral znodes and watches, for
-// monitoring commands. The caller must not change it.
-func (s portStatus) dump() zookeeper.Dump {
-	listing := s.listings.Get(func() (l zookeeper.Dump) {
-		s.inspectPaced(&s.nextListing, func(server inspectableServer) { l = server.Dump() })
+// listing holds the node's sessions, ephemeral znodes and watches, and a copy of its znodes from the same moment.
+type listing struct {
+	zookeeper.Dump
+	znodes *tree.Tree
+}
+
+// dump returns a listing for monitoring commands. The caller must not change it.
+func (s portStatus) dump() listing {
+	l := s.listings.Get(func() listing {
+		l := listing{znodes: tree.New()}
+		s.inspectPaced(&s.nextListing, func(server inspectableServer) {
+			l.Dump = server.Dump()
+			if replica, ok := protocols.As[protocols.Replica](server); ok {
+				l.znodes.Nodes = replica.StateMachine().(*tree.Tree).Nodes.Copy()
+			}
+		})
 		for _, paths := range l.Watched {
 			slices.Sort(paths)
 		}
 		return l
 	})
-	*s.isIncomplete = listing.Timeouts == nil
-	return listing
+	*s.isIncomplete = l.Timeouts == nil
+	return l
+}
+
+// publicDump is like dump, but has only the paths that a client without a login could find, as the caller of a word is.
+func (s portStatus) publicDump() zookeeper.Dump {
+	l := s.dump()
+	isPublic := l.znodes.PublicFilter()
+	isHidden := func(path string) bool { return len(s.config.RequireAuth) > 0 || !s.config.SkipACL && !isPublic(path) }
+	public := func(groups map[zookeeper.SessionID][]string) map[zookeeper.SessionID][]string {
+		kept := map[zookeeper.SessionID][]string{}
+		for id, paths := range groups {
+			if slices.ContainsFunc(paths, isHidden) { // There may be millions.
+				paths = slices.DeleteFunc(slices.Clone(paths), isHidden)
+			}
+			if len(paths) > 0 {
+				kept[id] = paths
+			}
+		}
+		return kept
+	}
+	return zookeeper.Dump{Timeouts: l.Timeouts, Ephemerals: public(l.Ephemerals), Watched: public(l.Watched)}
 }
 
 // membershipLines returns the end of the response to the four-letter word conf: the content of

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -29,6 +31,7 @@ func TestMembersChangeOnce(t *testing.T) {
 			c := startCluster(t, "--protocol", protocol)
 			client := c.status().Nodes[0].Admin
 			node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: client})
+			login, _ := os.ReadFile(filepath.Join(c.dir, "n1", "data", adminapi.OwnerFileName)) // A cluster of keys needs none.
 			var lost atomic.Int32
 			lossy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path != "/members" {
@@ -36,6 +39,7 @@ func TestMembersChangeOnce(t *testing.T) {
 					return
 				}
 				r.URL.Scheme, r.URL.Host, r.RequestURI = "http", client, ""
+				r.Header.Set("Authorization", strings.TrimSpace(strings.TrimPrefix(string(login), "Authorization:")))
 				answer, err := http.DefaultClient.Do(r)
 				if err != nil || answer.StatusCode != http.StatusOK {
 					t.Errorf("the first change: %v, %v", answer, err)

@@ -6,6 +6,9 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -199,21 +202,24 @@ func TestAdminPortFailsClosed(t *testing.T) {
 	}
 }
 
-// On loopback no login is needed, so only health and metrics may be answered under a foreign host name.
-func TestAdminPortOnLoopback(t *testing.T) {
+func TestCommandsFindTheLoginOfTheirOwnServer(t *testing.T) {
 	t.Parallel()
 	s := newZooServer(t, 1)
-	s.start("admin.serverAddress=127.0.0.1\nadmin.snapshot.enabled=false\n")
+	s.start("audit.enable=true\nadmin.restore.enabled=false\n")
 	s.await("GET /readyz", "ok\n")
-	s.await("GET /metrics", "quorumlab_members")
-	s.await("GET /debug/pprof/", "quorumlab.http.hosts=NAME")
-	s.kill()
-	s.start("admin.serverAddress=127.0.0.1\nadmin.snapshot.enabled=false\nquorumlab.http.hosts=zk.example.com\naudit.enable=true\n")
-	s.await("GET /debug/pprof/", "goroutine")
-	s.await("GET /backup?local=yes", "set admin.snapshot.enabled=true")
-	s.await("PUT /members", "set reconfigEnabled=true")
-	if status, _ := s.request("GET /debug/pprof/", "alice:guessed", ""); status != http.StatusOK || strings.Contains(s.read("zookeeper_audit.log"), "alice") {
-		t.Errorf("status %d; the audit log must not name a user who has not logged in:\n%s", status, s.read("zookeeper_audit.log"))
+	s.await("GET /backup", adminapi.OwnerFileName)
+	// Another server names the same folder, and passes on what it gets.
+	relay := httptest.NewServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.admin}))
+	defer relay.Close()
+	_, port, _ := net.SplitHostPort(s.admin)
+	s.check("", []shellCase{
+		{"quorumlab cluster backup a --servers " + s.admin, 0, ""},
+		{"QUORUMLAB_LOGIN=ann:hunter2 quorumlab cluster backup b --servers localhost:" + port, 0, ""},
+		{"quorumlab cluster restore a --servers " + s.admin, cli.ExitUsage, "set admin.restore.enabled=true"},
+		{"quorumlab cluster backup c --servers " + relay.URL, cli.ExitUsage, "requires a login"},
+	})
+	if audit := s.read("zookeeper_audit.log"); !strings.Contains(audit, "user=owner\tip=127.0.0.1\toperation=backup\tresult=success") {
+		t.Errorf("the audit log:\n%s", audit)
 	}
 }
 

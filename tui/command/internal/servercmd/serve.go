@@ -161,10 +161,11 @@ while ZooKeeper still serves, so that clients wait only for the rest.`
 
 // serveAdminHelp is the paragraph of the help of `serve` on access to the admin address.
 const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals
-data or changes the cluster is logged and audited with the caller's address. It needs a login, unless
-the address is on loopback and the node has no logins of any kind. The login is http.login or the
+data or changes the cluster is logged and audited with the caller's address. It needs a login, except
+at a cluster of keys on loopback that has no logins of any kind. The login is http.login or the
 superuser of superDigest. Send it with curl --user NAME, or as the header
-"Authorization: digest NAME:PASSWORD".`
+"Authorization: digest NAME:PASSWORD". If neither is set, the node keeps a login in the file admin-login
+of its data folder. The cluster commands find that by themselves, and curl takes it as -H @FILE.`
 
 // serveExample is the annotated configuration file in the help of `serve`.
 const serveExample = `  id: 1
