@@ -9,5 +9,5 @@ import "syscall"
 func DiskSpace(folder string) (size, available float64, err error) {
 	var stats syscall.Statfs_t
 	err = syscall.Statfs(folder, &stats)
-	return float64(stats.Blocks) * float64(stats.Bsize), float64(stats.Bavail) * float64(stats.Bsize), err
+	return float64(stats.Blocks) * blockBytes(&stats), float64(stats.Bavail) * blockBytes(&stats), err
 }
