@@ -81,6 +81,9 @@ func openAfterLastLine(name string) (*os.File, error) {
 	}
 	end, err := endOfLastLine(file)
 	if err == nil {
+		err = privatefile.Unshare(file)
+	}
+	if err == nil {
 		err = file.Truncate(end)
 	}
 	if err == nil {

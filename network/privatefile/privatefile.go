@@ -3,6 +3,8 @@
 // The mode 0600 is not enough in a shared folder such as /var/tmp, where anybody can create a file, a link,
 // a pipe or a folder first. So names that lead through such an entry are refused. The rule is that of
 // Linux's fs.protected_regular, which is often off, and does not cover folders.
+//
+// A file with another hard link is also somebody's copy, as `cp -al` makes it, and must keep its content.
 package privatefile
 
 import (
@@ -20,10 +22,19 @@ var ErrForeign = errors.New("belongs to another user, in a folder to which all c
 var ErrShared = errors.New("is a folder to which all users can write\n  hint: name a new folder within it")
 
 // Open is os.OpenFile with the mode 0600. It fails with ErrForeign if another user may get what is written.
+// With O_CREATE and O_TRUNC, it replaces a file that has another hard link.
 func Open(name string, flags int) (*os.File, error) {
 	resolved, isFree, err := resolve(name)
 	if err != nil {
 		return nil, err
+	}
+	if flags&os.O_CREATE != 0 && flags&os.O_TRUNC != 0 {
+		if info, err := os.Stat(resolved); err == nil && hasOtherLinks(info) {
+			if err := os.Remove(resolved); err != nil {
+				return nil, err
+			}
+			return Open(name, flags)
+		}
 	}
 	if isFree { // Another user may take the name at any moment, unlike those that exist.
 		if flags&os.O_CREATE == 0 {
@@ -32,6 +43,16 @@ func Open(name string, flags int) (*os.File, error) {
 		return os.OpenFile(resolved, flags|os.O_EXCL, 0o600)
 	}
 	return os.OpenFile(name, flags, 0o600)
+}
+
+// WriteFile is os.WriteFile by way of Open.
+func WriteFile(name string, content []byte) error {
+	file, err := Open(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(content)
+	return errors.Join(err, file.Close())
 }
 
 // Resolve returns the name without symbolic links. The file need not exist, but its folder must.

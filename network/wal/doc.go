@@ -14,6 +14,7 @@
 //   - Intact frames are kept whatever follows them, and no value of a client can pass for a frame.
 //   - After a disk error, such as EIO or a disk that is full even without old files, the store reports the error
 //     once and writes nothing more. A failed fsync is never retried, because its effect on the disk is unknown.
+//   - A file that has another hard link keeps its content. If the store must change it, it goes on with a copy.
 //   - A lock file keeps a second process out of the folder.
 //   - A [Monitor] knows how long the current fsync has been outstanding, and logs slow ones.
 //

@@ -35,6 +35,23 @@ func TestFailedBackgroundSnapshotKeepsTheLog(t *testing.T) {
 	}
 }
 
+func TestSnapshotThatFillsAQuotaIsRemoved(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.files.hook = func(call fileCall) error {
+			if call.is("WriteAt", "snapshot-") {
+				return syscall.EDQUOT
+			}
+			return nil
+		}
+		f.persist(appendRecord(1), compactBefore(2))
+		checkError(f.t, f.listener.failure(f.t), "make room")
+		if left := paths(f.memory, "snapshot-"); len(left) > 0 {
+			f.t.Errorf("%s still takes room", left)
+		}
+	})
+}
+
 // A file that stays open takes a descriptor, and keeps its disk space after it is removed.
 func TestEveryFileIsClosed(t *testing.T) {
 	files := &hookedFS{FS: newMemoryFS()}

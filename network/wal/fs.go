@@ -47,7 +47,7 @@ type File interface {
 }
 
 // OS is the FS of the operating system. The files and folders that it creates are accessible only
-// to their owner.
+// to their owner. It never changes a file that has another hard link, but goes on with a copy.
 type OS struct{}
 
 // Create makes an empty file, replacing any file of that name.
@@ -60,6 +60,14 @@ func (OS) Open(name string) (File, error) { return openOSFile(name, os.O_RDWR) }
 
 // osFile is a File of the operating system.
 type osFile struct{ *os.File }
+
+// WriteAt looks for other links every time, because an operator may make one while the file is open.
+func (f osFile) WriteAt(b []byte, offset int64) (int, error) {
+	if err := privatefile.Unshare(f.File); err != nil {
+		return 0, err
+	}
+	return f.File.WriteAt(b, offset)
+}
 
 // openOSFile opens a file with the given flags of os.OpenFile, and creates it with mode 0600 if
 // they say so. It refuses what another user has put into a shared folder.
@@ -85,22 +93,32 @@ const (
 )
 
 // RemoveGradually deletes a large file by truncating it in small steps, so that fsyncs of other
-// files are not delayed.
+// files are not delayed. The name goes first: a file that then has no other cannot get one any more.
 func (OS) RemoveGradually(name string) error {
-	info, err := os.Stat(name)
-	for left := int64(0); err == nil && info.Size() > left+removeStepBytes; {
-		left += removeStepBytes
-		err = os.Truncate(name, info.Size()-left)
+	file, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil {
+		return os.Remove(name)
+	}
+	defer file.Close()
+	if err := os.Remove(name); err != nil || privatefile.HasName(file) {
+		return err
+	}
+	size, err := file.Seek(0, io.SeekEnd)
+	for ; err == nil && size > removeStepBytes; size -= removeStepBytes {
+		err = file.Truncate(size - removeStepBytes)
 		time.Sleep(removeStepPause)
 	}
-	return errors.Join(err, os.Remove(name))
+	return err
 }
 
 // Truncate shortens a file to size bytes, and returns when that is durable.
 func (OS) Truncate(name string, size int64) error {
-	file, err := os.OpenFile(name, os.O_WRONLY, 0)
+	file, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
 		return err
+	}
+	if err := privatefile.Unshare(file); err != nil {
+		return errors.Join(err, file.Close())
 	}
 	return errors.Join(file.Truncate(size), file.Sync(), file.Close())
 }

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"syscall"
 )
 
 // A wrong path, or a disk that is not mounted, can combine one of a store's two folders with an outdated copy of the
@@ -60,7 +59,7 @@ func (s *Store) renewTokens() error {
 	if err := s.writeTokens(dataTokenName, append(former, next)...); err != nil {
 		return err
 	}
-	if err := log.writeTokens(logTokenName, next); errors.Is(err, syscall.ENOSPC) {
+	if err := log.writeTokens(logTokenName, next); IsDiskFull(err) {
 		return nil // The log itself may have room in its segment.
 	} else if err != nil {
 		return err

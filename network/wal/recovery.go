@@ -164,7 +164,7 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 func (s *Store) removeAbandonedFrames() error {
 	for i := range s.segments {
 		if segment := &s.segments[i]; segment.abandonedAt > 0 {
-			if err := s.fs.Truncate(s.segmentPath(segment.first), int64(segment.abandonedAt)); err != nil {
+			if err := s.shortenSegment(segment.first, segment.abandonedAt); err != nil {
 				return err
 			}
 			segment.usedBytes, segment.fileBytes = segment.abandonedAt, segment.abandonedAt

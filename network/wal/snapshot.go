@@ -152,7 +152,10 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 		start = time.Now()
 		return err
 	})
-	return errors.Join(err, s.syncNewFile(file, s.dir), file.Close())
+	if err = errors.Join(err, s.syncNewFile(file, s.dir), file.Close()); IsDiskFull(err) {
+		s.fs.Remove(s.snapshotPath(p.file)) // The next start needs the room, and cannot see that a quota is used up.
+	}
+	return err
 }
 
 // throttleSnapshot sleeps for pause between two pieces of a snapshot that is being written in the

@@ -11,17 +11,25 @@ import (
 // History never costs service. The store frees space before recovery writes anything, after each segment and each
 // compaction, once in every purgeInterval, and whenever a write finds the disk full.
 
-// freeSpace removes the spare files, and then the oldest archived ones, until the disk is no longer short. It acts as an
+// IsDiskFull reports whether err says that a disk, or the user's quota on it, has no more room.
+func IsDiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
+
+// freeSpace removes old files until the disk is no longer short.
+func (s *Store) freeSpace() error { return s.freeSpaceWhile(s.isDiskShort) }
+
+// freeSpaceWhile removes the spare files, and then the oldest archived ones, as long as isShort returns true. It acts as an
 // operator may: it reads the folders, and not the store's lists. So it needs no lock.
-func (s *Store) freeSpace() error {
-	if !s.isDiskShort(math.MaxInt64) {
+func (s *Store) freeSpaceWhile(isShort func(historyBytes int64) bool) error {
+	if !isShort(math.MaxInt64) {
 		return nil
 	}
 	names, err := s.listFolders()
 	if err = errors.Join(err, s.removeSpares(names)); err != nil {
 		return err
 	}
-	for a := s.archiveAmong(names); len(a.segments)+len(a.snapshots) > 0 && s.isDiskShort(a.bytes()); {
+	for a := s.archiveAmong(names); len(a.segments)+len(a.snapshots) > 0 && isShort(a.bytes()); {
 		var oldest obsoleteFiles
 		a.dropOldest(&oldest)
 		for _, number := range oldest.snapshots {
@@ -69,26 +77,42 @@ func (s *Store) removeUnfinishedSnapshots() (err error) {
 	return err
 }
 
-// writeAt writes b to a file. If the disk is full, it frees space and tries once more. Unlike a failed fsync, such a write
-// leaves no doubt about what the file holds.
-func (s *Store) writeAt(file File, b []byte, offset int64) error {
-	_, err := file.WriteAt(b, offset)
-	if s.freeSpaceAfter(err) {
-		_, err = file.WriteAt(b, offset)
+// retryIfFull calls write, and while the disk is full, frees space and calls it again. Unlike a failed fsync, such a write
+// leaves no doubt about what the file holds. Only the write can tell when there is room, because statfs does not show a user's quota.
+func (s *Store) retryIfFull(write func() error) error {
+	err := write()
+	if !IsDiskFull(err) || s.options.Retention.IsDiskShort == nil {
+		return err
+	}
+	failsAgain := func(int64) bool {
+		if IsDiskFull(err) {
+			err = write()
+		}
+		return IsDiskFull(err)
+	}
+	if errFreeing := errors.Join(s.freeSpace(), s.freeSpaceWhile(failsAgain)); failsAgain(0) {
+		return errors.Join(err, errFreeing)
 	}
 	return err
 }
 
-// create creates a file. XFS refuses even that on a full disk, so it too is tried once more.
-func (s *Store) create(path string) (File, error) {
-	file, err := s.fs.Create(path)
-	if s.freeSpaceAfter(err) {
-		return s.fs.Create(path)
-	}
+func (s *Store) writeAt(file File, b []byte, offset int64) error {
+	return s.retryIfFull(func() error {
+		_, err := file.WriteAt(b, offset)
+		return err
+	})
+}
+
+// create creates a file. XFS refuses even that on a full disk.
+func (s *Store) create(path string) (file File, err error) {
+	err = s.retryIfFull(func() error {
+		file, err = s.fs.Create(path)
+		return err
+	})
 	return file, err
 }
 
-// freeSpaceAfter frees space if err says that the disk is full, and reports whether another attempt may succeed.
-func (s *Store) freeSpaceAfter(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) && s.options.Retention.IsDiskShort != nil && s.freeSpace() == nil
+// shortenSegment cuts off the end of the file of a segment. That needs room if the file has another link.
+func (s *Store) shortenSegment(first uint64, size int) error {
+	return s.retryIfFull(func() error { return s.fs.Truncate(s.segmentPath(first), int64(size)) })
 }

@@ -20,6 +20,7 @@ type crowdedFS struct {
 	snapshotsMax int
 	// refusesFiles makes it refuse to create files, too, as XFS does.
 	refusesFiles bool
+	refusal      syscall.Errno
 }
 
 func (c *crowdedFS) countSnapshots() int {
@@ -33,7 +34,7 @@ func (c *crowdedFS) Open(name string) (wal.File, error) { return c.wrap(c.OS.Ope
 
 func (c *crowdedFS) Create(name string) (wal.File, error) {
 	if c.refusesFiles && c.isFull(0, 0) {
-		return nil, syscall.ENOSPC
+		return nil, c.refusal
 	}
 	return c.wrap(c.OS.Create(name))
 }
@@ -49,7 +50,7 @@ type crowdedFile struct {
 
 func (f crowdedFile) WriteAt(b []byte, offset int64) (int, error) {
 	if f.disk.isFull(0, 0) {
-		return 0, syscall.ENOSPC
+		return 0, f.disk.refusal
 	}
 	return f.File.WriteAt(b, offset)
 }
@@ -58,20 +59,25 @@ func TestFullDiskCostsOnlyHistory(t *testing.T) {
 	for name, test := range map[string]struct {
 		atStart, later        int
 		hasUnfinishedSnapshot bool
+		isQuota               bool
 	}{
 		"at the start":              {atStart: 2, later: 2},
 		"while the store is open":   {atStart: 5, later: 2},
+		"a quota at the start":      {atStart: 2, later: 2, isQuota: true},
+		"a quota later":             {atStart: 5, later: 2, isQuota: true},
 		"by an unfinished snapshot": {atStart: 1, later: 1, hasUnfinishedSnapshot: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			retention := wal.Retention{Snapshots: math.MaxInt}
-			files := &crowdedFS{dir: writeGenerations(t, retention), snapshotsMax: test.atStart}
+			files := &crowdedFS{dir: writeGenerations(t, retention), snapshotsMax: test.atStart, refusal: syscall.ENOSPC}
 			if test.hasUnfinishedSnapshot {
 				if err := wal.CreateEmptyFile(files, filepath.Join(files.dir, "snapshot-000000000000ffff")); err != nil {
 					t.Fatal(err)
 				}
 			}
-			retention.IsDiskShort = files.isFull
+			if retention.IsDiskShort = files.isFull; test.isQuota {
+				files.refusal, retention.IsDiskShort = syscall.EDQUOT, func(_, _ int64) bool { return false }
+			}
 			store, listener, disk := recoverStore(t, files.dir, wal.Options{Codec: recordCodec(t), FS: files, Retention: retention})
 			defer store.Close()
 			files.snapshotsMax = test.later
@@ -85,7 +91,7 @@ func TestFullDiskCostsOnlyHistory(t *testing.T) {
 
 func TestFullDiskThatRefusesFilesCostsOnlyHistory(t *testing.T) {
 	retention := wal.Retention{Snapshots: math.MaxInt}
-	files := &crowdedFS{dir: writeGenerations(t, retention), snapshotsMax: math.MaxInt, refusesFiles: true}
+	files := &crowdedFS{dir: writeGenerations(t, retention), snapshotsMax: math.MaxInt, refusesFiles: true, refusal: syscall.ENOSPC}
 	retention.IsDiskShort = files.isFull
 	store, listener, _ := recoverStore(t, files.dir, wal.Options{Codec: recordCodec(t), FS: files, Retention: retention})
 	defer store.Close()

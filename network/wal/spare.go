@@ -182,7 +182,7 @@ func (s *Store) purge(stale staleFiles) error {
 		}
 	}
 	for _, segment := range stale.reused {
-		if err := s.fs.Truncate(s.segmentPath(segment.first), int64(segment.usedBytes)); err != nil {
+		if err := s.shortenSegment(segment.first, segment.usedBytes); err != nil {
 			return err
 		}
 	}

@@ -426,7 +426,7 @@ func (s *Store) wrapError(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+	case IsDiskFull(err):
 		advice = "\n  hint: make room on that disk and start the node again; no acknowledged write is lost"
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		advice = "\n  hint: the user that runs the node must be able to write to the folder and to all files in it"

@@ -297,8 +297,7 @@ func (s *Store) syncNewFile(file File, folder string) error {
 
 // writeSyncMarker records that the log is durable up to its last frame. It does not sync that record.
 func (s *Store) writeSyncMarker() error {
-	_, err := s.markerFile.WriteAt(syncMarker{s.syncedSequence, s.writes, s.bounds}.encode(), 0)
-	return err
+	return s.writeAt(s.markerFile, syncMarker{s.syncedSequence, s.writes, s.bounds}.encode(), 0)
 }
 
 // removeObsoleteFiles starts a goroutine that removes the log files (segments) whose records are no

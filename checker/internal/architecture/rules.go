@@ -103,7 +103,7 @@ network/internal/bufferpool:
 network/internal/socketio: unsafe golang.org/x/sys/unix
 network/internal/virtualtime tests:
 network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
-network/privatefile:
+network/privatefile: golang.org/x/sys/unix
 network/unixprocess:
 network/version:
 network/tcp: protocols/codec protocols/bootstrap network network/keystore network/internal/bufferpool

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"os"
 	"reflect"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/hint"
@@ -425,5 +425,5 @@ func (c *Config) Write(name string) error {
 	if second, err := yaml.Marshal(again); err != nil || !bytes.Equal(second, text) { // The library misquotes some control characters.
 		return &Problem{File: name, Message: "a text of the configuration cannot be written in YAML", Hint: "use names without control characters"}
 	}
-	return os.WriteFile(name, append([]byte("# `quorumlab cluster up` and `cluster add` rewrite this file: changes made here are lost.\n"), text...), 0o600)
+	return privatefile.WriteFile(name, append([]byte("# `quorumlab cluster up` and `cluster add` rewrite this file: changes made here are lost.\n"), text...))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/tree"
@@ -41,7 +42,7 @@ func (s *Service) saveReported() {
 		return
 	}
 	text, _ := json.Marshal(s.reported) // It is plain data.
-	if err := os.WriteFile(s.config.ReportedFile, text, 0o600); err != nil {
+	if err := privatefile.WriteFile(s.config.ReportedFile, text); err != nil {
 		s.config.Log.Warn("a restart may log the last restore or change of members again", "error", err)
 	}
 }

@@ -46,7 +46,7 @@ func newServe(a *app) *cobra.Command {
 			options = append(options, server.WithFaultInjector(injector))
 		}
 		err := server.Run(ctx, protocol, config, options...)
-		if flags.followStdin && (errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC)) {
+		if flags.followStdin && (errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) {
 			return &cli.ExitError{Code: supervisor.ExitDiskError, Err: err}
 		}
 		return err
