@@ -17,10 +17,10 @@ require (
 	github.com/golang/snappy v1.0.0
 	github.com/invopop/jsonschema v0.14.0
 	github.com/jcmturner/gokrb5/v8 v8.4.4
+	github.com/netresearch/go-cron v0.19.0
 	github.com/nicksnyder/go-i18n/v2 v2.7.0
 	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.1
 	github.com/prometheus/procfs v0.23.0
-	github.com/robfig/cron/v3 v3.0.1
 	github.com/rogpeppe/go-internal v1.16.0
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.1.0

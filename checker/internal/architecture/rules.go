@@ -125,7 +125,7 @@ network/server/simulated/realserver pure: protocols/external protocols/paxos pro
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
 	network/internal/bufferpool network/internal/realnode network/internal/socketio network/privatefile network/unixprocess network/version
-	github.com/KimMachineGun/automemlimit github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
+	github.com/KimMachineGun/automemlimit github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/netresearch/go-cron
 
 # The simulator. Only packages that show text to people may import the renderer.
 sim pure: protocols/support/box protocols/codec network runtime runtime/debug

@@ -6,43 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"sync"
 	"time"
-
-	"github.com/robfig/cron/v3"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/zookeeper"
 )
-
-// cronSchedule adapts a crontab schedule to recipes.Schedule, whose times are durations since the
-// Unix epoch.
-type cronSchedule struct{ cron.Schedule }
-
-// Next returns the first time later than t at which the job is due. Both times are durations since
-// the Unix epoch.
-func (c cronSchedule) Next(t time.Duration) time.Duration {
-	return time.Duration(c.Schedule.Next(time.Unix(0, int64(t))).UnixNano())
-}
-
-// ParseSchedule parses a crontab schedule, such as "30 3 * * *" or "@every 90s". It rejects a
-// schedule that is never due.
-func ParseSchedule(at string) (recipes.Schedule, error) {
-	if at == "" {
-		return nil, errors.New("give the times at which the job is due")
-	}
-	if zone, _, found := strings.Cut(at, " "); !found && strings.Contains(zone, "=") {
-		return nil, errors.New("it has a time zone, but no times") // The cron library would panic.
-	}
-	times, err := cron.ParseStandard(at)
-	if err == nil && times.Next(time.Now()).IsZero() {
-		err = errors.New("there is no such date")
-	}
-	return cronSchedule{times}, err
-}
 
 // wallClock returns the time since the Unix epoch.
 func wallClock() time.Duration { return time.Duration(time.Now().UnixNano()) }

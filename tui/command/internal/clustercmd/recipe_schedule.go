@@ -29,7 +29,9 @@ func newRecipeSchedule(a *app, flags *recipeFlags) *cobra.Command {
 			"missed while no machine was available. The cluster keeps the last runs. `recipe history` shows them;\n" +
 			"`recipe pause`, `resume` and `trigger` have all machines wait, continue, or run the job once more.\n" +
 			"If a run fails or is late, one machine reports it, and runs --alert. TIMES are crontab's five\n" +
-			"fields, in the machine's time zone, or @daily, @hourly, \"@every 90s\".",
+			"fields, in the machine's time zone, or @daily, @hourly, \"@every 90s\". As with cron, a job with a\n" +
+			"fixed hour and minute runs once when the clocks change: just after a jump over its time, and not\n" +
+			"again in a repeated hour. One whose minute or hour begins with * follows the new time.",
 		Example: "  quorumlab recipe schedule --name backup --at '30 3 * * *' --late 1h --alert 'mail -s \"$QUORUMLAB_ALERT\" me' -- ./backup",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			times, err := zkrecipe.ParseSchedule(at)
