@@ -65,7 +65,7 @@ func (s *server) retention() wal.Retention {
 	case *hours == 0:
 		r.Snapshots = math.MaxInt
 	default:
-		r.Interval = time.Duration(min(int64(*hours), math.MaxInt64/int64(time.Hour))) * time.Hour
+		r.Interval = time.Duration(min(*hours*float64(time.Hour), math.MaxInt64/2))
 	}
 	warnings := tcp.NewLimitedLog(s.log, slog.LevelWarn, "the disk is almost full, so fewer old snapshots and logs are kept", 1)
 	r.IsDiskShort = func(snapshotBytes, historyBytes int64) bool {

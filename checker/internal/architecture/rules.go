@@ -126,6 +126,7 @@ network/server/simulated: protocols/... network/tcp network/wasi/wasinet network
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
 	network/internal/bufferpool network/internal/realnode network/internal/socketio network/privatefile network/unixprocess network/version
 	github.com/KimMachineGun/automemlimit github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/netresearch/go-cron
+	golang.org/x/text/encoding/charmap
 
 # The simulator. Only packages that show text to people may import the renderer.
 sim pure: protocols/support/box protocols/codec network runtime runtime/debug

@@ -85,7 +85,7 @@ type Autopurge struct {
 	SnapRetainCount int `yaml:"snapRetainCount,omitempty"`
 	// PurgeInterval is the time between two purges, in hours. If it is 0, there is none. If it is nil, old files are
 	// purged at once. The newest 256 MiB stay in any case.
-	PurgeInterval *int `yaml:"purgeInterval,omitempty"`
+	PurgeInterval *float64 `yaml:"purgeInterval,omitempty"`
 	// SnapCount is the number of writes for which each of those snapshots stands, as a zoo.cfg gives it, or 0.
 	SnapCount int `yaml:"-"`
 }
@@ -366,7 +366,7 @@ func (c *Config) validateOptional() error {
 			"awaitRestore, http.rootACL, and zookeeper's requireAuth, audit, superDigest and superSubject need the protocol zookeeper")
 	case !IsZooKeeper(c.Protocol) && (c.Autopurge.SnapRetainCount != 0 || c.Autopurge.PurgeInterval != nil || z.Sessions != 0):
 		return c.ErrorAt("$.protocol", "remove these settings", "autopurge and zookeeper.sessions need the protocol zookeeper")
-	case c.Autopurge.SnapRetainCount < 0 || c.Autopurge.PurgeInterval != nil && *c.Autopurge.PurgeInterval < 0:
+	case c.Autopurge.SnapRetainCount < 0 || c.Autopurge.PurgeInterval != nil && !(*c.Autopurge.PurgeInterval >= 0):
 		return c.ErrorAt("$.autopurge", "autopurge: {snapRetainCount: 3, purgeInterval: 1}", "the numbers of autopurge cannot be negative")
 	case z.Sessions < 0:
 		return c.ErrorAt("$.zookeeper.sessions", "the default is 100000", "sessions is %d, and must be positive", z.Sessions)

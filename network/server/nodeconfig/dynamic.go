@@ -59,7 +59,14 @@ func (c *Config) DynamicFiles(servers []zookeeper.ServerSpec, version int64) (dy
 		if server.ID == c.ID && !strings.Contains(current.servers[c.ID], "0.0.0.0") { // A port alone also stands for IPv6.
 			server.Client = strings.TrimPrefix(server.Client, "0.0.0.0:")
 		}
-		dynamic.Content += propertyEscaper.Replace(server.String()) + "\n"
+		line := server.String()
+		if secure := strings.TrimPrefix(current.ZooCfg.secureClients[server.ID], ":"); secure != "" {
+			if server.Client == "" {
+				line += ";"
+			}
+			line += ";" + secure
+		}
+		dynamic.Content += escapeValue(line) + "\n" // A client has chosen the addresses, and must not add settings.
 	}
 	static.Content, err = current.pointedAt(dynamic.Name)
 	return dynamic, static, err
@@ -87,9 +94,6 @@ func reachOf(server zookeeper.ServerSpec) reach {
 	}
 	return least
 }
-
-// propertyEscaper makes a text the value of one property. A client has chosen the addresses, and must not add settings.
-var propertyEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`)
 
 // pointedAt returns the text of the zoo.cfg, with the given dynamic file in the place of all that lists servers.
 func (c *Config) pointedAt(dynamicFile string) (string, error) {
@@ -120,5 +124,5 @@ func (c *Config) pointedAt(dynamicFile string) (string, error) {
 	if len(lines) > 0 && isContinued(lines[len(lines)-1]) {
 		lines = append(lines, "")
 	}
-	return strings.Join(append(lines, "dynamicConfigFile="+propertyEscaper.Replace(dynamicFile)), "\n") + "\n", nil
+	return strings.Join(append(lines, "dynamicConfigFile="+escapeValue(dynamicFile)), "\n") + "\n", nil
 }

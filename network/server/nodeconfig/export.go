@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"quorumlab/protocols"
@@ -64,8 +63,8 @@ func (p *zooCfgParser) readZooKeeperNeeds() {
 	}
 	z.maxBuffer = defaultMaxBuffer
 	for _, flag := range p.readFlags() {
-		if size, err := strconv.ParseInt(flag.value, 0, 32); flag.name == "jute.maxbuffer" && err == nil {
-			z.maxBuffer = int(size)
+		if size, ok := parseNumber(flag.name, flag.value); flag.name == "jute.maxbuffer" && ok {
+			z.maxBuffer = size
 		}
 	}
 }

@@ -5,6 +5,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"quorumlab/protocols/support/lazyregexp"
 )
@@ -22,13 +26,27 @@ type property struct {
 	line int
 	// continuations is the number of further lines that the setting takes in its file.
 	continuations int
+	// hasBadEscape is true if the setting has a \u with which Java refuses the file.
+	hasBadEscape bool
 }
 
 // newProperty returns the setting name=value. source is the file or environment variable in which
 // it was written, and line is its line number in a file, or 0.
 func newProperty(name, value, source string, line int) property {
-	name = strings.TrimSpace(name)
-	return property{name: name, key: strings.TrimPrefix(name, "zookeeper."), value: strings.TrimSpace(value), source: source, line: line}
+	name = trim(name)
+	return property{name: name, key: strings.TrimPrefix(name, "zookeeper."), value: trim(value), source: source, line: line}
+}
+
+// trim is Java's String.trim, which removes control characters, but no space outside ASCII.
+func trim(text string) string { return strings.TrimFunc(text, func(c rune) bool { return c <= ' ' }) }
+
+// valueInUTF8 returns what the value says if its file was meant to be UTF-8, or "" if that is the same or impossible.
+func (p property) valueInUTF8() string {
+	meant, err := charmap.ISO8859_1.NewEncoder().String(p.value)
+	if err != nil || p.line == 0 || meant == p.value || !utf8.ValidString(meant) {
+		return ""
+	}
+	return meant
 }
 
 // place returns where the property was written: file:line, or the name of an environment variable.
@@ -53,6 +71,9 @@ func (p property) String() string {
 // problem returns a configuration error that points to the file and line, or the environment
 // variable, where the property was written.
 func (p property) problem(hint, format string, args ...any) *Problem {
+	if p.valueInUTF8() != "" {
+		hint += `; as in ZooKeeper, the file is read as ISO 8859-1 and not as UTF-8, so write other characters as \uXXXX`
+	}
 	return &Problem{File: p.source, Line: p.line, Column: 1, Message: fmt.Sprintf(format, args...), Hint: hint}
 }
 
@@ -62,17 +83,19 @@ var (
 	lineEnd = lazyregexp.New(`\r\n|\r|\n`)
 	// keyAndValue splits a logical line at the first =, : or blank that is not escaped.
 	keyAndValue = lazyregexp.New(`^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?(.*)`)
-	// escape matches a backslash escape in a Java properties file, such as \n or \u00e9.
-	escape = lazyregexp.New(`\\(u[0-9a-fA-F]{4}|.)`)
+	// escape matches a backslash escape such as \n, or a series of UTF-16 code units such as \ud83d\ude00.
+	escape = lazyregexp.New(`(\\u[0-9a-fA-F]{4})+|\\.`)
 )
 
-// parseProperties reads a file by the rules of java.util.Properties.load. It keeps duplicate keys.
+// parseProperties reads a file as java.util.Properties.load reads a stream, which is in ISO 8859-1. It keeps duplicate keys.
 func parseProperties(file string, text []byte) []property {
 	var all []property
-	lines := lineEnd().Split(strings.TrimPrefix(string(text), "\ufeff"), -1)
+	// For Java, a byte order mark would hide the first setting. The decoder accepts all bytes.
+	decoded, _ := charmap.ISO8859_1.NewDecoder().String(strings.TrimPrefix(string(text), "\ufeff"))
+	lines := lineEnd().Split(decoded, -1)
 	for i := 0; i < len(lines); i++ {
 		first, line := i+1, strings.TrimLeft(lines[i], " \t\f")
-		if line == "" || line[0] == '#' || line[0] == '!' {
+		if line == "" || line == `\` || line[0] == '#' || line[0] == '!' {
 			continue
 		}
 		var logical strings.Builder
@@ -85,6 +108,7 @@ func parseProperties(file string, text []byte) []property {
 		parts := keyAndValue().FindStringSubmatch(logical.String() + line)
 		if p := newProperty(unescape(parts[1]), unescape(parts[2]), file, first); p.name != "" {
 			p.continuations = min(i+1, len(lines)) - first
+			p.hasBadEscape = slices.Contains(escape().FindAllString(parts[0], -1), `\u`)
 			all = append(all, p)
 		}
 	}
@@ -98,14 +122,33 @@ func isContinued(line string) bool { return (len(line)-len(strings.TrimRight(lin
 // stand for.
 func unescape(text string) string {
 	return escape().ReplaceAllStringFunc(text, func(match string) string {
-		if code, err := strconv.ParseUint(strings.TrimPrefix(match, `\u`), 16, 16); err == nil {
-			return string(rune(code))
+		var units []uint16
+		for digits := range strings.SplitSeq(match, `\u`) {
+			if unit, err := strconv.ParseUint(digits, 16, 16); err == nil {
+				units = append(units, uint16(unit))
+			}
+		}
+		if len(units) > 0 {
+			return string(utf16.Decode(units))
 		}
 		if i := strings.Index("tnrf", match[1:]); i >= 0 {
 			return "\t\n\r\f"[i : i+1]
 		}
 		return match[1:]
 	})
+}
+
+// escapeValue makes a text the value of one property, in printable ASCII.
+func escapeValue(text string) string {
+	var escaped []byte
+	for _, unit := range utf16.Encode([]rune(strings.ReplaceAll(text, `\`, `\\`))) {
+		if unit < ' ' || unit > '~' {
+			escaped = fmt.Appendf(escaped, `\u%04x`, unit)
+		} else {
+			escaped = append(escaped, byte(unit))
+		}
+	}
+	return string(escaped)
 }
 
 // flagVariables lists the environment variables from which the JVM itself, or the start scripts of

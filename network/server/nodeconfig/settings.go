@@ -210,8 +210,11 @@ This page is generated from the table that the server uses; "quorumlab serve --s
 A protection that was asked for is enforced, or the server refuses to start: it exits with code 2, and
 names each key that it cannot accept, with its place and what to do.
 
-- The file has the syntax of Java properties. A key may have the prefix "zookeeper.". If a key is
+- The file has the syntax of Java properties. As in ZooKeeper, it is read as ISO 8859-1: write other
+  characters as \uXXXX, and not in UTF-8. A key may have the prefix "zookeeper.". If a key is
   repeated, its last line counts. A boolean is true or false, in any case; other words are refused.
+- Numbers are decimal. As in ZooKeeper, 0x10 and #10 are hexadecimal and 010 is octal only for
+  %s.
 - Flags of the form -Dkey=value count like lines of the file. They are taken from
   %s.
   A later flag overrides an earlier one, in that order of the variables, and the file overrides all
@@ -231,7 +234,7 @@ names each key that it cannot accept, with its place and what to do.
 // SettingsReference returns the documentation of all settings of a zoo.cfg, in Markdown.
 func SettingsReference() string {
 	var page strings.Builder
-	fmt.Fprintf(&page, referenceIntroduction, strings.Join(flagVariables, ", "), strings.Join(guardedPrefixes, ", "), strings.Join(guardedWords, ", "))
+	fmt.Fprintf(&page, referenceIntroduction, strings.Join(decodedKeys, ", "), strings.Join(flagVariables, ", "), strings.Join(guardedPrefixes, ", "), strings.Join(guardedWords, ", "))
 	for _, section := range []struct {
 		title    string
 		includes func(settingGroup) bool

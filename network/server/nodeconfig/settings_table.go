@@ -13,17 +13,17 @@ const (
 const quorumTLS = "Servers' certificates are checked against the trust store only, and not for revocation."
 
 // settingsTable lists all known keys of a zoo.cfg, and says whether this server supports each. It
-// covers the administrator's guide of ZooKeeper 3.9, other common keys, and quorumlab's own. A
+// covers the administrator's guides of ZooKeeper 3.9 and 3.10, other common keys, and quorumlab's own. A
 // setting that has a different name as a Java system property is listed under both names.
 var settingsTable = []settingGroup{
 	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the ensemble takes that over with its sessions, and leaves ZooKeeper's files as they are."),
 	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),
 	honoured(dataLocation, "datadir.autocreate", "If false, dataDir and dataLogDir must exist."),
-	honoured(noConcern, "autopurge.snapRetainCount autopurge.purgeInterval snapCount", "Old snapshots and logs are kept, for quorumlab data. With the next snapshot, and at most every purgeInterval hours, all but the newest "+
+	honoured(noConcern, "autopurge.snapRetainCount autopurge.purgeInterval snapCount", "Old snapshots and logs are kept, for quorumlab data. With the next snapshot, and at most once in purgeInterval (hours, or a number with ms, s, m, h or d), all but the newest "+
 		"snapRetainCount snapshots (at least 3) are removed; with 0, none is. Without purgeInterval they are removed at once. The newest 256 MiB stay in any case, "+
 		"and with either autopurge setting so do snapRetainCount times snapCount writes. snapCount has no other effect. "+
 		"Unlike in ZooKeeper, the oldest always go when the disk is almost full (runbooks/full-disk.md)."),
-	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port is not used."),
+	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port is not used. A second ; may be followed by the address for clients with TLS, which /zookeeper/config does not show."),
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
 	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members. If it is true, servers that no file names may connect, and reconfig can add them. After each change the server writes zoo.cfg.dynamic.VERSION, and names that file in its zoo.cfg."),
 	honoured(quorums, "standaloneEnabled", "If it is false, a single server.N line makes an ensemble of one, to which reconfig can add servers, and reconfig may leave one voter."),
@@ -72,6 +72,7 @@ var settingsTable = []settingGroup{
 		"ssl.trustStore.location ssl.trustStore.type ssl.trustStore.password ssl.trustStore.passwordPath",
 		"Stores are in PEM, PKCS12 or JKS, which is recognized by their content. They are reloaded when they change. A passwordPath overrides a password. "+
 			"A key store in PKCS12 must have exactly one key, and a key in PEM must not be encrypted."),
+	honoured(security, "ssl.server.trustStore.location ssl.server.trustStore.type ssl.server.trustStore.password ssl.server.trustStore.passwordPath", "This store replaces ssl.trustStore."),
 	honoured(security, "ssl.quorum.keyStore.location ssl.quorum.keyStore.type ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath "+
 		"ssl.quorum.trustStore.location ssl.quorum.trustStore.type ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath",
 		"These stores are used by sslQuorum, portUnification, admin.forceHttps and admin.portUnification. They are read like those for clients."),
@@ -110,6 +111,9 @@ var settingsTable = []settingGroup{
 
 	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
 	unsupported(security, "ssl.quorum.context.supplier.class", quorumTLS, ""),
+	unsupported(security, "ssl.quorum.client.keyStore.* ssl.quorum.server.trustStore.*", "Servers use the same stores when they dial and when they accept. "+
+		"For a certificate without the usage clientAuth, set ssl.quorum.clientAuth=want.", ""),
+	unsupported(security, "metricsProvider.httpsPort metricsProvider.ssl.*", "The port for metrics has no TLS. The admin port serves /metrics too, and has admin.forceHttps.", "", "-1"),
 	unsupported(security, "kerberos.canonicalizeHostNames", "Write each host in its server.N line as its principal has it.", "false"),
 	unsupported(security, "letAnySaslUserDoX", "No name in an ACL stands for all SASL users. Name each user, or require a login and use world:anyone.", ""),
 	unsupported(security, "authProvider authProvider.*", "Java classes cannot be plugged in. The schemes digest, ip, sasl and x509 are always available.",
@@ -135,6 +139,7 @@ var settingsTable = []settingGroup{
 	unsupported(noConcern, "extendedTypesEnabled", "Nodes with a time to live are always available.", "true"),
 	unsupported(noConcern, "znode.container.maxNeverUsedIntervalMs", "A container that never had children is kept.", "0"),
 	unsupported(noConcern, "connectionMaxTokens connection_throttle_tokens", "The rate of new connections is not limited. maxClientCnxns and maxCnxns limit their number.", "0"),
+	unsupported(noConcern, "multiRead.maxOps multiRead.maxResponseBytes", "A multiRead returns at most 16 MiB."),
 	unsupported(noConcern, "admin.commandURL", "The commands are always below /commands.", "/commands"),
 	unsupported(noConcern, "admin.rateLimiterIntervalInMS", "Backups and restores are not limited in rate.", "0"),
 
@@ -160,14 +165,14 @@ var settingsTable = []settingGroup{
 		"multiAddress.reachabilityCheckEnabled multiAddress.reachabilityCheckTimeoutMs version",
 		"They tune how ZooKeeper's servers talk to each other, and do not change who forms a quorum."),
 	harmless("ssl.sslProvider ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis client.certReload sslQuorumReloadCertFiles fips-mode outstandingHandshake.limit "+
-		"netty.server.outstandingHandshake.limit netty.server.earlyDropSecureConnectionHandshakes jaasLoginRenew",
+		"netty.server.outstandingHandshake.limit netty.server.earlyDropSecureConnectionHandshakes jaasLoginRenew kerberos.shutdownTimeoutMs",
 		"They tune Java's TLS and SASL libraries, and turn no protection on. Certificates are always reloaded."),
-	harmless("sasl.client sasl.clientconfig sasl.client.username sasl.client.canonicalize.hostname",
+	harmless("sasl.client sasl.clientconfig sasl.client.username sasl.client.canonicalize.hostname sasl.client.allowReverseDnsLookup ssl.client.keyStore.* hostProvider.* shuffleDnsResponse",
 		"They are settings of clients, which share JVMFLAGS with the server."),
 	harmless("quorum.auth.learner.loginContext quorum.auth.server.loginContext",
 		"Many guides have them, but ZooKeeper ignores them, too. The keys that count end in saslLoginContext."),
 	harmless("messageTracker.BufferSize messageTracker.Enabled metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads metricsProvider.maxQueueSize "+
-		"metricsProvider.workerShutdownTimeoutMs jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger audit.logger auditlog.* console.threshold",
+		"metricsProvider.workerShutdownTimeoutMs metricsProvider.prometheusMetricsSummaryRotateIntervalSeconds metricsProvider.httpVersion jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger audit.logger auditlog.* console.threshold",
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),
 }
 

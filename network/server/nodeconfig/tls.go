@@ -78,13 +78,17 @@ func leavesDefault(p property) bool {
 // is the key that asks for TLS, and yamlPath is the place of the result in a Config.
 func (p *zooCfgParser) readStores(user, prefix, yamlPath string, needsTrustStore bool) *TLS {
 	text := func(key string, field keystore.Field) string { return p.text(prefix+key, yamlPath+"."+string(field)) }
+	trustStore := "trustStore"
+	if p.text(prefix+"server.trustStore.location") != "" {
+		trustStore = "server.trustStore"
+	}
 	files := &TLS{
 		Certificate:           text("keyStore.location", keystore.FieldCertificate),
 		KeyPassword:           text("keyStore.password", keystore.FieldKeyPassword),
 		KeyPasswordPath:       text("keyStore.passwordPath", keystore.FieldKeyPasswordPath),
-		Authority:             text("trustStore.location", keystore.FieldAuthority),
-		AuthorityPassword:     text("trustStore.password", keystore.FieldAuthorityPassword),
-		AuthorityPasswordPath: text("trustStore.passwordPath", keystore.FieldAuthorityPasswordPath),
+		Authority:             text(trustStore+".location", keystore.FieldAuthority),
+		AuthorityPassword:     text(trustStore+".password", keystore.FieldAuthorityPassword),
+		AuthorityPasswordPath: text(trustStore+".passwordPath", keystore.FieldAuthorityPasswordPath),
 		Protocols:             text("enabledProtocols", keystore.FieldProtocols),
 		CipherSuites:          text("ciphersuites", keystore.FieldCipherSuites),
 	}
@@ -101,7 +105,7 @@ func (p *zooCfgParser) readStores(user, prefix, yamlPath string, needsTrustStore
 // checkStoreTypes refuses the types of stores that cannot be read. Which of the other types a file
 // has is recognized by its content.
 func (p *zooCfgParser) checkStoreTypes() {
-	for _, key := range []string{"ssl.keyStore.type", "ssl.trustStore.type", "ssl.quorum.keyStore.type", "ssl.quorum.trustStore.type"} {
+	for _, key := range []string{"ssl.keyStore.type", "ssl.trustStore.type", "ssl.server.trustStore.type", "ssl.quorum.keyStore.type", "ssl.quorum.trustStore.type"} {
 		if !slices.Contains([]string{"", "PEM", "PKCS12", "JKS"}, strings.ToUpper(p.text(key))) {
 			p.reject(key, "use PEM, PKCS12 or JKS; keytool -importkeystore converts a store", "%v is not supported", p.properties[key])
 		}
@@ -123,6 +127,8 @@ func (p *zooCfgParser) readClientTLS() {
 	clientAuth, user := p.clientAuth("ssl.clientAuth"), "secureClientPort"
 	if z.Secure == "" {
 		user = "client.portUnification"
+	} else if p.text(user) == "" {
+		user = p.config.ZooCfg.origins["$.zookeeper.secure"].key // This is the server's own line.
 	}
 	if z.Secure != "" || z.Unified {
 		z.TLS, z.ClientAuth = p.readStores(user, "ssl.", "zookeeper.tls", clientAuth != "none"), clientAuth

@@ -252,6 +252,9 @@ func isDecodedAsWritten(node ast.ScalarNode, t reflect.Type) bool {
 	case t != reflect.TypeFor[time.Duration]() && (zero.CanInt() || zero.CanUint()):
 		_, err := strconv.ParseFloat(fmt.Sprint(node.GetValue()), 64)
 		return err != nil || wholeNumber().MatchString(text)
+	case zero.CanFloat():
+		whole, _, _ := strings.Cut(text, ".")
+		return wholeNumber().MatchString(whole)
 	}
 	return true
 }

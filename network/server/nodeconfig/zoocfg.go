@@ -5,14 +5,13 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"quorumlab/network/tcp"
+	"quorumlab/protocols"
 	"quorumlab/protocols/support/lazyregexp"
 )
 
@@ -39,6 +38,8 @@ type ZooCfg struct {
 	maxBuffer int
 	// missingLines holds each line that ZooKeeper would need, with the consequence of its absence.
 	missingLines []string
+	// secureClients holds the address for clients with TLS of each server whose line has one.
+	secureClients map[protocols.NodeID]string
 	// origins maps the YAML path of a setting, such as $.listen.clients, to the zoo.cfg line or JVM
 	// flag that gave the setting its value.
 	origins map[string]property
@@ -81,7 +82,7 @@ func zooCfgKey(yamlPath string) string {
 var yamlLine = lazyregexp.New(`(?m)^protocol: `)
 
 // zooCfgLine matches a line that a zoo.cfg has and a valid YAML configuration never does.
-var zooCfgLine = lazyregexp.New(`(?m)(^|\r|\x{feff})[ \t]*(zookeeper\.)?(dataDir[ \t=:]|(clientPort|tickTime)[ \t]*=)`)
+var zooCfgLine = lazyregexp.New(`(?m)(^|\r|\x{feff})[ \t\f]*(zookeeper\.)?(dataDir[ \t\f=:]|(clientPort|tickTime)[ \t]*=)`)
 
 // zooCfgParser turns a zoo.cfg into a Config. It collects problems instead of stopping at the first, so
 // that an operator can correct them all at once.
@@ -98,7 +99,7 @@ type zooCfgParser struct {
 func parseZooCfg(name string, source []byte) (*Config, error) {
 	c := &Config{
 		name: name, source: source, Cluster: "zookeeper", Protocol: "zookeeper", Tick: DefaultTick, Parameters: map[string]string{},
-		ZooCfg: &ZooCfg{origins: map[string]property{}},
+		ZooCfg: &ZooCfg{origins: map[string]property{}, secureClients: map[protocols.NodeID]string{}},
 	}
 	r := &zooCfgParser{config: c, properties: map[string]property{}}
 	r.add(r.readFlags())
@@ -211,6 +212,9 @@ func (p *zooCfgParser) add(properties []property) {
 	last := map[string]property{}
 	for _, entry := range properties {
 		last[entry.name] = entry
+		if entry.hasBadEscape {
+			p.problems = append(p.problems, entry.problem(`write a backslash as \\`, `%s has \u without four hexadecimal digits`, entry.name))
+		}
 	}
 	for _, entry := range properties {
 		if last[entry.name] != entry {
@@ -271,43 +275,6 @@ func (p *zooCfgParser) boolean(key string, byDefault bool) bool {
 		p.reject(key, "write true or false, with nothing else on the line", "%s is %q, which is neither true nor false", entry.name, entry.value)
 	}
 	return strings.EqualFold(entry.value, "true")
-}
-
-// number returns the integer value of a zoo.cfg key, or byDefault if the key is not set. It records
-// a configuration error if the value is not an integer or is below minimum.
-func (p *zooCfgParser) number(key string, byDefault, minimum int) int {
-	text := p.text(key)
-	if text == "" {
-		return byDefault
-	}
-	number, err := strconv.ParseInt(text, 0, 32)
-	if err != nil || int(number) < minimum {
-		p.reject(key, key+"="+strconv.Itoa(byDefault), "%s is %q, and must be a whole number from %d", key, text, minimum)
-		return byDefault
-	}
-	return int(number)
-}
-
-// port returns the value of a zoo.cfg key that holds a TCP port, or "" if it is not set. yamlPath
-// names the field of Config that the port will fill, so that a later error about that field can
-// point to the right line of the zoo.cfg.
-func (p *zooCfgParser) port(key, yamlPath string) string {
-	text := p.text(key, yamlPath)
-	if _, err := strconv.ParseUint(text, 10, 16); text != "" && err != nil {
-		p.reject(key, "use a number up to "+strconv.Itoa(math.MaxUint16), "%s is %q, which is not a port", key, text)
-	}
-	return text
-}
-
-// clientPort returns the value of a zoo.cfg key that holds a port for clients. It returns "" if the
-// key is not set or is 0, which in ZooKeeper disables the port. yamlPath names the field of Config
-// that the port will fill, so that a later error about that field can point to the right line of
-// the zoo.cfg.
-func (p *zooCfgParser) clientPort(key, yamlPath string) string {
-	if port := p.port(key, yamlPath); strings.Trim(port, "0") != "" {
-		return port
-	}
-	return ""
 }
 
 // list returns the value of a key that is a list with commas or blanks between its items.

@@ -29,5 +29,10 @@ func (p *zooCfgParser) readMetricsProvider() {
 // readBindAttempts reads how often the server tries to listen for its peers. In ZooKeeper 0 stands for
 // no limit.
 func (p *zooCfgParser) readBindAttempts() {
-	p.config.Listen.PeersAttempts = cmp.Or(p.number("electionPortBindRetry", 3, 0), -1)
+	const byDefault = 3
+	attempts := p.number("electionPortBindRetry", byDefault, anyNumber)
+	if attempts < 0 {
+		attempts = byDefault
+	}
+	p.config.Listen.PeersAttempts = cmp.Or(attempts, -1)
 }

@@ -15,7 +15,6 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/hint"
-	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/protocols/zookeeper"
 )
 
@@ -37,11 +36,11 @@ func (p *zooCfgParser) readFolders() {
 	if !isSameFolder(z.DataDir, z.DataLogDir) {
 		c.DataLog = filepath.Join(z.DataLogDir, OwnFolder)
 	}
-	c.Autopurge.SnapRetainCount = p.number("autopurge.snapRetainCount", 0, 0)
-	c.Autopurge.SnapCount = p.number("snapCount", 0, 0)
-	if p.text("autopurge.purgeInterval") != "" {
-		c.Autopurge.PurgeInterval = new(max(0, p.number("autopurge.purgeInterval", 0, -1)))
-	}
+	c.Autopurge.SnapRetainCount = max(0, p.number("autopurge.snapRetainCount", 0, anyNumber))
+	c.Autopurge.SnapCount = max(0, p.number("snapCount", 0, anyNumber))
+	c.Autopurge.PurgeInterval = p.hours("autopurge.purgeInterval")
+	p.checkFolderEncoding("dataDir")
+	p.checkFolderEncoding("dataLogDir")
 	if p.boolean("datadir.autocreate", true) {
 		return
 	}
@@ -52,71 +51,21 @@ func (p *zooCfgParser) readFolders() {
 	}
 }
 
+// checkFolderEncoding refuses a name in UTF-8 if the server has data under it. Java reads that name as another
+// folder, in which the server would start empty.
+func (p *zooCfgParser) checkFolderEncoding(key string) {
+	if meant := p.properties[key].valueInUTF8(); meant != "" && !isSameFolder(meant, p.text(key)) {
+		if _, err := os.Stat(filepath.Join(meant, OwnFolder)); err == nil {
+			p.reject(key, key+"="+escapeValue(meant), "%s names %q, but the data is in %q", key, p.text(key), meant)
+		}
+	}
+}
+
 // isSameFolder reports whether two paths name the same folder, which need not exist.
 func isSameFolder(a, b string) bool {
 	infoA, errA := os.Stat(a)
 	infoB, errB := os.Stat(b)
 	return filepath.Clean(a) == filepath.Clean(b) || errA == nil && errB == nil && os.SameFile(infoA, infoB)
-}
-
-// serverLine is the value of server.N: host:port:electionPort[|...][:role][;[host:]clientPort].
-type serverLine struct {
-	key string
-	// addresses holds host:port for each of the addresses that the line separates by "|".
-	addresses []string
-	observer  bool
-	// clients is the address for clients, or "" if the line has none.
-	clients string
-}
-
-// serverAddress matches the value of a server.N line of a zoo.cfg, and captures its host, port and
-// role.
-var serverAddress = lazyregexp.New(`^(\[.+\]|[^:]+):([^:]*):[^:]*:?(.*)`)
-
-// readServerLine parses the value of the key server.N, and records a Problem if it is malformed.
-func (p *zooCfgParser) readServerLine(key string) serverLine {
-	line := serverLine{key: key}
-	value, clients, hasClients := strings.Cut(p.text(key), ";")
-	if line.clients = strings.TrimSpace(clients); hasClients && !strings.Contains(clients, ":") {
-		line.clients = ":" + line.clients
-	}
-	if _, _, err := net.SplitHostPort(line.clients); hasClients && (err != nil || strings.Contains(clients, ";")) {
-		p.reject(key, key+"=host:2888:3888;host:2181; a port with TLS is set by secureClientPort", "%q is no address for clients", clients)
-	}
-	for _, address := range strings.Split(value, "|") {
-		parts := serverAddress().FindStringSubmatch(strings.TrimSpace(address))
-		if parts == nil {
-			p.reject(key, key+"=host:2888:3888", "%q is no address of a server", address)
-			break
-		}
-		line.addresses = append(line.addresses, net.JoinHostPort(strings.Trim(parts[1], "[]"), parts[2]))
-		switch strings.ToLower(parts[3]) {
-		case "observer":
-			line.observer = true
-		case "participant", "":
-		default:
-			p.reject(key, "write participant or observer", "%s has the unknown role %q", key, parts[3])
-		}
-	}
-	if !p.boolean("multiAddress.enabled", true) && len(line.addresses) > 1 {
-		p.reject(key, "set multiAddress.enabled=true, or keep one address", "%s has several addresses, but multiAddress.enabled is false", key)
-	}
-	return line
-}
-
-// listenAddresses returns the value of Listen.Peers for a server's own line. If allIPs is true, it has
-// each of the line's ports once, without a host.
-func (line serverLine) listenAddresses(allIPs bool) string {
-	var addresses []string
-	for _, address := range line.addresses {
-		if _, port, _ := net.SplitHostPort(address); allIPs {
-			address = ":" + port
-		}
-		if !slices.Contains(addresses, address) {
-			addresses = append(addresses, address)
-		}
-	}
-	return strings.Join(addresses, "|")
 }
 
 // readServers reads the server.N lines, and finds out from myid which of them describes this
@@ -140,8 +89,7 @@ func (p *zooCfgParser) readServers() {
 	if len(lines) == 0 || len(lines) == 1 && mayBeStandalone {
 		// A standalone server needs no number, but it keeps the one with which it may join an ensemble later.
 		myid, _ := tcp.ReadConfigFile(filepath.Join(c.ZooCfg.DataDir, "myid"))
-		id, _ := zookeeper.ParseServerNumber(strings.TrimSpace(string(myid)))
-		c.ID = cmp.Or(id, 1)
+		c.ID = cmp.Or(parseMyID(myid), 1)
 		for _, line := range lines { // The line may have the client port, as in ZooKeeper's Docker image.
 			own = line
 		}
@@ -150,8 +98,8 @@ func (p *zooCfgParser) readServers() {
 		p.setPeers(lines)
 		c.Listen.Peers = own.listenAddresses(allIPs)
 	}
-	p.text(own.key, "listen.clients", "listen.peers")
-	c.Listen.Clients = own.clients
+	p.text(own.key, "listen.clients", "listen.peers", "zookeeper.secure")
+	c.Listen.Clients, c.ZooKeeper.Secure = own.clients, own.secureClients
 	switch peerType := p.text("peerType"); {
 	case peerType == "", strings.EqualFold(peerType, "participant"):
 	case !strings.EqualFold(peerType, "observer"):
@@ -171,12 +119,18 @@ func (p *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) pro
 		p.reject("dataDir", "check that the disk is mounted; if the server is new or has lost its data, echo N > "+file, "the number of this server is missing: %v", err)
 		return 0
 	}
-	text := strings.TrimSpace(string(content))
-	id, _ := zookeeper.ParseServerNumber(text)
+	id := parseMyID(content)
 	if _, listed := serverLines[id]; !listed {
-		p.reject("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, text)
+		p.reject("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, trim(string(content)))
 		return 0
 	}
+	return id
+}
+
+// parseMyID returns the ID in the first line of a myid, or 0.
+func parseMyID(content []byte) protocols.NodeID {
+	line := lineEnd().Split(trim(string(content)), 2)[0]
+	id, _ := zookeeper.ParseServerNumber(strings.TrimPrefix(trim(line), "+"))
 	return id
 }
 
@@ -185,7 +139,8 @@ func (p *zooCfgParser) setPeers(lines map[protocols.NodeID]serverLine) {
 	c := p.config
 	c.Peers, c.servers = map[protocols.NodeID]string{}, map[protocols.NodeID]string{}
 	for id, line := range lines {
-		c.servers[id] = p.text(line.key, "peers."+strconv.Itoa(int(id)))
+		p.text(line.key, "peers."+strconv.Itoa(int(id)))
+		c.servers[id], c.ZooCfg.secureClients[id] = line.published, line.secureClients
 		if !line.observer {
 			c.Members = append(c.Members, id)
 		}
@@ -199,14 +154,8 @@ func (p *zooCfgParser) setPeers(lines map[protocols.NodeID]serverLine) {
 // readClientAddresses reads where clients reach the server, and how they use TLS.
 func (p *zooCfgParser) readClientAddresses() {
 	c, z := p.config, &p.config.ZooKeeper
-	// The server's own line may restrict the address, and a plain clientPort must not widen it.
-	host, port, _ := net.SplitHostPort(c.Listen.Clients)
-	if port = cmp.Or(p.clientPort("clientPort", "listen.clients"), port); port != "" {
-		c.Listen.Clients = net.JoinHostPort(cmp.Or(p.host("clientPortAddress"), host), port)
-	}
-	if port := p.clientPort("secureClientPort", "zookeeper.secure"); port != "" {
-		z.Secure = net.JoinHostPort(p.host("secureClientPortAddress"), port)
-	}
+	c.Listen.Clients = p.clientAddress("clientPort", "listen.clients", c.Listen.Clients)
+	z.Secure = p.clientAddress("secureClientPort", "zookeeper.secure", z.Secure)
 	// ZooKeeper refuses an address without its port, too. The operator may believe that it restricts the other port.
 	if c.Listen.Clients == "" && z.Secure != "" && c.ID != 0 && p.text("clientPortAddress") != "" && p.text("secureClientPortAddress") == "" {
 		p.reject("clientPortAddress", "write secureClientPortAddress instead", "clientPortAddress does not restrict secureClientPort, and clientPort is not set")
@@ -223,6 +172,16 @@ func (p *zooCfgParser) readClientAddresses() {
 	if c.Listen.Clients == "" && c.ID != 0 {
 		p.reject("dataDir", "clientPort=2181", "clientPort is missing")
 	}
+}
+
+// clientAddress returns the address that portKey and its key for the host give, or "". The server's own line
+// may restrict the address, and a port alone must not widen it.
+func (p *zooCfgParser) clientAddress(portKey, yamlPath, fromOwnLine string) string {
+	host, port, _ := net.SplitHostPort(fromOwnLine)
+	if port = cmp.Or(p.clientPort(portKey, yamlPath), port); port == "" {
+		return ""
+	}
+	return net.JoinHostPort(cmp.Or(p.host(portKey+"Address"), host), port)
 }
 
 // host returns the value of a key that is a host name or an address, without the brackets of IPv6.
@@ -249,7 +208,7 @@ func (p *zooCfgParser) readAdmin() {
 // ZooKeeper's tickTime. This server counts time in ticks of the fixed length DefaultTick, so
 // readTimes converts them to that unit.
 func (p *zooCfgParser) readTimes() {
-	p.config.Log.FsyncWarning = time.Duration(max(1, p.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
+	p.config.Log.FsyncWarning = time.Duration(max(1, p.number(fsyncWarningKey, 1000, anyNumber))) * time.Millisecond
 	tick := p.number("tickTime", 3000, 1)
 	p.config.ZooCfg.TickTime = tick
 	for _, setting := range []struct {
@@ -264,7 +223,7 @@ func (p *zooCfgParser) readTimes() {
 	} {
 		p.text(setting.key, "parameters."+setting.parameter)
 		number := p.number(setting.key, setting.byDefault, -1)
-		if number < 0 { // ZooKeeper writes -1 for a setting that is not set.
+		if number < 0 || number == 0 && strings.HasSuffix(setting.key, "Limit") { // For ZooKeeper these stand for "not set".
 			number = setting.byDefault
 		}
 		ours := time.Duration(number) * time.Duration(setting.unit) * time.Millisecond / DefaultTick
@@ -287,9 +246,9 @@ func (p *zooCfgParser) readClientLimits() {
 	if p.boolean("enforceQuota", false) {
 		c.Parameters["enforceQuota"] = "yes"
 	}
-	// In ZooKeeper both 0 and -1 stand for any number of connections.
-	z.PerAddress = cmp.Or(p.number("maxClientCnxns", 60, -1), -1)
-	z.Connections = max(0, p.number("maxCnxns", 0, -1))
+	// In ZooKeeper 0 and negative numbers stand for any number of connections.
+	z.PerAddress = cmp.Or(max(0, p.number("maxClientCnxns", 60, anyNumber)), -1)
+	z.Connections = max(0, p.number("maxCnxns", 0, anyNumber))
 	z.Sessions = p.number("quorumlab.zookeeper.sessions", 0, 1)
 	z.Packet = p.number("jute.maxbuffer", 0, 0)
 	z.Requests = p.number("globalOutstandingLimit", 0, 0)
