@@ -1,6 +1,6 @@
 // Package zkmodel checks the servers of the coordination service, in a simulated run, against a
 // sequential model of ZooKeeper. The model follows ZooKeeper's Programmer's Guide, the
-// request processors and the DataTree of ZooKeeper 3.9.5, and the differences that packages
+// request processors and the DataTree of ZooKeeper 3.9.6, and the differences that packages
 // zookeeper and tree document. It uses those packages' types, and none of their logic except the
 // count of work and the size of a znode.
 //

@@ -39,7 +39,7 @@
 //
 // The invariants of package tree and of the replicating protocol hold as well.
 //
-// # Differences from ZooKeeper 3.9.5
+// # Differences from ZooKeeper 3.9.6
 //
 // Package tree lists further differences.
 //

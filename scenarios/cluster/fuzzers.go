@@ -55,7 +55,7 @@ func (b *backend) startFuzzers(ctx context.Context) error {
 	}
 	if b.foreign != nil && len(b.config.Run.Applications["fuzzer"]) > 0 {
 		if version := oldRelease.FindString(b.askSrvr(ctx, b.foreign.members[0])); version != "" {
-			return fmt.Errorf("the model follows ZooKeeper 3.9.5, but the server has the %s\n  hint: set ZOOKEEPER_HOME to a newer release", strings.Replace(version, ":", "", 1))
+			return fmt.Errorf("the model follows ZooKeeper 3.9.6, but the server has the %s\n  hint: set ZOOKEEPER_HOME to a newer release", strings.Replace(version, ":", "", 1))
 		}
 	}
 	for i, name := range b.config.Run.Applications["fuzzer"] {

@@ -58,8 +58,13 @@ func (p *zooCfgParser) readZooKeeperNeeds() {
 			z.missingLines = append(z.missingLines, fmt.Sprintf("%s in place of %s in %s, which it ignores", key, entry.name, entry.place()))
 		}
 	}
-	if sasl := &c.ZooKeeper.SASL; !hasProvider && (len(sasl.passwords) > 0 || sasl.service != KeytabLogin{}) {
+	sasl := &c.ZooKeeper.SASL
+	if !hasProvider && (len(sasl.passwords) > 0 || sasl.service != KeytabLogin{}) {
 		z.missingLines = append(z.missingLines, "authProvider.sasl="+provider+", or no ACL of the scheme sasl grants anything")
+	}
+	hasPasswords := len(sasl.passwords) > 0 || sasl.Peers != nil && (sasl.Peers.user != "" || len(sasl.Peers.passwords) > 0)
+	if hasPasswords && !strings.EqualFold(p.valueForZooKeeper("fips-mode"), "false") {
+		z.missingLines = append(z.missingLines, "fips-mode=false, or from 3.9.6 on it refuses all logins by DIGEST-MD5")
 	}
 	z.maxBuffer = defaultMaxBuffer
 	for _, flag := range p.readFlags() {

@@ -2,6 +2,8 @@ package nodeconfig_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,6 +13,11 @@ import (
 func TestSettingsAreReadAsZooKeeperWouldBeforeAnExport(t *testing.T) {
 	const base = "dataDir=DIR\nclientPort=2181\n"
 	const alone = base + "standaloneEnabled=false\nserver.1=127.0.0.1:2888:3888\n"
+	jaas := filepath.Join(t.TempDir(), "jaas.conf")
+	if err := os.WriteFile(jaas, []byte(`Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann="secret"; };`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const provider = base + "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n"
 	for _, c := range []struct {
 		name, config, flags string
 		znodeBytes          int
@@ -21,6 +28,8 @@ func TestSettingsAreReadAsZooKeeperWouldBeforeAnExport(t *testing.T) {
 		{name: "no limits", config: alone, want: "initLimit=10"},
 		{name: "limit in a flag", config: alone + "initLimit=5", flags: "-Dzookeeper.syncLimit=2", want: "syncLimit"},
 		{name: "prefix in the file", config: "zookeeper." + base, want: "dataDir in place of zookeeper.dataDir"},
+		{name: "passwords in FIPS mode", config: provider, flags: "-Djava.security.auth.login.config=" + jaas, want: "fips-mode=false"},
+		{name: "passwords", config: provider + "fips-mode=false", flags: "-Djava.security.auth.login.config=" + jaas, want: "<nil>"},
 		{name: "buffer in the file", config: base + "jute.maxbuffer=4000000", znodeBytes: 3e6, want: "-Djute.maxbuffer"},
 		{name: "buffer in a flag", config: base, flags: "-Djute.maxbuffer=4000000", znodeBytes: 3e6, want: "<nil>"},
 	} {

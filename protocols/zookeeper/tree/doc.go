@@ -62,7 +62,7 @@
 // Operation.Identities) and whether hard quota limits are enforced (in Batch.EnforceQuotas). A server
 // with skipACL states that each of its clients is the superuser.
 //
-// # Differences from ZooKeeper 3.9.5
+// # Differences from ZooKeeper 3.9.6
 //
 //   - The names of children and the paths of ephemeral nodes are sorted, and a session's
 //     nodes are deleted in that order.
@@ -83,6 +83,5 @@
 //   - Whether a container or a TTL znode is due is decided when its deletion is executed. ZooKeeper decides that earlier.
 //   - A znode can be deleted as soon as the session of its last ephemeral child has ended. ZooKeeper may
 //     still answer NotEmpty to a request that closely follows the end.
-//   - A client cannot ask for DeleteContainer.
 //   - The opcodes CreateContainer and CreateTTL are compared with ZooKeeper only with their own modes, as its client sends them.
 package tree

@@ -48,7 +48,7 @@ func TestCommands(t *testing.T) {
 		"server_stats":  `{.*"node_count":6,.*"packets_received":2,.*}`,
 		"stat":          `{"command":"stats","connections":\[{.*"session_id":7,"session_timeout":5000}\],.*"node_count":6,.*}`,
 		"conf":          `{"client_port":2181,"command":"configuration","data_dir":"/d","error":null}`,
-		"envi":          `{.*"zookeeper.version":"3.9.5.*}`,
+		"envi":          `{.*"zookeeper.version":"3.9.6.*}`,
 		"dump":          `{.*"session_id_to_ephemeral_paths":{"7":\["/a","/b"\]}}`,
 		"wchc":          `{.*"session_id_to_watched_paths":{"7":\["/a","/b"\],"8":\["/a"\]}}`,
 		"wchp":          `{.*"path_to_session_ids":{"/a":\[7,8\],"/b":\[7\]}}`,

@@ -22,7 +22,7 @@ import (
 
 // reportedVersion is the ZooKeeper version that this server reports, followed by its own release and commit. Tools
 // parse the number and the build time, which is ZooKeeper's, and accept only letters, digits, dots and hyphens between them.
-var reportedVersion = "3.9.5-quorumlab-" + version.Release + "-" + regexp.MustCompile(`[^A-Za-z0-9.-]`).ReplaceAllString(version.Commit(), "") +
+var reportedVersion = "3.9.6-quorumlab-" + version.Release + "-" + regexp.MustCompile(`[^A-Za-z0-9.-]`).ReplaceAllString(version.Commit(), "") +
 	", built on 02/11/2026 20:18 UTC"
 
 // notServing is the response to most of ZooKeeper's monitoring commands ("four-letter words") while

@@ -39,7 +39,7 @@ func TestWords(t *testing.T) {
 	c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	c.write(call(3, tree.GetData))
 	c.answer(tree.GetData)
-	const version = `Zookeeper version: 3\.9\.5-quorumlab-\d[-A-Za-z0-9.]*, built on \d\d/\d\d/\d{4} \d\d:\d\d UTC\n`
+	const version = `Zookeeper version: 3\.9\.6-quorumlab-\d[-A-Za-z0-9.]*, built on \d\d/\d\d/\d{4} \d\d:\d\d UTC\n`
 	const figures = `Latency min/avg/max: \d+/\d+\.\d/\d+\nReceived: \d+\nSent: \d+\nConnections: 2\nOutstanding: 0\n` +
 		`Zxid: 0x500000001\nMode: leader\nNode count: 6\n`
 	for word, want := range map[string]string{
@@ -49,9 +49,9 @@ func TestWords(t *testing.T) {
 		"stat": version + `Clients:\n /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=2,sent=2\)\n /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=0,sent=0\)\n\n` + figures,
 		"cons": ` /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=2,sent=2,sid=0x7,lop=GETD,est=\d+,to=5000,lcxid=0x3,lzxid=0x5,lresp=\d+,llat=\d+,minlat=\d+,avglat=\d+,maxlat=\d+\)\n` +
 			` /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=0,sent=0\)\n\n`,
-		"mntr": `zk_version\t3\.9\.5[^\n]*\nzk_server_state\tleader\nzk_peer_state\tleading - broadcast\n(zk_[a-z0-9_]+\t[0-9.]+\n)+`,
+		"mntr": `zk_version\t3\.9\.6[^\n]*\nzk_server_state\tleader\nzk_peer_state\tleading - broadcast\n(zk_[a-z0-9_]+\t[0-9.]+\n)+`,
 		"conf": "clientPort=2181\n",
-		"envi": `Environment:\nzookeeper\.version=3\.9\.5(.*\n)+`,
+		"envi": `Environment:\nzookeeper\.version=3\.9\.6(.*\n)+`,
 		"dirs": `datadir_size: 0\nlogdir_size: 0\n`,
 		"dump": `SessionTracker dump:\nGlobal Sessions\(2\):\n0x7\t5000ms\n0x8\t6000ms\nephemeral nodes dump:\nSessions with Ephemerals \(1\):\n0x7:\n\t/a\n\t/b\n`,
 		"wchs": `2 connections watching 2 paths\nTotal watches:3\n`,
