@@ -155,7 +155,7 @@ func snapshotDifference(original *tree.Tree, want *state) *difference {
 // snapshot. The undo must find nothing to change.
 func stagedDifference(original *tree.Tree, partBytes int) *difference {
 	persistent := slices.DeleteFunc(slices.Collect(original.Znodes()), func(z tree.Znode) bool { return z.Session != 0 })
-	original.Apply(tree.StageGraft{ID: 1, Root: "/", Part: 1, Last: true, Nodes: persistent})
+	original.Apply(tree.StageGraft{ID: 1, Root: "/", Part: 1, Last: true, Nodes: persistent, SparesNewer: true})
 	restored := tree.New()
 	joined, err := restored.JoinSnapshot(original.SplitSnapshot(original.Snapshot(), partBytes))
 	if err = cmp.Or(err, restored.ValidateSnapshot(joined)); err != nil {

@@ -30,7 +30,7 @@ func TestAbandonedProcedureEndsInTheOldOrTheNewState(t *testing.T) {
 		tree.Exporting: {tree.Export{Stage: tree.Preparing, ChecksPaths: true}, tree.Export{Stage: tree.Frozen}},
 		tree.Restoring: {tree.Load{Backup: "b", Part: 1, Nodes: root}, tree.Restore{Backup: "b", Part: 2, Last: true, Nodes: children}},
 		tree.Undoing: {
-			tree.StageGraft{ID: 1, Root: "/a", Part: 1, Nodes: root},
+			tree.StageGraft{ID: 1, Root: "/a", Part: 1, Nodes: root, SparesNewer: true},
 			tree.StageGraft{ID: 1, Part: 2, Last: true, Nodes: children},
 			tree.AdvanceGraft{},
 		},

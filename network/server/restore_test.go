@@ -263,6 +263,12 @@ func TestLateRequestsRestoreNoSubtree(t *testing.T) {
 		virtualtime.Sleep(zookeeper.OperatorTimeout + 5*time.Second)
 		servers[1].want(abandoned, "409")
 		servers[2].want("GET /backup", `"value":"new"`)
+
+		newer := c.backupOf(tree.New(), tree.Load{Part: 1, Last: true, Zxid: 9, Nodes: []tree.Znode{{Path: "/"}, {Path: "/a", Data: "other", Czxid: 9}}})
+		c.wantText(servers[0].call("PUT /backup?subtree=/a&prepare&after=5", newer), "another restore has begun")
+		c.wantText(servers[0].call("PUT /backup?subtree=/a&dry-run", newer), "200 OK", `"conflicts":1`)
+		c.wantText(servers[0].call("PUT /backup?subtree=/a&dry-run&overwrite=/a", newer), "200 OK", `"changed":1`)
+		c.wantText(servers[0].call("PUT /backup?subtree=/a&dry-run&keep=/b", newer), "400")
 	})
 }
 

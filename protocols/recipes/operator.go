@@ -134,7 +134,7 @@ func (o *Operator) drawProcedure(now time.Duration, below func(int) int) []proto
 		znodes := subtree(undoneRoot, name)
 		znodes[1].Container = below(5) == 0
 		return []protocols.Command{
-			tree.StageGraft{ID: id, Root: undoneRoot, Part: 1, Nodes: znodes[:2]},
+			tree.StageGraft{ID: id, Root: undoneRoot, Part: 1, Nodes: znodes[:2], SparesNewer: true},
 			tree.StageGraft{ID: id, Root: undoneRoot, Part: 2, Last: true, Nodes: znodes[2:]},
 			tree.AdvanceGraft{Time: now.Milliseconds()},
 		}

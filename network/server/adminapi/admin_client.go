@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -13,6 +14,7 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // The functions in this file take admin addresses, as host:port or as a URL without a path. If a node
@@ -140,18 +142,29 @@ func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZ
 }
 
 // RestoreSubtree writes the znodes at and below root from a backup into a cluster that may be in use. A dry
-// run only says what that would change.
-func RestoreSubtree(ctx context.Context, addresses []string, backup io.ReaderAt, root string, isDryRun bool) (result RestoreResult, err error) {
-	path := "/backup?timeout=1m&subtree=" + url.QueryEscape(root)
-	r := request{method: http.MethodPut, path: path + "&prepare", body: backup, response: &result}
-	if isDryRun {
-		r.path = path + "&dry-run"
+// run only says what that would change. Conflicts are a result of a dry run, and otherwise an error.
+func RestoreSubtree(ctx context.Context, addresses []string, backup io.ReaderAt, root string, choices tree.Choices, isDryRun bool) (result RestoreResult, err error) {
+	path := "/backup?" + url.Values{"timeout": {"1m"}, "subtree": {root}, "overwrite": choices.Overwrite, "keep": choices.Keep}.Encode()
+	put := func(parameters string, body any) error {
+		return request{method: http.MethodPut, path: path + parameters, body: body, response: &result}.sendToAny(ctx, addresses)
 	}
-	if err = r.sendToAny(ctx, addresses); err != nil || isDryRun {
+	if isDryRun {
+		err = put("&dry-run", backup)
+		return result, err
+	}
+	for range len(addresses) + 1 { // Each node may have been paused with an earlier request, which can get in between once.
+		if err = put("&latest", nil); err == nil {
+			err = put("&prepare&after="+url.QueryEscape(result.Latest), backup)
+		}
+		if apiError, ok := errors.AsType[*Error](err); !ok || apiError.Kind != Busy {
+			break
+		}
+	}
+	if err != nil {
 		return result, err
 	}
 	count := result.Count
-	r = request{method: http.MethodPost, path: "/backup?timeout=1m&commit=" + url.QueryEscape(result.Token), changesData: true, response: &result}
+	r := request{method: http.MethodPost, path: "/backup?timeout=1m&commit=" + url.QueryEscape(result.Token), changesData: true, response: &result}
 	err = r.sendToAny(ctx, addresses)
 	result.Count = count
 	return result, err

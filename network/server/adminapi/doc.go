@@ -20,6 +20,8 @@
 //	PUT  /backup?dry-run                      writes nothing, and fails if the backup exceeds the quota or another limit
 //	PUT  /backup?subtree=PATH&dry-run         lists what the restore of one subtree would change, in a cluster that may be in use
 //	PUT  /backup?subtree=PATH&prepare         → {"count": 9, "token": "…"}: the subtree is staged, and the tree is unchanged
+//	PUT  /backup?subtree=…&overwrite=P&keep=P with either, and repeatable: decides the conflicts at and below P, for which a commit fails
+//	PUT  /backup?subtree=PATH&latest          → {"latest": "ID"}: a prepare with &after=ID fails if another has begun, so a late one disturbs none
 //	POST /backup?commit=TOKEN                 applies it, at most once and at any node; a token ends after 20 s, or with the next prepare
 //	GET  /export                              → an ExportFiles: where this node would write its data for ZooKeeper
 //	PUT  /export     (an ExportStage)         moves the cluster's export to that stage, if it can

@@ -344,9 +344,14 @@ type RestoreResult struct {
 	Written int `json:"written"`
 	// Changed is how many of those written were znodes of a subtree that existed with other data, ACL or kind.
 	Changed int `json:"changed,omitempty"`
-	// Skipped is the number of znodes of a subtree that could not be restored, because an ephemeral znode
-	// is in the way.
+	// Renumbered is how many of those written were entries of queues that have got new sequence numbers.
+	Renumbered int `json:"renumbered,omitempty"`
+	// Conflicts is, in a dry run, the number of znodes for which the restore would be refused. Changes then lists only those.
+	Conflicts int `json:"conflicts,omitempty"`
+	// Skipped is the number of znodes of a subtree that could not be restored, because they are invalid or lack a parent.
 	Skipped int `json:"skipped,omitempty"`
+	// Latest identifies the latest restore of a subtree, in the response to &latest.
+	Latest string `json:"latest,omitempty"`
 	// Kept is, in a dry run, the number of znodes in the subtree that the backup lacks, apart from ephemeral ones. They stay.
 	Kept int `json:"kept,omitempty"`
 	// Changes lists the first changes of a dry run, or else the first znodes that were skipped.

@@ -16,6 +16,7 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // TestLostResponseLeavesTheOutcomeUnknown checks that net/http does not resend a request by itself. A refusal of
@@ -54,7 +55,7 @@ func TestLostResponseLeavesTheOutcomeUnknown(t *testing.T) {
 func TestRestoreWithALostResponse(t *testing.T) {
 	for name, restore := range map[string]func(addresses []string) (RestoreResult, error){
 		"subtree": func(a []string) (RestoreResult, error) {
-			return RestoreSubtree(t.Context(), a, strings.NewReader(""), "/a", false)
+			return RestoreSubtree(t.Context(), a, strings.NewReader(""), "/a", tree.Choices{}, false)
 		},
 		"all": func(a []string) (RestoreResult, error) { return Restore(t.Context(), a, strings.NewReader(""), 0) },
 	} {
@@ -62,7 +63,7 @@ func TestRestoreWithALostResponse(t *testing.T) {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			io.Copy(io.Discard, r.Body)
 			switch {
-			case r.Method == http.MethodGet || r.URL.Query().Has("dry-run") || r.URL.Query().Has("prepare"):
+			case r.Method == http.MethodGet || r.URL.Query().Has("dry-run") || r.URL.Query().Has("prepare") || r.URL.Query().Has("latest"):
 				io.WriteString(w, "{}")
 			case received.Add(1) == 1:
 				panic(http.ErrAbortHandler)
@@ -178,7 +179,7 @@ func TestTransferOnAFullLinkGoesOn(t *testing.T) {
 			t.Errorf("download: %v", err)
 		}
 		echoed := strings.NewReader(strings.Repeat(" ", 60) + "{}")
-		if _, err := RestoreSubtree(onSlowLink(), []string{"node"}, echoed, "/a", true); err != nil {
+		if _, err := RestoreSubtree(onSlowLink(), []string{"node"}, echoed, "/a", tree.Choices{}, true); err != nil {
 			t.Errorf("upload: %v", err)
 		}
 	})

@@ -45,7 +45,7 @@
 // Stat therefore has a zxid from the future, and a client can connect even if it has seen a zxid
 // that the old cluster assigned after the backup.
 //
-// [StageGraft] and [AdvanceGraft] put a subtree from a backup back into a tree that is in use. An [Export] prepares the sessions for
+// [StageGraft] and [AdvanceGraft] put a subtree from a backup back into a tree that is in use (undo.go). An [Export] prepares the sessions for
 // Apache ZooKeeper, and then freezes the tree. The [ReplayCache] stays behind.
 //
 // # Invariants

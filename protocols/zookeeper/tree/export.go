@@ -48,6 +48,9 @@ func (t *Tree) IsFrozen() bool { return t.ExportStage == Frozen }
 
 // export executes an Export.
 func (t *Tree) export(e Export) ExportStatus {
+	if e.Stage == Preparing {
+		t.Staged.yieldToExport()
+	}
 	switch {
 	case t.LoadStatus.InProgress(), t.Procedure() == Undoing:
 	case e.Stage == Preparing && !e.ChecksPaths && t.Budget == 0: // In logs of format 7, no export begins before the first budget.

@@ -7,7 +7,7 @@ import (
 
 // A Graft puts znodes from a backup back into a tree that is in use, as one operation. It creates those that are
 // missing, gives the others their former data, ACL and kind, and deletes none. It ignores ACLs and the limits of quotas.
-// Servers propose it only by way of AdvanceGraft, but it is a command in logs of format 7.
+// It is a command only in logs of format 7. An undo (undo.go) takes the same steps, but spares the writes of others.
 //
 // A znode that it creates has its former versions and times, and its sequential children continue their numbers.
 // Its Mzxid and Pzxid are new, because a client that restores its watches must notice the change. A time to live
@@ -42,25 +42,36 @@ type GraftResult struct {
 	Changed int
 	// Skipped counts those that are invalid, whose parent is missing, or where an ephemeral znode is in the way.
 	Skipped int
-	// IsRefused is true if nothing was done, because the tree is being loaded or has been frozen.
+	// IsRefused is true if nothing was done, because of conflicts, or because the tree is being loaded or has been frozen.
 	IsRefused bool
+	// Conflicts counts the znodes that await a choice. Unless IsRefused is true, they have appeared between two steps, and
+	// everything has been restored but them and what is below them.
+	Conflicts int
+	// Renumbered counts the entries of queues, among Created, that have got new numbers.
+	Renumbered int
 }
 
 // GraftChange says what a graft does to one znode.
 type GraftChange struct {
 	// Path is the znode's path.
 	Path string `json:"path"`
-	// Action is GraftCreates, GraftReverts or GraftSkips.
+	// Action is one of the constants below.
 	Action string `json:"action"`
-	// Fields names what is reverted: data, acl or kind. The kind includes a time to live.
+	// Fields names what is reverted: data, acl or kind. The kind includes a time to live. Of a conflict it
+	// names the cause: data, acl or ephemeral.
 	Fields []string `json:"fields,omitempty"`
+	// NewPath is where a renumbered entry of a queue returns. A change that creates it follows.
+	NewPath string `json:"newPath,omitempty"`
 }
 
 // These are the values of GraftChange.Action.
 const (
-	GraftCreates = "create"
-	GraftReverts = "revert"
-	GraftSkips   = "skip"
+	GraftCreates   = "create"
+	GraftReverts   = "revert"
+	GraftSkips     = "skip"
+	GraftRenumbers = "renumber"
+	GraftKeeps     = "keep"
+	GraftConflicts = "conflict"
 )
 
 // count adds changes to the result.
@@ -71,8 +82,12 @@ func (r *GraftResult) count(changes []GraftChange) {
 			r.Created++
 		case GraftReverts:
 			r.Changed++
-		default:
+		case GraftSkips:
 			r.Skipped++
+		case GraftRenumbers:
+			r.Renumbered++
+		case GraftConflicts:
+			r.Conflicts++
 		}
 	}
 }
@@ -116,7 +131,7 @@ func (c *txn) graftZnode(g *Graft, z *Znode) (action string, fields []string) {
 		}
 	case n.isEphemeral():
 		return GraftSkips, nil
-	case exists && isQuota && strings.HasSuffix(z.Path, statsNode): // The usage is that of today.
+	case exists && isQuotaStats(z.Path): // The usage is that of today.
 		c.recountUsage(z.Path[len(quotaRoot) : len(z.Path)-len(statsNode)])
 	case exists:
 		fields = c.revert(g, z, n)

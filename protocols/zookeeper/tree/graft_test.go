@@ -13,7 +13,7 @@ func persistentZnodes(tree *Tree) []Znode {
 	return slices.DeleteFunc(slices.Collect(tree.Znodes()), func(z Znode) bool { return z.Session != 0 })
 }
 
-// Whatever has happened since a backup, a graft brings back its subtree and touches nothing else.
+// Whatever has happened since a backup, a graft of format 7 brings back its subtree and touches nothing else.
 func TestGraftRestoresOnlyItsSubtree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tree := New()
@@ -33,7 +33,7 @@ func TestGraftRestoresOnlyItsSubtree(t *testing.T) {
 		ann.do(Operation{Op: CloseSession})
 		before := slices.Collect(tree.Znodes())
 
-		result := graftInSteps(tree, root, backup, func() {})
+		_, result := tree.Graft(Graft{Root: root, Nodes: backup, RestoresKinds: true})
 		invariants(t, tree)
 		for _, want := range backup {
 			got, exists := tree.Znode(want.Path)
@@ -89,7 +89,7 @@ func TestGraftedTimeToLiveBeginsAnew(t *testing.T) {
 // graftInSteps stages the subtree of a backup, and applies it. It calls between before each step.
 func graftInSteps(tree *Tree, root string, backup []Znode, between func()) GraftResult {
 	needed := slices.DeleteFunc(slices.Clone(backup), func(z Znode) bool { return !IsNeededFor(z.Path, root) })
-	status := tree.Apply(StageGraft{ID: tree.Staged.ID + 1, Root: root, Part: 1, Last: true, Nodes: needed}).(GraftStatus)
+	status := tree.Apply(StageGraft{ID: tree.Staged.ID + 1, Root: root, Part: 1, Last: true, Nodes: needed, SparesNewer: true, Choices: Choices{Overwrite: []string{"/"}}}).(GraftStatus)
 	for status.Phase == GraftApplying {
 		between()
 		status = tree.Apply(AdvanceGraft{}).(GraftStatus)
@@ -100,8 +100,8 @@ func graftInSteps(tree *Tree, root string, backup []Znode, between func()) Graft
 func TestGraftSurvivesSnapshotsAndDeletedContainers(t *testing.T) {
 	tree := New()
 	backup := []Znode{{Path: "/a"}, {Path: "/a/container", Container: true, Creates: 1}, {Path: "/a/container/child"}}
-	for i := range GraftZnodesMax {
-		backup = append(backup, Znode{Path: fmt.Sprint("/a/sibling", i)})
+	for i := range GraftZnodesMax - 2 { // The first step ends with the container.
+		backup = append(backup, Znode{Path: fmt.Sprint("/a/before", i)})
 	}
 	result := graftInSteps(tree, "/a", backup, func() {
 		executeAsServer(tree, Operation{Op: DeleteContainer, Path: "/a/container"})

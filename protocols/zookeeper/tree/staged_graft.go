@@ -24,6 +24,16 @@ type StageGraft struct {
 	Last bool
 	// Nodes holds znodes for which IsNeededFor is true.
 	Nodes []Znode
+	// SparesNewer is false only in logs of format 7, where a graft reverts whatever has the name of one of its znodes. Like
+	// the following fields, it counts in the first part.
+	SparesNewer bool
+	// Choices decides the conflicts.
+	Choices Choices
+	// IsFenced refuses the graft unless the ID of the latest is After. A paused server may submit a graft long after its
+	// operator has begun another. Only a fenced graft takes the place of a fenced one that is being staged.
+	IsFenced bool
+	// After is 0 if there has been none.
+	After uint64
 }
 
 // Size returns the approximate size of the znodes in bytes.
@@ -65,9 +75,11 @@ type GraftStatus struct {
 	Result GraftResult
 	// Skipped holds the paths of the first znodes that could not be restored.
 	Skipped []string
+	// Conflicts holds the first conflicts.
+	Conflicts []GraftChange
 }
 
-// skippedBytesMax is the total length at which GraftStatus.Skipped takes no more paths.
+// skippedBytesMax is the total length at which the lists of a GraftStatus take no more paths.
 const skippedBytesMax = 1000
 
 // StagedGraft is the state of the latest staged graft.
@@ -75,10 +87,20 @@ type StagedGraft struct {
 	GraftStatus
 	// Root is as in Graft.
 	Root string
-	// Nodes holds the znodes in the form of Tree.Nodes. It is empty once the graft is done.
+	// Nodes holds the znodes in the form of Tree.Nodes, but with SparesNewer by their undoKey. It is empty once the graft is done.
 	Nodes pages.Map
 	// Next is the key of the first that has yet to be put into the tree.
 	Next string
+	// SparesNewer is as in StageGraft.
+	SparesNewer bool
+	// Choices is as in StageGraft.
+	Choices Choices
+	// IsFenced is as in StageGraft.
+	IsFenced bool
+	// CzxidMax is the highest czxid of the znodes.
+	CzxidMax int64
+	// Zxid is that of the latest step, or 0 before the first.
+	Zxid int64
 }
 
 // StagedGraftPart is a chunk of a snapshot, with some of StagedGraft.Nodes.
@@ -89,19 +111,25 @@ type StagedGraftPart struct {
 
 func (t *Tree) stageGraft(part StageGraft) GraftStatus {
 	s := &t.Staged
-	mayBegin := t.Procedure() == NoProcedure || s.Phase == GraftReceiving
-	if part.Part == 1 && part.ID != s.ID && mayBegin {
-		*s = StagedGraft{ID: part.ID, Phase: GraftReceiving, Root: part.Root}
+	mayBegin := t.Procedure() == NoProcedure || s.Phase == GraftReceiving && (part.IsFenced || !s.IsFenced)
+	if part.Part == 1 && part.ID != s.ID && mayBegin && (!part.IsFenced || part.After == s.ID) {
+		*s = StagedGraft{
+			ID: part.ID, Phase: GraftReceiving, Root: part.Root, SparesNewer: part.SparesNewer, Choices: part.Choices, IsFenced: part.IsFenced,
+		}
 	}
 	if part.ID != s.ID || s.Phase != GraftReceiving || part.Part != s.Parts+1 {
 		return s.GraftStatus
 	}
 	for i := range part.Nodes {
-		if z := &part.Nodes[i]; z.isValid() {
-			n := nodeOf(z)
-			s.Nodes.Set(nodeKey(z.Path), n.pack())
-		} else {
+		z := &part.Nodes[i]
+		switch n := nodeOf(z); {
+		case !z.isValid() || s.SparesNewer && z.Czxid > MaxLoadedZxid:
 			s.record([]GraftChange{{Path: z.Path, Action: GraftSkips}})
+		case s.SparesNewer:
+			s.Nodes.Set(undoKey(z.Path), n.pack())
+			s.CzxidMax = max(s.CzxidMax, z.Czxid)
+		default:
+			s.Nodes.Set(nodeKey(z.Path), n.pack())
 		}
 	}
 	s.Parts++
@@ -120,11 +148,28 @@ func (s *GraftStatus) record(changes []GraftChange) {
 	for _, path := range s.Skipped {
 		bytes += len(path)
 	}
+	for _, conflict := range s.Conflicts {
+		bytes += len(conflict.Path)
+	}
 	for _, change := range changes {
 		if change.Action == GraftSkips && bytes < skippedBytesMax {
 			s.Skipped = append(slices.Clip(s.Skipped), change.Path) // Snapshots share the list.
 			bytes += len(change.Path)
+		} else if change.Action == GraftConflicts && (bytes < skippedBytesMax || len(s.Conflicts) == 0) {
+			s.Conflicts = append(slices.Clip(s.Conflicts), change)
+			bytes += len(change.Path)
 		}
+	}
+}
+
+func (s *StagedGraft) finish() {
+	s.Phase, s.Nodes, s.Choices = GraftDone, pages.Map{}, Choices{}
+}
+
+// yieldToExport drops a graft that has not been committed. Its request may be one that a paused server has found in its socket.
+func (s *StagedGraft) yieldToExport() {
+	if s.Phase == GraftReceiving && s.SparesNewer {
+		*s = StagedGraft{}
 	}
 }
 
@@ -134,18 +179,20 @@ func (t *Tree) AdvanceGraft(command AdvanceGraft) (Outcome, []GraftChange) {
 	if s.Phase != GraftApplying {
 		return Outcome{}, nil
 	}
+	if s.SparesNewer {
+		return t.undoStep(command.Time)
+	}
 	nodes, next := t.nextStagedZnodes()
 	outcome, changes := t.graft(Graft{Root: s.Root, Nodes: nodes, Time: command.Time, RestoresKinds: true})
 	s.record(changes)
 	s.Next = next
 	if next == "" {
-		s.Phase = GraftDone
-		s.Nodes = pages.Map{}
+		s.finish()
 	}
 	return outcome, changes
 }
 
-// nextStagedZnodes returns the znodes of the next step, and the key after them or "". They include the ancestors that
+// nextStagedZnodes returns the znodes of the next step in a log of format 7, and the key after them or "". They include the ancestors that
 // the tree lacks: an empty container may have been deleted since an earlier step restored it.
 func (t *Tree) nextStagedZnodes() (nodes []Znode, next string) {
 	s, bytes := &t.Staged, 0

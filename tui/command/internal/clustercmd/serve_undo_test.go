@@ -194,6 +194,39 @@ func TestEmptyBackupReplacesNoOther(t *testing.T) {
 	s.mustSucceed("! quorumlab cluster backup b --force $admin && grep precious b")
 }
 
+func TestUndoSparesNewerZnodes(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start(superDigestLine)
+	s.await("GET /readyz", "ok\n")
+	k, _ := s.connect(zookeeper.ConnectRequest{})
+	fill := func(data string) []string {
+		paths := []string{k.create("/a", 0), k.create("/a/job-", tree.PersistentSequential), k.create("/a/setting", 0)}
+		for _, path := range paths[1:] {
+			k.call(tree.Operation{Op: tree.SetData, Path: path, Data: data, Version: -1})
+		}
+		return paths
+	}
+	paths := fill("old")
+	s.mustSucceed("quorumlab cluster backup saved $admin")
+	for i := range paths {
+		k.call(tree.Operation{Op: tree.Delete, Path: paths[len(paths)-1-i], Version: -1})
+	}
+	fill("new")
+	const undo = "quorumlab cluster restore saved --subtree /a $admin"
+	s.check("", []shellCase{
+		{undo + " --dry-run", cli.ExitViolated, "conflict  /a/setting  data"},
+		{undo, cli.ExitViolated, "nothing was changed"},
+		{undo + " --keep /a/setting", 0, "renumber  /a/job-0000000000  /a/job-0000000002"},
+		{undo + " --overwrite /a", 0, "0 created, 1 reverted"},
+	})
+	for path, want := range map[string]string{"/a/job-0000000000": "new", "/a/job-0000000002": "old", "/a/setting": "old"} {
+		if got := k.call(tree.Operation{Op: tree.GetData, Path: path}).Data; got != want {
+			t.Errorf("%s has %q, want %q", path, got, want)
+		}
+	}
+}
+
 func TestUndoBeyondTheQuotaIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newZooServer(t, 1)

@@ -1,0 +1,218 @@
+package tree
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A queue that has been deleted and created again numbers its entries from 0, so new ones may have the names of old
+// ones. The old ones then get new names, among the staged znodes. They keep their czxids, by which a later undo knows them.
+
+// sequenceDigits is the length of the number with which the name of a sequential znode ends.
+const sequenceDigits = 10
+
+// splitSequence splits the path of a sequential znode. number is -1 if the path has none.
+func splitSequence(path string) (prefix string, number int64) {
+	at := len(path) - sequenceDigits
+	if at < 0 || path[at] < '0' || path[at] > '2' { // An error of ParseUint allocates.
+		return path, -1
+	}
+	parsed, err := strconv.ParseUint(path[at:], 10, 31)
+	if err != nil {
+		return path, -1
+	}
+	return path[:at], int64(parsed)
+}
+
+// MayBeRenumbered reports whether a path is at or below a name that ends with a sequence number.
+func MayBeRenumbered(path string) bool {
+	return slices.ContainsFunc(strings.Split(path, "/"), func(name string) bool {
+		_, number := splitSequence(name)
+		return number >= 0
+	})
+}
+
+// isQueueEntry reports whether the staged znode at a path has a sequence number that its parent can have given it.
+func (s *StagedGraft) isQueueEntry(path string) bool {
+	_, number := splitSequence(path)
+	if number < 0 || isWithin(path, "/zookeeper") {
+		return false
+	}
+	queue, _, _ := splitPath(path)
+	parent, _ := s.znode(queue)
+	return number < int64(parent.Creates)
+}
+
+// children returns an iterator over the paths of a znode's staged children whose keys are at least from. The loop may
+// change the staged znodes below its child.
+func (s *StagedGraft) children(path, from string) iter.Seq[string] {
+	prefix := undoKey(path) + "\x00"
+	return func(yield func(string) bool) {
+		for next := max(from, prefix); ; {
+			key, _ := s.seek(next)
+			rest, isBelow := strings.CutPrefix(key, prefix)
+			name, _, isDeeper := strings.Cut(rest, "\x00")
+			if !isBelow || !isDeeper && !yield(undoPath(key)) {
+				return
+			}
+			next = subtreeEnd(prefix + name)
+		}
+	}
+}
+
+// A queueEntry is a staged entry of a queue.
+type queueEntry struct {
+	path, prefix string
+	number       int64
+	// isTaken is true if the tree has another znode at the path.
+	isTaken bool
+	// newPath is where it is to return, or "" for its own path.
+	newPath string
+}
+
+// missingEntries returns the staged entries of a queue, from a key on, that the tree does not have under their names. They are
+// in the order of their numbers.
+func (t *Tree) missingEntries(queue, from string) (entries []queueEntry) {
+	s := &t.Staged
+	for path := range s.children(queue, from) {
+		if !s.isQueueEntry(path) {
+			continue
+		}
+		former, _ := s.znode(path)
+		if present, exists := t.node(path); !exists || !s.isSame(path, former, present) {
+			prefix, number := splitSequence(path)
+			entries = append(entries, queueEntry{path: path, prefix: prefix, number: number, isTaken: exists})
+		}
+	}
+	slices.SortStableFunc(entries, func(a, b queueEntry) int { return cmp.Compare(a.number, b.number) })
+	return entries
+}
+
+// findRenumbered sets newPath in those of a queue's missing entries that the tree has under other numbers.
+func (t *Tree) findRenumbered(queue string, missing []queueEntry) {
+	s := &t.Staged
+	type identity struct {
+		prefix, data string
+		czxid, ctime int64
+	}
+	isFound := map[string]bool{}
+	for _, comparesData := range []bool{true, false} { // The entries of one multi differ only in their data, unless that has been written since.
+		identify := func(prefix string, n node) identity {
+			if !comparesData {
+				n.Data = ""
+			}
+			return identity{prefix, n.Data, n.Czxid, n.Ctime}
+		}
+		candidates := map[identity][]string{}
+		for name := range t.Nodes.Suffixes(childPrefix(queue)) {
+			path := strings.TrimSuffix(queue, "/") + "/" + string(name)
+			present, _ := t.node(path)
+			if prefix, number := splitSequence(path); number >= 0 && present.Czxid <= s.CzxidMax && !isFound[path] {
+				if former, isStaged := s.znode(path); !isStaged || !s.isSame(path, former, present) {
+					id := identify(prefix, present)
+					candidates[id] = append(candidates[id], path)
+				}
+			}
+		}
+		for i := 0; i < len(missing) && len(candidates) > 0; i++ {
+			e := &missing[i]
+			former, _ := s.znode(e.path)
+			id := identify(e.prefix, former)
+			if e.newPath != "" || len(candidates[id]) == 0 {
+				continue
+			}
+			if present, _ := t.node(candidates[id][0]); s.isSame(e.path, former, present) {
+				e.newPath, candidates[id] = candidates[id][0], candidates[id][1:]
+				isFound[e.newPath] = true
+			}
+		}
+	}
+}
+
+// followRenumbered moves the staged entries of a queue that an earlier undo has renumbered to the names that they have now.
+func (t *Tree) followRenumbered(queue string) {
+	missing := t.missingEntries(queue, "")
+	if len(missing) == 0 {
+		return
+	}
+	t.findRenumbered(queue, missing)
+	// An entry whose name goes to one of those takes a name that they have left. If it is taken in the tree, it is renumbered later.
+	origins := map[string]string{}
+	for _, e := range missing {
+		origins[e.newPath] = e.path
+	}
+	delete(origins, "")
+	for i := range missing {
+		if e := &missing[i]; e.newPath == "" {
+			for path := origins[e.path]; path != ""; path = origins[path] {
+				e.newPath = path
+			}
+		}
+	}
+	t.Staged.move(queue, missing)
+}
+
+// renumber gives all entries of a queue that have yet to return new numbers, in their old order, if the name of any is taken.
+// It advances the queue's counter beyond them, so no producer gets one of those.
+func (u *undoTxn) renumber(queue string) {
+	s := &u.Staged
+	missing := u.missingEntries(queue, s.Next)
+	if !slices.ContainsFunc(missing, func(e queueEntry) bool { return e.isTaken }) {
+		return
+	}
+	parent, _ := u.node(queue)
+	next := int64(parent.Creates)
+	for i := range missing {
+		for isFree := false; !isFree; next++ {
+			missing[i].newPath = fmt.Sprintf("%s%010d", missing[i].prefix, next)
+			_, isStaged := s.znode(missing[i].newPath)
+			isFree = !isStaged && !u.exists(missing[i].newPath)
+		}
+	}
+	if next+int64(len(missing)) > math.MaxInt32 { // Each return counts too. The entries become conflicts instead.
+		return
+	}
+	parent.Creates = int32(next)
+	u.put(queue, parent)
+	s.move(queue, missing)
+	for _, e := range missing {
+		u.listed = append(u.listed, GraftChange{Path: e.path, Action: GraftRenumbers, NewPath: e.newPath})
+	}
+}
+
+// move gives the staged entries of a queue, with their descendants, their new paths.
+func (s *StagedGraft) move(queue string, entries []queueEntry) {
+	var oldKeys []string
+	var moved [][2]string
+	parent, _ := s.znode(queue)
+	root := s.Root
+	for _, e := range entries {
+		if e.newPath == "" {
+			continue
+		}
+		top := undoKey(e.path)
+		for key, packed := range s.Nodes.From(top) {
+			if key >= subtreeEnd(top) {
+				break
+			}
+			oldKeys = append(oldKeys, key)
+			moved = append(moved, [2]string{undoKey(e.newPath) + key[len(top):], packed})
+		}
+		if isWithin(root, e.path) {
+			s.Root = e.newPath + root[len(e.path):]
+		}
+		_, number := splitSequence(e.newPath)
+		parent.Creates = max(parent.Creates, int32(number+1))
+	}
+	slices.Sort(oldKeys)
+	s.Nodes.RemoveSorted(oldKeys)
+	for _, pair := range moved {
+		s.Nodes.Set(pair[0], pair[1])
+	}
+	s.Nodes.Set(undoKey(queue), parent.pack())
+}
