@@ -9,8 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
