@@ -44,6 +44,8 @@ type File interface {
 	io.Closer
 	// Sync returns when all that was written is on stable storage.
 	Sync() error
+	// CheckName returns an error unless name leads to this very file.
+	CheckName(name string) error
 }
 
 // OS is the FS of the operating system. The files and folders that it creates are accessible only
@@ -60,6 +62,16 @@ func (OS) Open(name string) (File, error) { return openOSFile(name, os.O_RDWR) }
 
 // osFile is a File of the operating system.
 type osFile struct{ *os.File }
+
+// CheckName takes two system calls, which the kernel answers from its caches.
+func (f osFile) CheckName(name string) error {
+	opened, errOpened := f.Stat()
+	found, errFound := os.Stat(name)
+	if err := errors.Join(errOpened, errFound); err != nil || os.SameFile(opened, found) {
+		return err
+	}
+	return errors.New("another file has its name")
+}
 
 // WriteAt looks for other links every time, because an operator may make one while the file is open.
 func (f osFile) WriteAt(b []byte, offset int64) (int, error) {

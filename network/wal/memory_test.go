@@ -182,6 +182,14 @@ type memoryFile struct {
 	lock  string
 }
 
+func (f *memoryFile) CheckName(name string) error {
+	found, err := f.fs.Open(name)
+	if err == nil && found.(*memoryFile).inode != f.inode {
+		return fs.ErrExist
+	}
+	return err
+}
+
 func (f *memoryFile) ReadAt(b []byte, at int64) (int, error) {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()

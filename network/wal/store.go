@@ -28,6 +28,9 @@ type Options struct {
 	// IsProvisional, if not nil, reports whether a label, which may be nil, commits its node to nothing. A folder
 	// of another identity that holds only such a label is not refused, but counts as new.
 	IsProvisional func(label protocols.Record) bool
+	// IsOnlyCopy is true if no other node has the data. If the folder then vanishes while it is open, the store
+	// records that in the file FOLDER.lost, and refuses to open with less data until that file is deleted.
+	IsOnlyCopy bool
 	// LogDir is the folder of the log's segments, for example on a disk of its own. If it is "",
 	// they are in the store's folder.
 	LogDir string
@@ -89,6 +92,8 @@ type Store struct {
 	sequence uint64
 	// syncedSequence is the number of the last frame that is durable.
 	syncedSequence uint64
+	// syncedWrites is the value of writes at that frame.
+	syncedWrites uint64
 	// markedSnapshot is the pointer to the snapshot as of the last sync of the marker that was begun.
 	markedSnapshot []byte
 	// bounds is the range of record indices that the log has after the last appended frame.
@@ -141,6 +146,8 @@ type Store struct {
 	spares []segment
 	// purgeDue is true when it is time to remove the stale data in spare and reused files.
 	purgeDue bool
+	// lookupDue is true when it is time to check that the open files still have their names.
+	lookupDue bool
 	// snapshotDone is true when the background writing of a snapshot has ended, with or without an
 	// error.
 	snapshotDone bool
@@ -199,10 +206,16 @@ func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, er
 	if s.recovered || s.closing {
 		return protocols.Disk{}, errors.New("wal: Recover was called twice, or after Close")
 	}
+	if err := s.checkLossOfLog(); err != nil {
+		return protocols.Disk{}, s.wrapError(err)
+	}
 	if err := s.lockFolders(); err != nil {
 		return protocols.Disk{}, s.wrapError(err)
 	}
 	disk, err := s.load()
+	if err == nil {
+		err = s.checkLoss(s.writes)
+	}
 	if err == nil {
 		err = s.recordLogLocation()
 	}

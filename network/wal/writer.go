@@ -2,6 +2,7 @@ package wal
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"runtime"
@@ -38,7 +39,13 @@ func (s *Store) runWriter() {
 	defer close(s.stopped)
 	purgeTimer := time.AfterFunc(purgeInterval, s.requestPurge)
 	defer purgeTimer.Stop()
+	lookupTimer := time.AfterFunc(lookupInterval, s.requestLookup)
+	defer lookupTimer.Stop()
 	for s.awaitWork() {
+		if err := s.lookUpIfDue(lookupTimer); err != nil {
+			s.fail(err)
+			break
+		}
 		if err := s.purgeIfDue(purgeTimer); err != nil {
 			s.fail(err)
 		}
@@ -58,13 +65,14 @@ func (s *Store) runWriter() {
 	}
 	s.labelCopies.Wait()
 	s.removeMu.Lock() // This waits for a removal in flight, and prevents further ones.
+	s.recordLoss()
 }
 
 // awaitWork waits until the writer has something to do. It returns false when the store is closed or has failed.
 func (s *Store) awaitWork() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.queue) == 0 && !s.snapshotDone && !s.purgeDue && !s.isStopping() {
+	for len(s.queue) == 0 && !s.snapshotDone && !s.purgeDue && !s.lookupDue && !s.isStopping() {
 		s.wake.Wait()
 	}
 	return !s.isStopping()
@@ -232,6 +240,10 @@ func (s *Store) flush() error {
 // the reference to its snapshot. It also lists damagedIndices, the indices of damaged log records.
 func (s *Store) startSegment(damagedIndices ...uint64) error {
 	if s.segmentFile != nil {
+		// The new segment would be in its place even in a folder that lacks the others.
+		if err := s.checkFilesAreInPlace(); err != nil {
+			return err
+		}
 		if err := s.segmentFile.Close(); err != nil {
 			return err
 		}
@@ -276,10 +288,10 @@ func (s *Store) sync() error {
 	} else {
 		err = errors.Join(err, s.segmentFile.Sync())
 	}
-	if err != nil {
+	if err = cmp.Or(s.checkFilesAreInPlace(), err); err != nil {
 		return err
 	}
-	s.syncedSequence, s.isSegmentNew = s.sequence, false
+	s.syncedSequence, s.syncedWrites, s.isSegmentNew = s.sequence, s.writes, false
 	if err := s.writeSyncMarker(); err != nil {
 		return err
 	}
