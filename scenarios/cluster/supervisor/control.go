@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -77,7 +78,7 @@ func (s *Supervisor) execute(request Request) error {
 }
 
 // Serve accepts requests to control the cluster on a loopback port, until ctx is canceled or a
-// request shuts the cluster down. It then stops all nodes. Anyone who can read the file
+// request shuts the cluster down, or its folder is gone. It then stops all nodes. Anyone who can read the file
 // cluster.json in the cluster's folder can send requests.
 func (s *Supervisor) Serve(ctx context.Context) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -106,13 +107,39 @@ func (s *Supervisor) Serve(ctx context.Context) error {
 	})}
 	go server.Serve(listener)
 	if err = s.updateLayout(func(l *Layout) { l.Control, l.Token = listener.Addr().String(), token }); err == nil {
-		<-ctx.Done()
+		err = s.watchFolder(ctx)
+	}
+	if errors.Is(err, errFolderGone) { // A new cluster may have its name by now, so nothing more is written there.
+		server.Close()
+		s.kill()
+		return err
 	}
 	err = errors.Join(err, s.execute(Request{Down: true}))
 	closing, cancel := context.WithTimeout(context.Background(), time.Second) // The last response may still be in flight.
 	defer cancel()
 	server.Shutdown(closing)
 	return err
+}
+
+// errFolderGone ends a supervisor that no command could find any more.
+var errFolderGone = errors.New("the cluster's folder was deleted, moved or replaced")
+
+// watchFolder returns nil when ctx ends, and errFolderGone when the folder's lock file is no longer the supervisor's.
+func (s *Supervisor) watchFolder(ctx context.Context) error {
+	for tcp.Sleep(ctx, time.Second) {
+		if s.lockFile.CheckName(filepath.Join(s.options.Dir, lockName)) != nil {
+			return errFolderGone
+		}
+	}
+	return nil
+}
+
+// kill is like Close, but gives the nodes no time to shut down.
+func (s *Supervisor) kill() {
+	for _, node := range s.Layout().Nodes {
+		s.signal(node.ID, syscall.SIGKILL) // The node may be down already.
+	}
+	s.Close()
 }
 
 // sameFile reports whether two names lead to one file or folder.

@@ -69,6 +69,9 @@ type Options struct {
 // configFile is the name of a node's configuration in its folder.
 const configFile = "node.yaml"
 
+// lockName is the name of the file that a supervisor locks in the cluster's folder.
+const lockName = "lock"
+
 // MaxNodes is the largest number of nodes in a supervised cluster.
 const MaxNodes = 9
 
@@ -82,6 +85,8 @@ type Supervisor struct {
 	namespaces namespaces
 	// folderLock keeps a second supervisor out of the cluster's folder.
 	folderLock io.Closer
+	// lockFile is the locked file, by which the supervisor knows its folder.
+	lockFile wal.File
 	// reservations keeps other clusters from taking this cluster's ports.
 	reservations portReservations
 	closing      sync.Once
@@ -107,11 +112,15 @@ func Start(options Options) (*Supervisor, error) {
 	if err := makeFolder(options.Dir); err != nil {
 		return nil, err
 	}
-	lock, err := wal.OS{}.Lock(filepath.Join(options.Dir, "lock"))
+	lock, err := wal.OS{}.Lock(filepath.Join(options.Dir, lockName))
 	if err != nil {
 		return nil, fmt.Errorf("%s is in use by another supervisor: %w", options.Dir, err)
 	}
-	s := &Supervisor{options: options, folderLock: lock, nodes: map[protocols.NodeID]*process{}, cuts: map[network.Pair]bool{}}
+	lockFile, err := wal.OS{}.Open(filepath.Join(options.Dir, lockName))
+	if err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	s := &Supervisor{options: options, folderLock: lock, lockFile: lockFile, nodes: map[protocols.NodeID]*process{}, cuts: map[network.Pair]bool{}}
 	if err := s.setUp(); err != nil {
 		s.Close()
 		return nil, err
@@ -389,5 +398,6 @@ func (s *Supervisor) close() {
 		s.namespaces.close()
 	}
 	s.reservations.close()
+	s.lockFile.Close()
 	s.folderLock.Close()
 }
