@@ -287,6 +287,7 @@ func (s *server) start(ctx context.Context, plan startPlan) (err error) {
 	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.MaxOpenFiles(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
 	s.restrictFolderAccess(c.Data)
 	s.restrictFolderAccess(c.DataLog)
+	s.closeZooKeeperFolders()
 	if err := s.awaitData(plan); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -113,5 +114,16 @@ func TestOwnerOfTheDataFolderHasALogin(t *testing.T) {
 		s.want("GET /commands/dump", secret)
 		c.must(s.stop())
 		s.start().want("GET /backup", "401")
+	})
+}
+
+func TestZooKeepersFilesAreClosedToOtherUsers(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		folder := filepath.Join(c.dir, "version-2")
+		c.must(errors.Join(os.Mkdir(folder, 0o700), os.Chmod(folder, 0o755), os.Chmod(c.dir, 0o755)))
+		c.addZooCfg(secondServer).start()
+		if info, err := os.Stat(folder); err != nil || info.Mode().Perm() != 0o700 {
+			c.Errorf("%v, %v", info, err)
+		}
 	})
 }

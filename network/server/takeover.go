@@ -124,11 +124,6 @@ func (s *server) planTakeover(plan *startPlan) error {
 		}
 		return nil
 	}
-	for _, folder := range slices.Compact([]string{snapshots, logs}) {
-		if isOpenToOthers(folder) && isOpenToOthers(filepath.Dir(folder)) {
-			s.log.Warn("other users have access to ZooKeeper's data", "hint", "chmod 700 "+folder)
-		}
-	}
 	if plan.hasLog {
 		if before.AreExported {
 			s.exportedZxid.Store(before.Newest)
@@ -170,6 +165,16 @@ func (s *server) checkZooKeeperHasNotRun(before, found foundFiles, snapshots, lo
 			"Only if it was started on an export, "+migrateAgain+" instead. Keep both copies", written, logs)
 	}
 	return nil
+}
+
+// closeZooKeeperFolders keeps other users from reading ZooKeeper's files, which ignore ACLs and outlast a migration.
+func (s *server) closeZooKeeperFolders() {
+	snapshots, logs, _ := s.zooKeeperFolders() // The preflight has reported any error.
+	for _, folder := range slices.Compact([]string{snapshots, logs}) {
+		if isOpenToOthers(folder) && isOpenToOthers(filepath.Dir(folder)) && os.Chmod(folder, 0o700) != nil {
+			s.log.Warn("other users have access to ZooKeeper's data", "hint", "chmod 700 "+folder)
+		}
+	}
 }
 
 // isOpenToOthers reports whether other users than its owner may enter the folder.
