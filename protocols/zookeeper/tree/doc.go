@@ -83,5 +83,6 @@
 //   - Whether a container or a TTL znode is due is decided when its deletion is executed. ZooKeeper decides that earlier.
 //   - A znode can be deleted as soon as the session of its last ephemeral child has ended. ZooKeeper may
 //     still answer NotEmpty to a request that closely follows the end.
+//   - A client that asks for DeleteContainer gets Unimplemented before it is disconnected. ZooKeeper only disconnects it.
 //   - The opcodes CreateContainer and CreateTTL are compared with ZooKeeper only with their own modes, as its client sends them.
 package tree
