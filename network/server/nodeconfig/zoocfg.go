@@ -82,7 +82,7 @@ func zooCfgKey(yamlPath string) string {
 var yamlLine = lazyregexp.New(`(?m)^protocol: `)
 
 // zooCfgLine matches a line that a zoo.cfg has and a valid YAML configuration never does.
-var zooCfgLine = lazyregexp.New(`(?m)(^|\r|\x{feff})[ \t\f]*(zookeeper\.)?(dataDir[ \t\f=:]|(clientPort|tickTime)[ \t]*=)`)
+var zooCfgLine = lazyregexp.New(`(?mi)(^|\r|\x{feff})[ \t\f]*(zookeeper\.)?(dataDir[ \t\f=:]|(clientPort|tickTime)[ \t]*=)`)
 
 // zooCfgParser turns a zoo.cfg into a Config. It collects problems instead of stopping at the first, so
 // that an operator can correct them all at once.

@@ -97,6 +97,7 @@ func TestZooKeepersConfigurationIsWrong(t *testing.T) {
 		{zooCfg, "7", `has "7", and there is no such server.N`},
 		{zooCfg + "server.1000=zoo0:2888:3888", "1", "zoo.cfg:15:1: 1000 is too large"},
 		{"dataDir=DIR\n", "", "zoo.cfg:1:1: clientPort is missing"},
+		{"datadir=DIR\nclientport=2181\n", "", "Did you mean dataDir?"},
 		{"dataDir=DIR\nclientPort=99999\n", "", `zoo.cfg:2:1: clientPort is "99999", which is not a port`},
 		{strings.Replace(zooCfg, "=2000", "=soon", 1), "1", `zoo.cfg:2:1: tickTime is "soon", and must be a whole number from 1`},
 		{strings.Replace(zooCfg, "zoo1:2888:3888", "zoo1", 1), "2", `zoo.cfg:12:1: "zoo1" is no address of a server`},
