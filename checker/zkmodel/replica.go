@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -171,7 +172,7 @@ func stagedDifference(original *tree.Tree, partBytes int) *difference {
 
 // backupDifference exports a tree, loads it into a new one in parts, and compares the result with the
 // model. A backup has no sessions, no ephemeral znodes and no list of servers. Each part is loaded
-// twice, as after a retry, and no session may open before the last one.
+// twice, as after a retry, and a session that opens meanwhile ends with the last one.
 func backupDifference(original *tree.Tree, before *state) (d *difference) {
 	const partLength = 4
 	t := transaction{state: *before, zxid: original.Zxid + 1}
@@ -186,16 +187,18 @@ func backupDifference(original *tree.Tree, before *state) (d *difference) {
 	parts := slices.Collect(slices.Chunk(slices.Collect(original.Znodes()), partLength))
 	loaded := tree.New()
 	for i, znodes := range parts {
-		part := tree.Load{Backup: "model", Part: i + 1, Last: i == len(parts)-1, Zxid: original.Zxid, Time: original.Time, Nodes: znodes}
-		want := tree.LoadStatus{Backup: part.Backup, Parts: part.Part, Done: part.Last}
-		d = cmp.Or(d, differ("LoadStatus", loaded.Apply(part).(tree.LoadStatus), want), differ("LoadStatus", loaded.Apply(part).(tree.LoadStatus), want))
-		if !part.Last {
+		var entries []byte
+		for j := range znodes {
+			entries, _ = tree.AppendZnode(entries, &znodes[j]) // An error shows as a missing znode.
+		}
+		part := restore.Part{ID: "model", Number: i + 1, IsLast: i == len(parts)-1, Zxid: original.Zxid, Time: original.Time, Entries: string(entries)}
+		d = cmp.Or(d, differ("Result", loaded.Apply(part).(restore.Result), restore.Result{}))
+		loaded.Apply(part)
+		if !part.IsLast {
 			loaded.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession}}}})
 		}
 	}
-	if len(parts) > 1 { // The tree has more than the built-in znodes, which another backup must not replace.
-		d = cmp.Or(d, differ("LoadStatus.Refusal", loaded.Apply(tree.Load{Backup: "other", Part: 1}).(tree.LoadStatus).Refusal, tree.OtherData))
-	}
+	d = cmp.Or(d, differ("Refusal", loaded.Apply(restore.Part{ID: "other", Number: 1}).(restore.Result).Refusal, restore.RestoredBefore))
 	d = cmp.Or(d, treeDifference(loaded, &t.state), differ("Zxid is higher", loaded.Zxid > original.Zxid, true), differ("Time", loaded.Time, original.Time))
 	loaded.CountQuotas() // An import from ZooKeeper ends with this.
 	for _, n := range t.znodes {

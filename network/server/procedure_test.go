@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"quorumlab/network/internal/virtualtime"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/zkfolder"
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -26,9 +28,13 @@ func TestAbandonedProcedureEndsInTheOldOrTheNewState(t *testing.T) {
 	for i := range children {
 		children[i].Path = fmt.Sprint("/a/", i)
 	}
+	part := func(number int, znodes []tree.Znode) restore.Part {
+		command, _ := adminapi.BackupPart{Znodes: znodes, IsLast: number == 2}.Command(restore.Head{ID: "b"}, number)
+		return command
+	}
 	for procedure, commands := range map[tree.Procedure][]protocols.Command{
 		tree.Exporting: {tree.Export{Stage: tree.Preparing, ChecksPaths: true}, tree.Export{Stage: tree.Frozen}},
-		tree.Restoring: {tree.Load{Backup: "b", Part: 1, Nodes: root}, tree.Restore{Backup: "b", Part: 2, Last: true, Nodes: children}},
+		tree.Restoring: {part(1, root), part(2, children)},
 		tree.Undoing: {
 			tree.StageGraft{ID: 1, Root: "/a", Part: 1, Nodes: root, SparesNewer: true},
 			tree.StageGraft{ID: 1, Part: 2, Last: true, Nodes: children},

@@ -22,6 +22,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
@@ -35,7 +36,7 @@ type takeover struct {
 	// sessions is the number of open sessions.
 	sessions int
 	size     tree.Size
-	parts    iter.Seq[tree.PackedLoad]
+	parts    iter.Seq[restore.Part]
 	flaws    []flaw
 	// guard notices if ZooKeeper uses the files again.
 	guard *zkfolder.Guard
@@ -202,7 +203,7 @@ func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
 	if plan.zooKeeperRuns = guard.Check(); plan.zooKeeperRuns != nil {
 		return nil
 	}
-	var parts iter.Seq[tree.PackedLoad]
+	var parts iter.Seq[restore.Part]
 	if err == nil {
 		parts, err = data.Takeover()
 	}
@@ -386,7 +387,7 @@ func (s *server) loadTakeover(ctx context.Context) {
 // loadParts submits the parts of a copy while it is chosen, and returns an error if the cluster refuses one.
 func (s *server) loadParts(ctx context.Context, t *takeover) error {
 	for part := range t.parts {
-		if part.Last { // Only this part makes the takeover final.
+		if part.IsLast { // Only this part makes the takeover final.
 			if cause := t.guard.Check(); cause != nil {
 				s.stopForZooKeeper(ctx, cause)
 				return nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"quorumlab/network/server/nodeconfig"
-	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/protocols/support/restore"
 )
 
 func TestStaleDynamicFileIsRefused(t *testing.T) {
@@ -26,7 +26,7 @@ func TestStaleDynamicFileIsRefused(t *testing.T) {
 func TestCopyThatIsNoLongerChosenIsNotLoaded(t *testing.T) {
 	var log strings.Builder
 	s := &server{log: slog.New(slog.NewTextHandler(&log, nil))}
-	err := s.loadParts(t.Context(), &takeover{parts: slices.Values([]tree.PackedLoad{{}})})
+	err := s.loadParts(t.Context(), &takeover{parts: slices.Values([]restore.Part{{}})})
 	if err != nil || !strings.Contains(log.String(), "level=WARN") {
 		t.Errorf("the error is %v, and the log has %q", err, log.String())
 	}

@@ -2,6 +2,9 @@ package commit
 
 import "quorumlab/protocols"
 
+// AllKeys stands among the keys of a transaction if that is a backup or a restore, which locks all keys of a node.
+const AllKeys = "\x00all"
+
 // Participant is a node that owns part of the data and takes part in atomic commitment. Checkers
 // use the interface to inspect the node's locks and its integer values (account balances), and must
 // not change anything through it.

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 )
 
 // Shard is a node whose keys can be salvaged.
@@ -19,6 +20,8 @@ type Shard interface {
 	Contents() Contents
 	// CommittedKeys returns only the keys of Contents, in constant time.
 	CommittedKeys() *kv.KV
+	// Restoring returns the restore that is in progress or has been completed. The caller must not modify it.
+	Restoring() *restore.State
 	// LoggedOutcomes returns the outcome of each transaction for which the readable records of a disk have one.
 	LoggedOutcomes(disk protocols.Disk) map[uint64]string
 	// IsBehind reports whether this node's disk lacks its part of the last transaction that it shares with the given disk of

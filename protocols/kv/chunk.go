@@ -278,4 +278,4 @@ func SizeOf(value any) int {
 func (s sessionsSnapshot) Size() int { return SizeOf(s.Machine) }
 
 // Size returns the approximate size in bytes of the snapshot's keys and values.
-func (j journalSnapshot) Size() int { return j.Values.Size() }
+func (j journalSnapshot) Size() int { return j.Values.Size() + j.Restoring.Staged.Size() }

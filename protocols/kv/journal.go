@@ -1,11 +1,13 @@
 package kv
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/pages"
+	"quorumlab/protocols/support/restore"
 )
 
 // Journal is the key-value state machine for real servers. It executes the same commands as KV, the
@@ -16,11 +18,13 @@ type Journal struct {
 	Values pages.Map
 	// Revision counts the commands that have changed the content. Equal logs give equal revisions.
 	Revision uint64
-	// LoadedRevision is the revision after the last transaction of Load commands.
+	// LoadedRevision is the revision after the last transaction of Load commands, which only logs of format 7 have.
 	LoadedRevision uint64
 	// Marked is a copy of the content that every replica took at the same log position, for
 	// comparison.
 	Marked MarkedState
+	// Restoring is the restore that is in progress, or the one that has given the store its keys.
+	Restoring restore.State
 }
 
 // MarkedState is a copy of the key-value store that lets an operator compare the replicas. A
@@ -52,6 +56,7 @@ type journalSnapshot struct {
 	Revision       uint64
 	Values         pages.Map
 	LoadedRevision uint64
+	Restoring      restore.State
 }
 
 // journalPart is one chunk of a snapshot of the compact key-value store. The store's revisions and
@@ -95,6 +100,9 @@ func (j *Journal) Apply(command protocols.Command) protocols.Result {
 		j.Marked = MarkedState{Name: c.Value, Revision: j.Revision, Values: j.Values.Copy()}
 		return emptyResult
 	}
+	if part, ok := command.(restore.Part); ok {
+		return j.Restoring.Apply(part, j.Revision > 0, restoreTarget{j})
+	}
 	t, _ := command.(Transaction)
 	isLoad := len(t.Commands) > 0 && t.Commands[0].Op == Load
 	if isLoad && j.Revision != j.LoadedRevision {
@@ -109,6 +117,9 @@ func (j *Journal) Apply(command protocols.Command) protocols.Result {
 	if isLoad {
 		j.LoadedRevision = j.Revision
 	}
+	if j.Revision > 0 {
+		j.Restoring.Abandon()
+	}
 	if j.Marked.Name != "" {
 		j.Marked.Bytes += SizeOf(command)
 		if j.Revision-j.Marked.Revision > markChanges || j.Marked.Bytes > markBytes {
@@ -116,6 +127,20 @@ func (j *Journal) Apply(command protocols.Command) protocols.Result {
 		}
 	}
 	return result
+}
+
+// restoreTarget implements restore.Target.
+type restoreTarget struct{ *Journal }
+
+func (restoreTarget) Stage(staged *pages.Map, part restore.Part) error {
+	restore.StageAsIs(staged, part)
+	return nil
+}
+
+func (j restoreTarget) Replace(staged pages.Map, head restore.Head) error {
+	j.Values = staged
+	j.set(restore.AncestryKey, head.Ancestry)
+	return nil
 }
 
 // Query answers a Get without changing the store. It reports false for any other command.
@@ -126,7 +151,7 @@ func (j *Journal) Query(command protocols.Command) (protocols.Result, bool) {
 // Snapshot returns a copy of the keys, the values and the revision. It is cheap, because the copy
 // shares memory with the store until the store changes.
 func (j *Journal) Snapshot() protocols.Record {
-	return journalSnapshot{Revision: j.Revision, LoadedRevision: j.LoadedRevision, Values: j.Values.Copy()}
+	return journalSnapshot{Revision: j.Revision, LoadedRevision: j.LoadedRevision, Values: j.Values.Copy(), Restoring: j.Restoring.Copy()}
 }
 
 // Restore replaces the store's content with that of a snapshot, or empties the store if the
@@ -136,7 +161,7 @@ func (j *Journal) Restore(snapshot protocols.Record) {
 	if snapshot != nil {
 		restored = snapshot.(journalSnapshot)
 	}
-	*j = Journal{Values: restored.Values.Copy(), Revision: restored.Revision, LoadedRevision: restored.LoadedRevision}
+	*j = Journal{Values: restored.Values.Copy(), Revision: restored.Revision, LoadedRevision: restored.LoadedRevision, Restoring: restored.Restoring.Copy()}
 }
 
 // SplitSnapshot cuts a snapshot of the store into chunks, so that it can be sent in several
@@ -147,6 +172,10 @@ func (j *Journal) SplitSnapshot(snapshot protocols.Record, size int) []protocols
 	for _, part := range whole.Values.Split(size - partOverhead) {
 		parts = append(parts, journalPart{Revision: whole.Revision, LoadedRevision: whole.LoadedRevision, Count: whole.Values.Count, Values: part})
 	}
+	if whole.Restoring.Parts > 0 {
+		parts = append(parts, whole.Restoring.Split(size-partOverhead)...)
+		parts = append(parts, journalSnapshot{Revision: whole.Revision, Restoring: whole.Restoring})
+	}
 	return parts
 }
 
@@ -156,7 +185,8 @@ func (*Journal) ValidateSnapshot(snapshot protocols.Record) error {
 	if !isOwn {
 		return fmt.Errorf("kv: the snapshot of the journal is a %T", snapshot)
 	}
-	return whole.Values.Validate(func([]byte, string) bool { return true })
+	isValid := func([]byte, string) bool { return true }
+	return errors.Join(whole.Values.Validate(isValid), whole.Restoring.Staged.Validate(isValid))
 }
 
 // JoinSnapshot rebuilds a snapshot from the chunks that SplitSnapshot returned, given in order. It
@@ -165,7 +195,13 @@ func (j *Journal) JoinSnapshot(parts []protocols.Record) (protocols.Record, erro
 	if len(parts) == 0 {
 		return nil, fmt.Errorf("kv: a Journal's snapshot of no parts")
 	}
-	var whole journalSnapshot
+	var err error
+	whole, hasRestore := parts[len(parts)-1].(journalSnapshot)
+	if hasRestore {
+		if parts, err = whole.Restoring.Join(parts[:len(parts)-1]); err != nil {
+			return nil, fmt.Errorf("kv: a Journal's snapshot: %w", err)
+		}
+	}
 	pieces := make([]pages.Part, len(parts))
 	for i, record := range parts {
 		part, ok := record.(journalPart)
@@ -176,7 +212,6 @@ func (j *Journal) JoinSnapshot(parts []protocols.Record) (protocols.Record, erro
 		whole.Values.Count = part.Count
 		pieces[i] = part.Values
 	}
-	var err error
 	if whole.Values.Groups, err = pages.Join(pieces); err != nil {
 		return nil, fmt.Errorf("kv: a Journal's snapshot: %w", err)
 	}

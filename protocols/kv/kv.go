@@ -40,10 +40,8 @@ const (
 	// ReadCopy reads a part of the copy that a node of a commit protocol has kept for a Mark. The result is a part of
 	// KV.SplitSnapshot, or the zero Result after the last. Clients do not use it.
 	ReadCopy Op = "read-copy"
-	// Load is the CAS of which the transactions of a restore consist. A paused server may submit one at any time, so
-	// a store refuses it if it could bring back a deleted key: a Journal after any other change, and a node of a
-	// commit protocol after any write that has left its key absent. KV keeps no history, and refuses none.
-	// Clients do not use it.
+	// Load is a node's part of a restore in a commit protocol. In a log of format 7, it is a CAS with which a restore has
+	// written a key. Clients do not use it.
 	Load Op = "load"
 )
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -20,7 +21,7 @@ type Host struct {
 	// Reported is the procedure in the last TreeReport.
 	Reported tree.Procedure
 	// Parts holds those parts of the copy that have yet to be loaded.
-	Parts []tree.PackedLoad
+	Parts []restore.Part
 }
 
 // senderShift is the position of the sender's node ID in the number of a request to a Host. As at a real admin port,
@@ -50,7 +51,7 @@ func (h *Host) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 				h.Parts = nil
 				return
 			}
-			event = protocols.Requested{Request: uint64(server.Self)<<senderShift | uint64(h.Parts[0].Part), Command: h.Parts[0]}
+			event = protocols.Requested{Request: uint64(server.Self)<<senderShift | uint64(h.Parts[0].Number), Command: h.Parts[0]}
 			out.SetTimer(timerLoad, server.Options.Tick, 4*server.Options.Tick)
 		}
 	}
@@ -81,12 +82,12 @@ func (h *Host) onReply(server *zookeeper.Server, reply protocols.Reply, out *pro
 		out.Send(sender, ServiceResponse(reply))
 		return
 	}
-	status, isExecuted := reply.Result.(tree.LoadStatus)
-	if !isExecuted || len(h.Parts) == 0 || int(uint32(reply.Request)) != h.Parts[0].Part {
+	status, isExecuted := reply.Result.(restore.Result)
+	if !isExecuted || len(h.Parts) == 0 || int(uint32(reply.Request)) != h.Parts[0].Number {
 		return
 	}
 	h.Parts = h.Parts[1:]
-	if status.Error != "" && server.IsCopyChosen() {
+	if status.Refusal != "" && status.Refusal != restore.Completed && server.IsCopyChosen() {
 		h.Parts = partsOfCopy(server.Options.Offer.Zxid)
 	}
 	if len(h.Parts) == 0 {
@@ -105,12 +106,12 @@ func (h *Host) onNote(server *zookeeper.Server, note *protocols.Note, out *proto
 }
 
 // partsOfCopy returns the commands that load the copy with the given zxid. It has a session whose client is gone.
-func partsOfCopy(zxid int64) []tree.PackedLoad {
+func partsOfCopy(zxid int64) []restore.Part {
 	const session, partBytes = 1 << 56, 150
-	head := tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup, zxid), Zxid: zxid, ProtectsWrites: true}
+	head := restore.Head{ID: fmt.Sprintf(tree.TakeoverBackup, zxid), Zxid: zxid}
 	draft := tree.NewDraft()
 	draft.OpenSession(tree.LoadedSession{ID: session, Password: tree.DerivedPassword(session), Timeout: 500})
-	err := draft.Put(append(subtree(loadedRoot, head.Backup), tree.Znode{Path: "/ephemeral", Session: session}), zxid)
+	err := draft.Put(append(subtree(loadedRoot, head.ID), tree.Znode{Path: "/ephemeral", Session: session}), zxid)
 	protocols.Assert(err == nil, "the znodes of a simulated copy are valid")
 	return slices.Collect(draft.Parts(head, partBytes))
 }

@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -62,11 +63,9 @@ type TreeReport struct {
 func newTreeReport(server *zookeeper.Server) TreeReport {
 	t := server.StateMachine().(*tree.Tree)
 	hash := fnv.New64a()
-	fmt.Fprint(hash, t.Zxid, t.Nodes.Count, tree.SumChanges(t.Znodes()), t.Sessions, t.LoadStatus, t.ExportStage, t.SessionsMax)
-	fmt.Fprint(hash, t.Staged.GraftStatus, t.Staged.Nodes.Count, t.Logins.Recorded, t.Logins.Entries.Count, len(t.SavedBuiltins))
-	if !t.LoadStatus.InProgress() {
-		fmt.Fprint(hash, t.Bytes)
-	}
+	fmt.Fprint(hash, t.Zxid, t.Nodes.Count, tree.SumChanges(t.Znodes()), t.Sessions, t.Bytes, t.ExportStage, t.SessionsMax)
+	fmt.Fprint(hash, t.Staged.GraftStatus, t.Staged.Nodes.Count, t.Logins.Recorded, t.Logins.Entries.Count)
+	fmt.Fprint(hash, t.Restoring.Head, t.Restoring.Parts, t.Restoring.IsDone, t.Restoring.Staged.Count)
 	r := TreeReport{Digest: hash.Sum64(), Zxid: t.Zxid, Procedure: server.Procedure(), IsFrozen: t.IsFrozen()}
 	for _, root := range []string{loadedRoot, undoneRoot} {
 		top, exists := t.Znode(root)
@@ -76,7 +75,7 @@ func newTreeReport(server *zookeeper.Server) TreeReport {
 		}
 		if slices.ContainsFunc(subtree(root, top.Data), differs) {
 			r.Partial = append(r.Partial, root)
-		} else if exists && !t.LoadStatus.InProgress() {
+		} else if exists {
 			r.Whole = append(r.Whole, root)
 		}
 	}
@@ -189,7 +188,7 @@ func (w *ProcedureEndWatcher) Observe(note protocols.NoteEvent) (exercised bool,
 		w.Since = note.Time
 	}
 	switch deliveredCommand(&note).(type) {
-	case tree.Load, tree.StageGraft, tree.Export:
+	case restore.Part, tree.StageGraft, tree.Export:
 		w.Since = note.Time
 	}
 	report, isReport := note.Value.(TreeReport)

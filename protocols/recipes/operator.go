@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -124,12 +125,15 @@ func (o *Operator) drawProcedure(now time.Duration, below func(int) int) []proto
 	kind := below(8)
 	switch {
 	case kind == 0, o.Begun == 0 && below(2) == 0:
+		head := restore.Head{ID: name, Floor: tree.RestoreFloor(0, 0, max(0, int64(now)))}
+		var parts []protocols.Command
 		znodes := subtree(loadedRoot, name)
-		return []protocols.Command{
-			tree.Load{Backup: name, Part: 1, Nodes: znodes[:1], ProtectsWrites: true, UndoesNoWrite: true},
-			tree.Load{Backup: name, Part: 2, Nodes: znodes[1:2]},
-			tree.Restore{Backup: name, Part: 3, Last: true, Nodes: znodes[2:], Floor: tree.RestoreFloor(0, 0, max(0, int64(now)))},
+		for i := range znodes {
+			entries, err := tree.AppendZnode(nil, &znodes[i])
+			protocols.Assert(err == nil, "the znodes of a simulated backup are valid")
+			parts = append(parts, restore.Part{Head: head, Number: i + 1, IsLast: i == len(znodes)-1, Entries: string(entries)})
 		}
+		return parts
 	case kind <= 3:
 		znodes := subtree(undoneRoot, name)
 		znodes[1].Container = below(5) == 0

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -325,13 +326,13 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 			r.keep(append(r.Outcomes, outcome), outcome.Work)
 		}
 		return r.Staged.GraftStatus
-	case tree.Load, tree.StageGraft, tree.Export:
+	case restore.Part, tree.StageGraft, tree.Export:
 		r.ProcedureIdleTicks = 0
 	}
-	loadBefore, stageBefore := r.LoadStatus, r.ExportStage
+	loadBefore, wasRestored, stageBefore := r.LoadStatus, r.Restoring.IsDone, r.ExportStage
 	result := r.Tree.Apply(command)
 	r.HasSeenExport = r.HasSeenExport || r.ExportStage != stageBefore
-	if r.LoadStatus != loadBefore || r.ExportStage != stageBefore { // At each stage of an export, all clients must reconnect.
+	if r.LoadStatus != loadBefore || r.Restoring.IsDone != wasRestored || r.ExportStage != stageBefore { // At each stage of an export, all clients must reconnect.
 		r.onStateReplaced()
 	}
 	return result

@@ -30,7 +30,7 @@ import (
 const TakeoverAwaited protocols.NoteKind = "takeover-awaited"
 
 // TakeoverChosen is the note of the server whose copy of ZooKeeper's data is to be loaded. Its host must
-// then submit that copy as tree.PackedLoad commands for as long as Server.IsCopyChosen, and start over if one is refused.
+// then submit that copy as restore.Part commands for as long as Server.IsCopyChosen, and start over if one is refused.
 // Text describes the copies unless all voters confirm this one.
 const TakeoverChosen protocols.NoteKind = "takeover-chosen"
 
@@ -86,9 +86,11 @@ func (s *Server) onTakeoverOffer(from protocols.NodeID, offer TakeoverOffer, out
 	}
 }
 
-// awaitsTakeover reports whether a server has ZooKeeper's data that this one awaits, and the tree still lacks.
+// awaitsTakeover reports whether a server has ZooKeeper's data that this one awaits, or is loading it.
 func (s *Server) awaitsTakeover() bool {
-	if !s.Options.Offer.wantsTakeover() {
+	if s.tree().Procedure() == tree.TakingOver {
+		return true
+	} else if !s.Options.Offer.wantsTakeover() {
 		return false
 	}
 	return s.tree().CanTakeOver() && slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool { return s.Offers[id].HasData })
@@ -142,7 +144,8 @@ func (s *Server) IsCopyChosen() bool { return s.CopyDecision == TakeoverChosen }
 func (s *Server) endTakeover(out *protocols.Effects) {
 	if own := s.Options.Offer; own.HasData {
 		var loaded int64
-		if _, err := fmt.Sscanf(s.tree().LoadStatus.Backup, tree.TakeoverBackup, &loaded); err != nil || loaded < own.Zxid {
+		id, _ := s.tree().Restored()
+		if _, err := fmt.Sscanf(id, tree.TakeoverBackup, &loaded); err != nil || loaded < own.Zxid {
 			out.Note(protocols.Note{Kind: TakeoverMissed})
 		} else {
 			out.Note(protocols.Note{Kind: TakeoverDone})

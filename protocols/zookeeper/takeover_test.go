@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -217,9 +218,9 @@ func TestCopyDoesNotOverwriteWhatClientsHaveDoneToAnEmptyTree(t *testing.T) {
 		t.Errorf("the notes are %v", b.notes)
 	}
 	// The write may also come between the choice and the load.
-	takeover := tree.Load{Backup: "zookeeper-7", Zxid: 7, Part: 1, Last: true}
-	for i, load := range []tree.Load{takeover, {Backup: "an operator's", Part: 1}, takeover} {
-		if status := b.log.Replica.Apply(load).(tree.LoadStatus); (status.Refusal != 0) != load.Last {
+	takeover := restore.Part{ID: "zookeeper-7", Zxid: 7, Number: 1}
+	for i, load := range []restore.Part{takeover, {ID: "an operator's", Number: 1}} {
+		if status := b.log.Replica.Apply(load).(restore.Result); status.Refusal != restore.InUse {
 			t.Errorf("load %d has the result %+v", i, status)
 		}
 	}
@@ -248,7 +249,7 @@ func TestServerWithoutDataWaitsForTheTakeover(t *testing.T) {
 	if role := b.server.Status().Role; role != "" {
 		t.Errorf("a server that refuses clients reports the role %s", role)
 	}
-	b.log.Replica.Apply(tree.Load{Backup: "b", Part: 1, Last: true})
+	b.log.Replica.Apply(restore.Part{ID: "b", Number: 1, IsLast: true})
 	b.tick()
 	if b.connect(9, "late").Session == 0 {
 		t.Error("a client is refused after the takeover")
@@ -287,7 +288,7 @@ func TestCopyThatComesTooLateIsReported(t *testing.T) {
 // A server that denied having a copy would let another load an older one.
 func TestCopyStillCountsAfterAWithdrawnRestore(t *testing.T) {
 	b := newTakeoverFixture(t, copyAt(7))
-	for _, command := range []protocols.Command{tree.Load{Backup: "b", Part: 1}, tree.Withdraw{}} {
+	for _, command := range []protocols.Command{restore.Part{ID: "b", Number: 1}, tree.Withdraw{}} {
 		b.log.Replica.Apply(command)
 		b.passTicks(2)
 	}

@@ -17,9 +17,13 @@ import (
 // damages holds a planted bug for each message of the invariants.
 var damages = map[string]func(*zookeeper.Server, *tree.Tree){
 	"replicas-differ":      func(s *zookeeper.Server, t *tree.Tree) { t.SessionsMax = 100 + int(s.Self) },
-	"subtree-partial":      func(_ *zookeeper.Server, t *tree.Tree) { t.LoadStatus.Done = t.LoadStatus.Parts > 0 },
 	"password-exposed":     func(s *zookeeper.Server, _ *tree.Tree) { s.ExposedSessions = nil },
 	"procedure-unfinished": func(s *zookeeper.Server, _ *tree.Tree) { s.Options.OperatorTimeout = time.Hour },
+	"subtree-partial": func(_ *zookeeper.Server, t *tree.Tree) {
+		if t.Restoring.InProgress() {
+			t.Nodes, t.Restoring.IsDone = t.Restoring.Staged, true
+		}
+	},
 	"subtree-lost": func(_ *zookeeper.Server, t *tree.Tree) {
 		if t.IsFrozen() {
 			t.Nodes = tree.New().Nodes

@@ -62,13 +62,14 @@ protocols/mutant pure:
 protocols/codec pure reflection: sync unsafe
 protocols/codec/codectest pure tests reflection: protocols/codec pgregory.net/rapid testing
 protocols/support/pages pure:
+protocols/support/restore pure: protocols/support/pages
 protocols/internal/ordered pure ranges:
 protocols/internal/queue pure:
 protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
 protocols/internal/catchup pure: protocols/kv protocols/support/grayfailure
 protocols/internal/pending pure: protocols/kv protocols/support/grayfailure
-protocols/kv pure: protocols/codec protocols/support/pages
+protocols/kv pure: protocols/codec protocols/support/pages protocols/support/restore
 protocols/support/statemachine pure: protocols/codec protocols/kv
 
 # The protocols. None imports another; only the catalog knows them all.
@@ -79,7 +80,7 @@ protocols/raft pure: protocols/codec protocols/kv protocols/mutant protocols/sup
 protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/...
 protocols/internal/simulation tests:
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
-	protocols/internal/compaction
+	protocols/internal/compaction protocols/support/pages protocols/support/restore
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/simplepaxos pure: protocols/kv
 protocols/bootstrap pure: protocols/mutant
@@ -90,11 +91,11 @@ protocols/external/examples/glomers: protocols/external/maelstrom
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
 protocols/external/... pure: protocols/codec protocols/external/...
-protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip crypto/sha256 hash/adler32 hash/crc32 io/fs github.com/golang/snappy
+protocols/zookeeper/datadir pure: protocols/zookeeper/... protocols/support/restore compress/gzip crypto/sha256 hash/adler32 hash/crc32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/support/grayfailure protocols/support/pages
-	protocols/internal/pending protocols/zookeeper/... net/netip
+	protocols/support/restore protocols/internal/pending protocols/zookeeper/... net/netip
 protocols/recipes pure: protocols/commit protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
-	protocols/zookeeper/fuzzer
+	protocols/zookeeper/fuzzer protocols/support/restore
 protocols/catalog pure: protocols/...
 
 # The virtual links, and the real node. A real node knows nothing of the simulator or the checkers.
@@ -120,7 +121,7 @@ network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
 network/server/commitbench: protocols/kv network/server/adminapi scenarios/cluster/load scenarios/cluster/supervisor github.com/jackc/pgx/v5
 network/server/internal/kerberos: network/tcp github.com/jcmturner/gokrb5/v8
-network/server/zkfolder: protocols/zookeeper/... network/privatefile network/wal network/server/adminapi golang.org/x/sys/unix
+network/server/zkfolder: protocols/zookeeper/... protocols/support/restore network/privatefile network/wal network/server/adminapi golang.org/x/sys/unix
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...

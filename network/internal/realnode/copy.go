@@ -3,6 +3,7 @@ package realnode
 import (
 	"cmp"
 	"errors"
+	"iter"
 	"slices"
 
 	"quorumlab/protocols"
@@ -77,10 +78,25 @@ func countMissing(records []protocols.Record) (count int) {
 func (c *Copy) CopyTo(machine protocols.StateMachine) {
 	sessions := kv.NewSessions(machine)
 	machine.Restore(c.Snapshot)
-	for _, entry := range c.Uncommitted {
+	for i, entry := range c.Uncommitted {
 		if entry != nil {
 			client, request := entry.Origin()
 			sessions.Apply(client, request, entry.ClientCommand())
+		} else if journal, isJournal := machine.(*kv.Journal); isJournal {
+			for _, lost := range journal.Restoring.LostParts(c.commandsFrom(i)) {
+				journal.Apply(lost)
+			}
+		}
+	}
+}
+
+// commandsFrom returns the readable commands from an index of c.Uncommitted on.
+func (c *Copy) commandsFrom(first int) iter.Seq[protocols.Command] {
+	return func(yield func(protocols.Command) bool) {
+		for _, entry := range c.Uncommitted[first:] {
+			if entry != nil && !yield(entry.ClientCommand()) {
+				return
+			}
 		}
 	}
 }

@@ -69,11 +69,13 @@ func sendToEach[T any](ctx context.Context, addresses []string, method, path str
 	return responses, errs
 }
 
+func newIdempotencyKey() string { return strconv.Itoa(1 + rand.IntN(MaxIdempotencyKey)) }
+
 // Reconfigure makes the given nodes the voting members. It tries one address after another with the same
 // idempotency key, so the change is made at most once. If the error matches tcp.ErrUnknown, the change
 // may have been made.
 func Reconfigure(ctx context.Context, addresses []string, members []protocols.NodeID, options RetryOptions) error {
-	r := request{method: http.MethodPut, path: "/members", idempotencyKey: strconv.Itoa(1 + rand.IntN(MaxIdempotencyKey)), body: Members{members}}
+	r := request{method: http.MethodPut, path: "/members", idempotencyKey: newIdempotencyKey(), body: Members{members}}
 	nodes := failover{addresses: addresses, singleRound: options.SingleRound, onRetry: options.OnRetry}
 	outcomeUnknown, err := nodes.try(ctx, false, func(address string) error {
 		ctx, cancel := context.WithTimeout(ctx, options.attemptTimeout())
@@ -125,15 +127,15 @@ func OpenBackup(ctx context.Context, addresses []string, local bool) (backup io.
 	return backup, err
 }
 
-// Restore writes a backup into a cluster through any of its nodes. If aboveZxid is not 0, a tree of znodes
+// Restore makes the state of an unused cluster equal to a backup, through any of its nodes. If aboveZxid is not 0, a tree of znodes
 // assigns only higher zxids afterwards, whatever the clock says.
 func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZxid int64) (result RestoreResult, err error) {
 	path := "/backup?timeout=1m"
 	if aboveZxid != 0 {
 		path += fmt.Sprint("&above=", aboveZxid)
 	}
-	// A node writes each part as it arrives, so only a dry run can refuse a backup before any of it is written.
-	r := request{method: http.MethodPut, path: path + "&dry-run", body: backup, response: &result}
+	// A node stages each part as it arrives, so without a dry run a backup that is too large would first fill the memory.
+	r := request{method: http.MethodPut, path: path + "&dry-run", idempotencyKey: newIdempotencyKey(), body: backup, response: &result}
 	if err = r.sendToAny(ctx, addresses); err == nil {
 		r.path, r.changesData = path, true
 		err = r.sendToAny(ctx, addresses)

@@ -64,12 +64,16 @@ type BackupHeader struct {
 	Ancestors []Ancestor `json:"ancestors,omitempty"`
 }
 
-// An Ancestor is a backup that was restored. Its fields are those of that backup's header.
+// An Ancestor is a backup that was restored.
 type Ancestor struct {
-	Identity string    `json:"identity"`
-	Epoch    uint64    `json:"epoch"`
-	Revision uint64    `json:"revision"`
-	Time     time.Time `json:"time,omitzero"`
+	// Identity is that of the cluster from which it was taken.
+	Identity string `json:"identity"`
+	// Epoch is that of its header.
+	Epoch uint64 `json:"epoch"`
+	// Revision is that of its header.
+	Revision uint64 `json:"revision"`
+	// Time is when it was taken, or zero.
+	Time time.Time `json:"time,omitzero"`
 }
 
 // backupLine is a line of a backup after the header: a key with its value, a znode with its data, or a
@@ -109,7 +113,7 @@ func (e aclEntry) decode() tree.ACL {
 
 // These constants give sizes in a backup file, which is a sequence of JSON lines.
 const (
-	// partBytes is how many bytes of a backup's lines lie between two checksums. A restore writes
+	// partBytes is how many bytes of a backup's lines lie between two checksums. A restore stages
 	// each such part of the backup as one log entry.
 	partBytes = 128 << 10
 	// maxLineBytes is the length of the longest line of a backup. A znode may be as large as a message
@@ -169,8 +173,7 @@ func WriteBackup(w io.Writer, header BackupHeader, machine protocols.StateMachin
 
 // BackupPart holds the entries of a backup between two checksums.
 type BackupPart struct {
-	// Puts holds the keys in this part of a backup. Each is in the form of a kv.Load that
-	// creates the key if it is absent.
+	// Puts holds the keys in this part of a backup. Each is in the form of a kv.Put.
 	Puts []kv.Command
 	// Znodes holds the znodes, each after its parent.
 	Znodes []tree.Znode
@@ -241,7 +244,7 @@ func ReadBackup(r io.Reader, onPart func(BackupHeader, BackupPart) error) (heade
 func (p *BackupPart) add(line *backupLine) error {
 	value, err := line.required()
 	if line.Path == "" {
-		p.Puts = append(p.Puts, kv.Command{Op: kv.Load, Key: line.Key, Value: value, Absent: true})
+		p.Puts = append(p.Puts, kv.Command{Op: kv.Put, Key: line.Key, Value: value})
 		return errors.Join(err, checkKey(line.Key))
 	}
 	line.Data, line.ACL = value, convertAll(line.Grants, aclEntry.decode)

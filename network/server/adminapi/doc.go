@@ -31,8 +31,8 @@
 //	GET  /in-doubt                            → an InDoubtList: this node's transactions in doubt, and its wrong guesses
 //	POST /resolve    (a Resolve)              → a Resolution: this node has asked the others for a transaction's outcome
 //
-// PUT /members may carry the header Idempotency-Key, with a random number from 1 to 2147483647. The
-// request can then be repeated at any node, and changes the members only once.
+// PUT /members and PUT /backup may carry the header Idempotency-Key, with a random number from 1 to 2147483647. The
+// request can then be repeated at any node, and takes effect only once.
 //
 // A mark is a log entry at which every node computes a digest of its data, so different digests at one
 // mark prove that the replicas differ. A node remembers its digests at the last two marks. The leader
@@ -105,11 +105,8 @@
 // and at the end, comes {"count": N, "sha256": …} with the number of entries so far and the checksum of
 // all previous lines, including line ends; the last such line has "end": true.
 //
-// A backup is restored into a new cluster, or into one that holds the first parts of the same backup, so it can be
-// sent again after an interruption. A paused server may execute it much later, so the state machine refuses a part that
-// could undo what a client has written or deleted. A part with a wrong checksum is not written, and neither is anything
-// after it. A cluster of znodes accepts no clients until the restore is complete;
-// package tree explains how its zxids continue.
+// A backup is restored into a new cluster, in one step: package restore describes that. After an interruption, send it
+// again. Package tree explains how the zxids continue.
 //
 // A local backup treats the node's whole log as committed. After the loss of most nodes it may lack
 // writes that only those nodes had, and may include writes that were still in flight.

@@ -174,9 +174,6 @@ func (c Command) decodeSingle() (command kv.Command, err error) {
 // ProbeKey is a key that no client can write. A node reads it to test whether it can serve.
 const ProbeKey = "\x00probe"
 
-// RestoreKey is another such key. Its value is the BackupPart.SHA256 of the last part that a restore has written.
-const RestoreKey = "\x00restore"
-
 // ClientKeys returns the keys that clients can read, with their values, in increasing order.
 func ClientKeys(j *kv.Journal) iter.Seq2[string, string] { return j.Values.From("\x01") }
 
@@ -339,8 +336,7 @@ type RestoreResult struct {
 	Count int `json:"count"`
 	// Token is set if a subtree has been prepared. POST /backup?commit=TOKEN applies it.
 	Token string `json:"token,omitempty"`
-	// Written is the number of keys or znodes that this request wrote. It is less than Count if the
-	// request resumed an interrupted restore.
+	// Written is the number of keys or znodes that this request wrote. It is 0 if the cluster had them all already.
 	Written int `json:"written"`
 	// Changed is how many of those written were znodes of a subtree that existed with other data, ACL or kind.
 	Changed int `json:"changed,omitempty"`

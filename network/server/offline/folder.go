@@ -112,7 +112,7 @@ func (f *Folder) StateAt(point Point) (_ State, err error) {
 		header := f.header
 		header.Epoch, header.Revision, header.Time = uint64(r.last.Epoch()), uint64(r.tree.Zxid), time.UnixMilli(r.tree.Time).UTC()
 		header.Damaged = r.tree.Zxid == 0 // This may be a new disk, which has yet to get the data.
-		header.PartlyRestored = r.tree.LoadStatus.InProgress()
+		header.PartlyRestored, header.Ancestors = r.tree.LoadStatus.InProgress(), adminapi.AncestorsOf(r.tree)
 		return State{Tree: r.tree, Header: header, folders: f.folders, IsBeforeGap: nextErr != nil || next != nil && !isConnected}, nil
 	}
 	if nextErr != nil {

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -23,6 +22,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -112,9 +112,11 @@ func ReadBackup(r io.Reader) (State, error) {
 			return nil
 		}
 		parts++
-		load := tree.Load{Part: parts, Last: part.IsLast, Zxid: int64(min(header.Revision, math.MaxInt64)), Nodes: part.Znodes}
-		if status := t.Apply(load).(tree.LoadStatus); status.Error != "" {
-			return errors.New(status.Error)
+		command, err := part.Command(header.RestoreHead(""), parts)
+		if err != nil {
+			return err
+		} else if result := t.Apply(command).(restore.Result); result.Refusal != "" {
+			return errors.New(result.Reason)
 		}
 		return nil
 	})

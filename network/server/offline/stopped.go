@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -80,7 +81,7 @@ func (s State) withCopy(c realnode.Copy) State {
 		s.Tree, s.Header.Time = m, time.UnixMilli(m.Time).UTC()
 	case *kv.Journal:
 		s.Keys = m
-		m.Values.Remove(adminapi.RestoreKey)
+		m.Values.Remove(restore.AncestryKey)
 	case *kv.KV:
 		s.Keys = kv.NewJournal()
 		s.setKeys(m.Values)
@@ -92,7 +93,7 @@ func (s State) setKeys(values map[string]string) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		s.Keys.Values.Set(key, values[key])
 	}
-	s.Keys.Values.Remove(adminapi.RestoreKey)
+	s.Keys.Values.Remove(restore.AncestryKey)
 }
 
 // Combine returns the most complete state that the given ones have, which must be of one cluster. Among replicas it
@@ -159,6 +160,7 @@ func combineShards(states []State, guess func(uint64) string) (State, error) {
 			}
 		}
 	}
+	h.Ancestors = adminapi.AncestorsOf(&kv.KV{Values: salvaged.Values})
 	result.setKeys(salvaged.Values)
 	return result, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"quorumlab/network/privatefile"
 	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -57,8 +58,8 @@ func NewImport(data *datadir.Data) (*Import, error) {
 		return nil, err
 	}
 	znodes := tree.New()
-	if done := znodes.Apply(load).(tree.LoadStatus); done.Error != "" {
-		return nil, errors.New(done.Error)
+	if done := znodes.Apply(load).(restore.Result); done.Refusal != "" {
+		return nil, errors.New(done.Reason)
 	}
 	znodes.CountQuotas()
 	return &Import{Data: data, Znodes: znodes, Ephemerals: ephemerals, backupZxid: uint64(load.Zxid)}, nil

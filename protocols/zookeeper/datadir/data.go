@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -182,7 +183,7 @@ func isBuiltin(path string) bool {
 }
 
 // checkShape returns an error if the znode z at path could not exist in ZooKeeper, in a way that
-// tree.Load does not check.
+// package tree does not check.
 func (d *Data) checkShape(path string, z *znode) error {
 	_, parent := d.parent(path)
 	switch {
@@ -206,8 +207,8 @@ func (d *Data) Configuration() string {
 // Load returns the replicated command that imports this ZooKeeper data into an empty cluster.
 // Ephemeral znodes are left out, as if all sessions had ended; the result ephemerals says how many
 // there were. Load returns an error if the ACL of a znode is missing, or a znode is misplaced.
-func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
-	load = tree.Load{Part: 1, Last: true, Zxid: d.Zxid, Time: d.Time}
+func (d *Data) Load() (load restore.Part, ephemerals int, err error) {
+	load = restore.Part{Number: 1, IsLast: true, Zxid: d.Zxid, Time: d.Time}
 	hasLostChild := map[string]bool{}
 	for _, path := range d.listEphemerals() {
 		ephemerals++
@@ -215,6 +216,7 @@ func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 		parentPath, _ := d.parent(path)
 		hasLostChild[parentPath] = true
 	}
+	var entries []byte
 	for _, path := range slices.Sorted(maps.Keys(d.nodes)) {
 		if d.isEphemeral(path) && d.checkShape(path, d.nodes[path]) == nil {
 			continue
@@ -226,8 +228,11 @@ func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 		if hasLostChild[path] {
 			z.Pzxid = load.Zxid
 		}
-		load.Nodes = append(load.Nodes, z)
+		if entries, err = tree.AppendZnode(entries, &z); err != nil {
+			return load, 0, err
+		}
 	}
+	load.Entries = string(entries)
 	return load, ephemerals, nil
 }
 

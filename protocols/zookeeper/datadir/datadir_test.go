@@ -12,6 +12,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -69,8 +70,8 @@ func loadTree(t testing.TB, d *Data) *tree.Tree {
 		t.Fatal(err)
 	}
 	planted := tree.New()
-	if done := planted.Apply(load).(tree.LoadStatus); done.Error != "" {
-		t.Fatal(done.Error)
+	if done := planted.Apply(load).(restore.Result); done.Refusal != "" {
+		t.Fatal(done)
 	}
 	planted.CountQuotas()
 	return planted

@@ -12,6 +12,7 @@ import (
 
 	"github.com/golang/snappy"
 
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -87,7 +88,7 @@ func checkFolder(t *testing.T, files directoryFiles) error {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	d, err := Read(files.folder(), files.folder())
-	var parts iter.Seq[tree.PackedLoad]
+	var parts iter.Seq[restore.Part]
 	if err == nil {
 		parts, err = d.Takeover()
 	}
@@ -103,8 +104,8 @@ func checkFolder(t *testing.T, files directoryFiles) error {
 	}
 	loaded := tree.New()
 	for part := range parts {
-		if status := loaded.Apply(part).(tree.LoadStatus); status.Error != "" {
-			t.Fatal(status.Error)
+		if status := loaded.Apply(part).(restore.Result); status.Refusal != "" {
+			t.Fatal(status)
 		}
 	}
 	checkTree(t, loaded)

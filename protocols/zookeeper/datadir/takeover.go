@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -18,7 +19,7 @@ const partBytes = 1 << 20
 // wrote it. Unlike Load, it keeps the sessions and their ephemeral znodes, so that clients only have to
 // reconnect. The exception are sessions with a negative ID, which servers with a number above 127 give.
 // The same data always gives the same commands. They do not keep d in memory.
-func (d *Data) Takeover() (iter.Seq[tree.PackedLoad], error) {
+func (d *Data) Takeover() (iter.Seq[restore.Part], error) {
 	if err := d.updateDraft(); err != nil {
 		return nil, err
 	}
@@ -29,7 +30,7 @@ func (d *Data) Takeover() (iter.Seq[tree.PackedLoad], error) {
 		}
 	}
 	// The tree must not mix the parts of different copies that end at the same zxid.
-	head := tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.rank(), d.digests.own>>44), Zxid: d.Zxid, Time: d.Time, ProtectsWrites: true}
+	head := restore.Head{ID: fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.rank(), d.digests.own>>44), Zxid: d.Zxid, Time: d.Time}
 	var nodes []tree.Znode
 	for _, path := range d.listEphemerals() {
 		session := d.nodes[path].session

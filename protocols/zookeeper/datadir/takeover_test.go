@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -18,8 +19,8 @@ func takeOver(t testing.TB, d *Data) *tree.Tree {
 	}
 	loaded := tree.New()
 	for part := range parts {
-		if status := loaded.Apply(part).(tree.LoadStatus); status.Error != "" {
-			t.Fatal(status.Error)
+		if status := loaded.Apply(part).(restore.Result); status.Refusal != "" {
+			t.Fatal(status)
 		}
 	}
 	return loaded
@@ -35,11 +36,11 @@ func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
 			d.add(fmt.Sprint("/a", i), &znode{acl: newAccessList(nil), Data: strings.Repeat("x", partBytes)})
 		}
 		loaded := takeOver(t, d)
-		if loaded.LoadStatus.Parts < 3 {
-			t.Fatalf("%s: %d parts", version, loaded.LoadStatus.Parts)
+		if loaded.Restoring.Parts < 3 {
+			t.Fatalf("%s: %d parts", version, loaded.Restoring.Parts)
 		}
-		if !loaded.LoadStatus.Done || loaded.Zxid <= d.Zxid || len(loaded.Sessions) != 2 || loaded.EphemeralCount() == 0 {
-			t.Errorf("%s: %+v with %d sessions and %d ephemeral znodes", version, loaded.LoadStatus, len(loaded.Sessions), loaded.EphemeralCount())
+		if !loaded.Restoring.IsDone || loaded.Zxid <= d.Zxid || len(loaded.Sessions) != 2 || loaded.EphemeralCount() == 0 {
+			t.Errorf("%s: %+v with %d sessions and %d ephemeral znodes", version, loaded.Restoring, len(loaded.Sessions), loaded.EphemeralCount())
 		}
 		if loaded.EndSessions(); loaded.Nodes.Count != loadTree(t, d).Nodes.Count {
 			t.Errorf("%s: the ephemeral znodes have outlived their sessions", version)

@@ -19,6 +19,9 @@ func TestCommandsListsAllThatApplyExecutes(t *testing.T) {
 	ast.Inspect(file, func(node ast.Node) bool {
 		if clause, ok := node.(*ast.CaseClause); ok {
 			for _, name := range clause.List {
+				if qualified, ok := name.(*ast.SelectorExpr); ok {
+					name = qualified.Sel
+				}
 				executed = append(executed, name.(*ast.Ident).Name)
 			}
 		}

@@ -9,6 +9,9 @@ import (
 // holds the configuration's version, which is the zxid of the operation that wrote it.
 const configPath = "/zookeeper/config"
 
+// IsConfiguration reports whether z is the list of servers, which each cluster writes by itself.
+func (z *Znode) IsConfiguration() bool { return z.Path == configPath }
+
 // versionLine is the prefix of the last line in the znode /zookeeper/config, which lists the
 // cluster's members. That line gives the configuration's version.
 const versionLine = "version="

@@ -39,9 +39,9 @@
 //
 // # Moving a tree to another cluster
 //
-// A series of [Load] commands copies everything that clients can see, except sessions and
+// A restore (package restore) copies everything that clients can see, except sessions and
 // ephemeral znodes, into a new cluster. That includes each Stat and the counters for sequential
-// znodes. The new cluster's zxids start at a multiple of 2^40 above all zxids of the old one. No
+// znodes. The new cluster's zxids start above all zxids of the old one (see [RestoreFloor]). No
 // Stat therefore has a zxid from the future, and a client can connect even if it has seen a zxid
 // that the old cluster assigned after the backup.
 //

@@ -52,7 +52,7 @@ func (t *Tree) export(e Export) ExportStatus {
 		t.Staged.yieldToExport()
 	}
 	switch {
-	case t.LoadStatus.InProgress(), t.Procedure() == Undoing:
+	case t.Procedure() != NoProcedure && t.Procedure() != Exporting:
 	case e.Stage == Preparing && !e.ChecksPaths && t.Budget == 0: // In logs of format 7, no export begins before the first budget.
 	case e.Stage == Frozen && t.ExportStage == Preparing && e.RefusesTTLs && t.HasTTLs():
 		return t.export(Export{Stage: NotExporting})

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/support/pages"
+	"quorumlab/protocols/support/restore"
 )
 
 // An unreadable part of the log may have opened and moved sessions, and has taken an unknown number of zxids.
@@ -47,8 +48,9 @@ type replay struct {
 // It serves to salvage data. A replica must never call it.
 func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 	r := replay{Tree: t, endedAttachments: map[int64]uint64{}, hasSucceeded: map[requestID]bool{}}
+	var target restore.Target = restoreTarget{t}
 	if slices.Contains(commands, nil) {
-		commands = t.unpackLoads(commands)
+		commands, target = t.unpackLoads(commands), &r
 	}
 	for i, command := range commands {
 		if command != nil && i > 0 && commands[i-1] == nil {
@@ -56,6 +58,12 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 		}
 		if batch, isBatch := BatchOf(command); isBatch {
 			r.execute(batch)
+		} else if part, isPart := command.(restore.Part); isPart {
+			t.restore(part, target)
+		} else if command == nil {
+			for _, lost := range t.Restoring.LostParts(slices.Values(commands[i:])) {
+				t.restore(lost, target)
+			}
 		} else if part, floor, isLoad := loadOf(command); isLoad && r.firstNumbers != nil {
 			r.continueLoad(part, floor)
 		} else if part, isStaged := command.(StageGraft); isStaged {
@@ -73,82 +81,28 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 	return len(r.hasSucceeded) + r.orphans
 }
 
-// unpackLoads returns commands with a Load in place of each PackedLoad, and makes a load in progress look as if it
-// had consisted of those. A packed znode already counts all its children, of which some may be in a gap.
-func (t *Tree) unpackLoads(commands []protocols.Command) []protocols.Command {
-	if t.LoadStatus.InProgress() {
-		loaded := slices.Collect(t.Znodes())
-		t.Nodes = New().Nodes
-		t.Owned = pages.Map{}
-		t.Ephemerals = EphemeralIndex{}
-		t.addZnodes(loaded, MaxLoadedZxid, isBuiltin) // They have been accepted before.
-	}
-	commands = slices.Clone(commands)
-	for i, command := range commands {
-		if part, isPacked := command.(PackedLoad); isPacked {
-			for scanner := (pages.Scanner{Rest: part.Packed}); scanner.Rest != "" && !scanner.Failed; {
-				if key, packed := scanner.Text(), scanner.Text(); canUnpack(packed) {
-					n := unpack(packed)
-					part.Nodes = append(part.Nodes, n.export(pathOf(key)))
-				}
-			}
-			commands[i] = part.Load
+// Stage implements restore.Target for parts of which some may be lost.
+func (*replay) Stage(staged *pages.Map, part restore.Part) error {
+	for key, value := range part.All() {
+		if isEntry([]byte(key), value) {
+			staged.Set(key, value)
 		}
 	}
-	return commands
+	return nil
 }
 
-// loadOf returns the arguments of Tree.load if command is a Load or a Restore.
-func loadOf(command protocols.Command) (part Load, floor int64, isLoad bool) {
-	if restore, isRestore := command.(Restore); isRestore {
-		return restore.Load, restore.Floor, true
-	}
-	part, isLoad = command.(Load)
-	return part, 0, isLoad
-}
-
-// advancesLoad reports whether command is a part that the current load lacks, or the first of another.
-func (r *replay) advancesLoad(command protocols.Command) bool {
-	part, _, _ := loadOf(command)
-	if part.Backup != r.LoadStatus.Backup {
-		return part.Part == 1
-	}
-	return part.Part > r.LoadStatus.Parts
-}
-
-// continueLoad loads a part that follows a gap, although earlier ones may be lost. It leaves out the znodes
-// that depend on those, because one of them would clear the tree.
-func (r *replay) continueLoad(part Load, floor int64) {
-	hasOtherData := r.LoadStatus.Done || r.LoadStatus.Parts == 0 && r.Nodes.Count > builtinCount
-	if hasOtherData || part.Part == 1 || r.LoadStatus.Parts > 0 && !r.advancesLoad(part) {
-		r.load(part, floor, nil)
-		return
-	}
-	r.LoadStatus = LoadStatus{Backup: part.Backup, Parts: part.Part - 1}
-	all, isKept := part.Nodes, map[string]bool{}
-	part.Nodes = nil
-	for _, z := range all {
-		parent, _, _ := splitPath(z.Path)
-		_, hasParent := r.metadata(normalizeRoot(parent))
-		_, hasSession := r.Sessions[z.Session]
-		hasSession = hasSession || z.Session == 0 || slices.ContainsFunc(part.Sessions, func(s LoadedSession) bool { return s.ID == z.Session })
-		if hasSession && (hasParent || isKept[parent]) {
-			part.Nodes = append(part.Nodes, z)
-			isKept[z.Path] = true
-		} else if z.Session == 0 { // A backup has no ephemeral znodes anyway.
+// Replace implements restore.Target. It leaves out the znodes whose parents or sessions are lost.
+func (r *replay) Replace(staged pages.Map, head restore.Head) error {
+	whole, next := Tree{Nodes: staged, Sessions: map[int64]Session{}}, New()
+	whole.extractSessions()
+	next.Sessions = whole.Sessions
+	for z := range whole.Znodes() {
+		if next.addZnodes([]Znode{z}, head.Zxid, func(string) bool { return true }) != nil && z.Session == 0 { // A backup has no ephemeral znodes anyway.
 			r.orphans++
 		}
 	}
-	r.load(part, floor, nil)
-}
-
-// endLoad completes a load whose last parts are lost. The tree would otherwise refuse all later writes.
-func (r *replay) endLoad() {
-	r.LoadStatus.Done = true
-	r.countBytes()
-	for z := range r.Znodes() {
-		r.Zxid = max(r.Zxid, z.Czxid, z.Mzxid, z.Pzxid)
-	}
+	r.replace(next, head)
+	return nil
 }
 
 // skipLostRequests lets each session continue with its first request among the commands that follow a gap.

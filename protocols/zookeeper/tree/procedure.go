@@ -1,7 +1,5 @@
 package tree
 
-import "strings"
-
 // A Procedure is a job of an operator that takes several log entries. A tree has at most one at a time.
 type Procedure string
 
@@ -22,7 +20,11 @@ func (t *Tree) Procedure() Procedure {
 	switch {
 	case t.ExportStage != NotExporting:
 		return Exporting
-	case t.LoadStatus.InProgress() && strings.HasPrefix(t.LoadStatus.Backup, takeoverPrefix):
+	case t.Restoring.InProgress() && isTakeover(t.Restoring.ID):
+		return TakingOver
+	case t.Restoring.InProgress():
+		return Restoring
+	case t.LoadStatus.InProgress() && isTakeover(t.LoadStatus.Backup):
 		return TakingOver
 	case t.LoadStatus.InProgress():
 		return Restoring
@@ -49,7 +51,10 @@ func (t *Tree) withdraw() {
 	case Exporting:
 		t.export(Export{Stage: NotExporting})
 	case Restoring:
-		t.abandonLoad()
+		t.Restoring.Abandon()
+		if t.LoadStatus.InProgress() {
+			t.abandonLoad()
+		}
 	default:
 		t.Staged = StagedGraft{}
 	}

@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/support/pages"
+	"quorumlab/protocols/support/restore"
 )
 
 // Snapshot is a copy of a tree's state, as returned by Tree.Snapshot.
@@ -63,7 +64,7 @@ type SnapshotPart struct {
 	Bytes int64
 }
 
-// ExtendedSnapshot is the snapshot of a tree whose ExportStage, SessionsMax, Logins, Staged or SavedBuiltins is set.
+// ExtendedSnapshot is the snapshot of a tree whose ExportStage, SessionsMax, Logins, Staged, SavedBuiltins or Restoring is set.
 type ExtendedSnapshot struct {
 	// Base holds the znodes and sessions. In the last part of a split snapshot it has only its Zxid.
 	Base Snapshot
@@ -77,17 +78,19 @@ type ExtendedSnapshot struct {
 	Staged StagedGraft
 	// SavedBuiltins is Tree.SavedBuiltins.
 	SavedBuiltins []Znode
+	// Restoring is Tree.Restoring. In that part it lacks the staged entries.
+	Restoring restore.State
 }
 
 // Size returns the approximate size in bytes of the snapshot's znodes, sessions and logins.
 func (s ExtendedSnapshot) Size() int {
-	return s.Base.Size() + s.Logins.Entries.Size() + s.Staged.Nodes.Size()
+	return s.Base.Size() + s.Logins.Entries.Size() + s.Staged.Nodes.Size() + s.Restoring.Staged.Size()
 }
 
 // Snapshot returns the tree's state as a Snapshot, or if need be as an ExtendedSnapshot.
 func (t *Tree) Snapshot() protocols.Record {
-	if t.ExportStage != NotExporting || t.SessionsMax != 0 || t.Logins.Entries.Count > 0 || t.Staged.Phase != 0 || len(t.SavedBuiltins) > 0 {
-		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax, t.Logins.clone(), t.Staged.clone(), t.SavedBuiltins}
+	if t.ExportStage != NotExporting || t.SessionsMax != 0 || t.Logins.Entries.Count > 0 || t.Staged.Phase != 0 || len(t.SavedBuiltins) > 0 || t.Restoring.Parts > 0 {
+		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax, t.Logins.clone(), t.Staged.clone(), t.SavedBuiltins, t.Restoring.Copy()}
 	}
 	return t.BaseSnapshot()
 }
@@ -109,6 +112,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 		t.Logins = extended.Logins.clone()
 		t.Staged = extended.Staged.clone()
 		t.SavedBuiltins = extended.SavedBuiltins
+		t.Restoring = extended.Restoring.Copy()
 		return
 	}
 	if snapshot == nil {
@@ -147,6 +151,7 @@ const promiseEndBytes = 20
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	if extended, ok := snapshot.(ExtendedSnapshot); ok {
 		parts := slices.Concat(t.SplitSnapshot(extended.Base, size), extended.Logins.split(size), extended.Staged.split(size))
+		parts = append(parts, extended.Restoring.Split(max(size-partHeaderBytes, minPayloadBytes))...)
 		extended.Base = Snapshot{Zxid: extended.Base.Zxid}
 		return append(parts, extended)
 	}
@@ -204,9 +209,10 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 	if extended, ok := parts[len(parts)-1].(ExtendedSnapshot); ok {
 		others, errLogins := extended.Logins.join(parts[:len(parts)-1])
 		others, errStaged := extended.Staged.join(others)
+		others, errRestoring := extended.Restoring.Join(others)
 		base, err := joinParts(others)
 		extended.Base = base
-		return extended, errors.Join(err, errLogins, errStaged)
+		return extended, errors.Join(err, errLogins, errStaged, errRestoring)
 	}
 	return joinParts(parts)
 }
@@ -272,7 +278,8 @@ func joinParts(parts []protocols.Record) (Snapshot, error) {
 func (t *Tree) ValidateSnapshot(snapshot protocols.Record) error {
 	isZnode := func(_ []byte, packed string) bool { return canUnpack(packed) }
 	if extended, ok := snapshot.(ExtendedSnapshot); ok {
-		return errors.Join(t.ValidateSnapshot(extended.Base), extended.Logins.validate(), extended.Staged.Nodes.Validate(isZnode))
+		return errors.Join(t.ValidateSnapshot(extended.Base), extended.Logins.validate(), extended.Staged.Nodes.Validate(isZnode),
+			extended.Restoring.Staged.Validate(isEntry))
 	}
 	s, ok := snapshot.(Snapshot)
 	if !ok {

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/pages"
+	"quorumlab/protocols/support/restore"
 )
 
 // Tree is the replicated state machine: all znodes and sessions. Other packages may read its
@@ -24,7 +25,7 @@ type Tree struct {
 	Owned pages.Map
 	// Sessions holds the open sessions by ID.
 	Sessions map[int64]Session
-	// LoadStatus says how much of a backup has been loaded.
+	// LoadStatus says how much of a backup a log of format 7 has loaded.
 	LoadStatus LoadStatus
 	// Marked is the latest snapshot that was taken to compare the replicas. A special log entry
 	// makes all replicas take it at the same position.
@@ -41,12 +42,14 @@ type Tree struct {
 	SessionsMax int
 	// Logins holds the recent Kerberos logins. It belongs to the ensemble, and is in no backup.
 	Logins ReplayCache
-	// Bytes is the sum of Znode.QuotaBytes. It is not kept current while a backup is being loaded.
+	// Bytes is the sum of Znode.QuotaBytes.
 	Bytes int64
 	// Staged is the latest subtree that an operator has sent to be restored.
 	Staged StagedGraft
-	// SavedBuiltins holds the built-in znodes from before the load that is in progress. Snapshots share it.
+	// SavedBuiltins holds the built-in znodes from before such a load, while it is in progress. Snapshots share it.
 	SavedBuiltins []Znode
+	// Restoring is the restore or the takeover that is in progress, or the one that has given the tree its data.
+	Restoring restore.State
 }
 
 // New returns a tree that has only the root and ZooKeeper's built-in znodes below /zookeeper.
@@ -86,8 +89,7 @@ func isBuiltin(path string) bool {
 }
 
 // Apply executes a committed log entry on the tree of znodes. If the entry is a batch of
-// operations, Apply returns their outcomes. If it is one part of a backup that is being restored,
-// Apply returns the progress of the restore. If it is a Mark, Apply keeps a snapshot for comparing
+// operations, Apply returns their outcomes. If it is a Mark, Apply keeps a snapshot for comparing
 // replicas and returns nil. The other commands name their results. Commands of other packages are ignored.
 func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
@@ -95,12 +97,8 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 		return t.Execute(BudgetedBatch{Batch: c}, nil)
 	case BudgetedBatch:
 		return t.Execute(c, nil)
-	case Load:
-		return t.load(c, 0, nil)
-	case Restore:
-		return t.load(c.Load, c.Floor, nil)
-	case PackedLoad:
-		return t.load(c.Load, 0, &c)
+	case restore.Part:
+		return t.restore(c, restoreTarget{t})
 	case Graft:
 		_, result := t.Graft(c)
 		return result
@@ -119,14 +117,16 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 		return t.Logins.record(c)
 	case Mark:
 		t.Marked = MarkedSnapshot{Name: c.Name, Snapshot: t.BaseSnapshot()}
+	default:
+		return t.applyFormat7(command)
 	}
 	return nil
 }
 
-// Commands returns a value of each type of command that Apply executes.
+// Commands returns a value of each type of command that servers submit.
 func Commands() []protocols.Command {
 	return []protocols.Command{
-		Batch{}, BudgetedBatch{}, Load{}, Restore{}, PackedLoad{}, Graft{}, StageGraft{}, AdvanceGraft{}, Withdraw{}, Export{}, LimitSessions{}, RecordLogin{}, Mark{},
+		Batch{}, BudgetedBatch{}, restore.Part{}, Graft{}, StageGraft{}, AdvanceGraft{}, Withdraw{}, Export{}, LimitSessions{}, RecordLogin{}, Mark{},
 	}
 }
 
@@ -170,6 +170,9 @@ func (t *Tree) Execute(batch BudgetedBatch, dst Outcomes) Outcomes {
 	}
 	if t.Marked.Name != "" && t.Zxid-t.Marked.Snapshot.Zxid > maxMarkAge {
 		t.Marked = MarkedSnapshot{}
+	}
+	if t.Restoring.InProgress() && !t.accepts(t.Restoring.ID) {
+		t.Restoring.Abandon()
 	}
 	return dst
 }
@@ -338,7 +341,7 @@ func (c *txn) executeServerOp(o Operation) Result {
 // Types returns the state machine, commands, results and records of this package by their stable
 // names, for registration with a codec.
 func Types() protocols.Types {
-	return protocols.Types{
+	return restore.Types().With(protocols.Types{
 		"tree.Tree":             (*Tree)(nil),
 		"tree.Batch":            Batch{},
 		"tree.BudgetedBatch":    BudgetedBatch{},
@@ -364,5 +367,5 @@ func Types() protocols.Types {
 		"tree.Snapshot":         Snapshot{},
 		"tree.ExtendedSnapshot": ExtendedSnapshot{},
 		"tree.SnapshotPart":     SnapshotPart{},
-	}
+	})
 }

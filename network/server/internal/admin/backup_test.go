@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
@@ -83,11 +84,13 @@ func TestBackup(t *testing.T) {
 	if status, said := young.adminRequest("PUT", "/backup", half); status != 400 || !strings.Contains(said, fmt.Sprintf("cut off after line %d", len(lines)/2)) {
 		t.Errorf("half of it: %d %s", status, said)
 	}
-	_, some := young.adminRequest("GET", "/backup?local=yes", "")
-	if there := len(keysOf(some)); there == 0 || there == 60 {
-		t.Errorf("half of it has %d keys", there)
+	if _, said := young.request("GET", "/v1/status", "", nil); !strings.Contains(said, `"keys":0`) || !strings.Contains(said, `"procedure":"restore"`) {
+		t.Errorf("after half of it: %s", said)
 	}
-	for _, want := range []string{fmt.Sprintf(`{"count":60,"written":%d}`, 60-len(keysOf(some))), `{"count":60,"written":0}`} {
+	if status, said := young.adminRequest("GET", "/backup", ""); status != 409 {
+		t.Errorf("a backup after half of it: %d %s", status, said)
+	}
+	for _, want := range []string{`{"count":60,"written":60}`, `{"count":60,"written":0}`} {
 		if status, said := young.adminRequest("PUT", "/backup", backup); status != 200 || said != want {
 			t.Errorf("%d %s, want %s", status, said, want)
 		}
@@ -97,7 +100,7 @@ func TestBackup(t *testing.T) {
 		t.Error("what was restored is not what there was")
 	}
 	young.request("POST", "/v1/command", `{"op":"put","key":"k","value":"new"}`, nil)
-	if status, said := young.adminRequest("PUT", "/backup", backup); status != 409 || !strings.Contains(said, "not from this backup") {
+	if status, said := young.adminRequest("PUT", "/backup", backup); status != 409 || !strings.Contains(said, "have changed since") {
 		t.Errorf("into a cluster with another key: %d %s", status, said)
 	}
 }
@@ -147,8 +150,8 @@ func TestBackupOfTree(t *testing.T) {
 	}{
 		{keys, "PUT", "/backup", backup, 400, "the backup has znodes, and this cluster keeps keys"},
 		{h, "PUT", "/backup", strings.Join(lines[:len(lines)/2], ""), 400, "cut off after"},
-		{h, "GET", "/backup", "", 409, "only a part of the backup"},
-		{h, "GET", "/backup?local=yes", "", 200, `"partly_restored":true`},
+		{h, "GET", "/backup", "", 409, "the cluster is empty"},
+		{h, "GET", "/backup?local=yes", "", 409, "the cluster is empty"},
 		{h, "PUT", "/backup", backup, 200, fmt.Sprintf(`{"count":%d,"written":`, count)},
 		{h, "PUT", "/backup", backup, 200, fmt.Sprintf(`{"count":%d,"written":0}`, count)},
 		{h, "PUT", "/backup", strings.Replace(backup, `"d`, `"e`, 1), 400, "do not match"},
@@ -161,7 +164,7 @@ func TestBackupOfTree(t *testing.T) {
 	if want := znodesOf(backup); strings.Count(want, "\n") != count || znodesOf(again+"\n") != want {
 		t.Errorf("what was restored is not what there was: %.3000s", again)
 	}
-	if status, said := h.adminRequest("PUT", "/backup", again+"\n"); status != 409 || !strings.Contains(said, "not from this backup") {
+	if status, said := h.adminRequest("PUT", "/backup", emptyTreeBackup(t, 5, time.Now())); status != 409 || !strings.Contains(said, "another one") {
 		t.Errorf("another backup into the same cluster: %d %s", status, said)
 	}
 	keys.request("POST", "/v1/command", `{"op":"put","key":"k","value":"v"}`, nil)

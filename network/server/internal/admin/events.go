@@ -4,11 +4,12 @@ import (
 	"encoding/json"
 	"os"
 	"slices"
-	"strings"
 
 	"quorumlab/network/privatefile"
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -60,46 +61,59 @@ func (s *Service) reportMembers(note protocols.Note) {
 	s.saveReported()
 }
 
-// restoreMarkPrefix is the prefix of the name of a marker entry, which is appended to the log when
-// a key-value backup has been restored. The keys are restored by ordinary transactions, so without
-// the marker the other nodes could not tell that a restore took place.
-const restoreMarkPrefix = "restore-"
+// restoreProgress says how far a restore has got.
+type restoreProgress struct {
+	// id is restore.Head.ID.
+	id               string
+	isStaged, isDone bool
+}
 
-// reportRestore logs when the restore of a backup starts, fails or completes. It is called with the
-// node's state machine after each event. fromSnapshot is true if the event replaced the state
-// machine by a snapshot.
-func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool) {
-	switch m := state.(type) {
-	case *kv.Journal:
-		if strings.HasPrefix(m.Marked.Name, restoreMarkPrefix) {
-			s.reportRestored(m.Marked.Name, fromSnapshot, "revision", m.Marked.Revision)
-		}
+// restoreProgressOf returns the progress of the latest restore at a node of any protocol.
+func restoreProgressOf(node protocols.Node) restoreProgress {
+	var state *restore.State
+	switch m := stateMachineOf(node).(type) {
 	case *tree.Tree:
-		s.reportExport(m.ExportStage)
-		before := s.restoreProgress
-		if s.restoreProgress = m.LoadStatus; before == m.LoadStatus {
-			return
+		id, isDone := m.Restored()
+		return restoreProgress{id, m.Restoring.InProgress(), isDone}
+	case *kv.Journal:
+		state = &m.Restoring
+	default:
+		shard, isShard := protocols.As[commit.Shard](node)
+		if !isShard {
+			return restoreProgress{}
 		}
-		s.restoring.Store(m.LoadStatus.InProgress())
-		switch {
-		case m.LoadStatus.Done:
-			s.reportRestored(m.LoadStatus.Backup, fromSnapshot, "znodes", m.Nodes.Count)
-			if s.config.OnRestored != nil {
-				s.config.OnRestored()
-			}
-		case m.LoadStatus.Backup == s.reported.Restore && m.LoadStatus.Parts > 0: // The node is replaying a restore that it has reported.
-		case m.LoadStatus.InProgress() && before.Backup != m.LoadStatus.Backup:
-			s.config.Log.Info("a restore has started; no client is accepted until it is complete", "backup", m.LoadStatus.Backup)
-		case before.InProgress() && m.LoadStatus.Parts == 0:
-			s.config.Log.Warn("a restore has failed or was abandoned, and the tree is empty again", "backup", before.Backup)
+		state = shard.Restoring()
+	}
+	return restoreProgress{state.ID, state.InProgress(), state.IsDone}
+}
+
+// reportRestore logs when the restore of a backup starts, fails or completes. It is called after each event.
+// fromSnapshot is true if the event replaced the state machine by a snapshot.
+func (s *Service) reportRestore(node protocols.Node, fromSnapshot bool) {
+	before, now := s.restoreProgress, restoreProgressOf(node)
+	if before == now {
+		return
+	}
+	s.restoreProgress = now
+	s.restoring.Store(now.isStaged)
+	switch {
+	case now.isDone:
+		s.reportRestored(now.id, fromSnapshot)
+		if s.config.OnRestored != nil {
+			s.config.OnRestored()
 		}
+	case now.isStaged && now.id == s.reported.Restore: // The node is replaying a restore that it has reported.
+	case now.isStaged:
+		s.config.Log.Info("a restore has started; clients see none of it until it is complete", "backup", now.id)
+	case before.isStaged:
+		s.config.Log.Warn("a restore has failed or was abandoned, and has changed nothing", "backup", before.id)
 	}
 }
 
 // reportRestored logs and counts the completed restore of the backup backupID, unless it has done
 // so before. If fromSnapshot is true, the node learned of the restore from a snapshot. The restore
-// may then be years old, so it is logged but not counted. logAttrs are further slog attributes.
-func (s *Service) reportRestored(backupID string, fromSnapshot bool, logAttrs ...any) {
+// may then be years old, so it is logged but not counted.
+func (s *Service) reportRestored(backupID string, fromSnapshot bool) {
 	if backupID == s.reported.Restore {
 		return
 	}
@@ -107,7 +121,7 @@ func (s *Service) reportRestored(backupID string, fromSnapshot bool, logAttrs ..
 		s.config.Log.Info("the snapshot includes an earlier restore", "backup", backupID)
 	} else {
 		s.metrics.restores.increment()
-		s.config.Log.With("backup", backupID).Info("a restore is complete", logAttrs...)
+		s.config.Log.Info("a restore is complete", "backup", backupID)
 	}
 	s.reported.Restore = backupID
 	s.saveReported()

@@ -178,7 +178,7 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	if since := s.oldestHistory(); !since.IsZero() {
 		write(gauge, prefix+"history_seconds", max(0, time.Since(since).Seconds()), "How far back the node's old snapshots and logs reach, for an undo.")
 	}
-	write(gauge, prefix+"restore_in_progress", realnode.ZeroOrOne(s.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
+	write(gauge, prefix+"restore_in_progress", realnode.ZeroOrOne(s.restoring.Load()), "1 while the node has staged a part of a backup.")
 	write(gauge, prefix+"awaits_restore", realnode.ZeroOrOne(s.config.AwaitsRestore != nil && s.config.AwaitsRestore()), "1 while the node accepts no clients until it gets a backup or ZooKeeper's data.")
 	for _, p := range []tree.Procedure{tree.Exporting, tree.Restoring, tree.TakingOver, tree.Undoing, tree.ChangingMembers, tree.ReplacingPasswords} {
 		write(gauge, prefix+"procedure_in_progress", realnode.ZeroOrOne(s.procedure.Load() == p), "1 while that job of an operator is in progress.", "procedure", string(p))

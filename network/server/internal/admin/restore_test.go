@@ -13,6 +13,7 @@ import (
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -35,13 +36,14 @@ func twoPartBackup(t *testing.T, store admin.Store, letter string) string {
 
 // Whichever request of a restore fails, the client learns of it, and a second attempt completes it.
 func TestRestoreResumesAfterAnyFailure(t *testing.T) {
-	for store, requests := range map[admin.Store]int{admin.JournalStore: 4, admin.TreeStore: 3} {
+	const requests = 3 // The first catches up.
+	for _, store := range []admin.Store{admin.JournalStore, admin.TreeStore} {
 		backup := twoPartBackup(t, store, "x")
 		for n := range requests {
 			for fault, status := range map[string]int{loseReply: 504, protocols.NoQuorum: 503} {
 				withFixture(t, store, func(f *fixture) {
 					f.play(append(slices.Repeat([]string{apply}, n), fault, apply)...)
-					if e := f.send("PUT /backup", backup).want(status); fault == loseReply || n > 1 {
+					if e := f.send("PUT /backup", backup).want(status); fault == loseReply && n != 1 {
 						e.want(status, unknown)
 					} else {
 						e.want(status, noEffect)
@@ -129,12 +131,12 @@ func TestRestoreNoticesOtherWriters(t *testing.T) {
 	})
 	withFixture(t, admin.JournalStore, func(f *fixture) {
 		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
-			if len(f.requests) == 1 {
+			if part, _ := r.Command.(restore.Part); part.IsLast {
 				f.node.StateMachine().Apply(kv.Command{Op: kv.Put, Key: "a"})
 			}
 			f.followScript(r, out)
 		}
-		f.send("PUT /backup", backup).want(409, "clients have written")
+		f.send("PUT /backup", backup).want(409, "clients have written", noEffect)
 	})
 }
 
@@ -157,9 +159,9 @@ func TestRepeatedRestoreNoticesChangedZnodes(t *testing.T) {
 func TestRestoreReportsARejectedPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, admin.Config{Store: admin.TreeStore}, func(r protocols.Requested, out *protocols.Effects) {
-			out.Reply(r.Client, r.Request, tree.LoadStatus{Error: "no parent"})
+			out.Reply(r.Client, r.Request, restore.Result{Refusal: restore.Invalid, Reason: "no parent"})
 		})
-		f.send("PUT /backup", twoPartBackup(t, admin.TreeStore, "x")).want(400, "no parent", unknown)
+		f.send("PUT /backup", twoPartBackup(t, admin.TreeStore, "x")).want(400, "no parent", noEffect)
 	})
 }
 
@@ -195,16 +197,13 @@ func TestCompletedRestoreAdmitsClients(t *testing.T) {
 			calls := 0
 			f := newFixture(t, admin.Config{Store: admin.TreeStore, ReportedFile: fmt.Sprint(dir, "/", test.file), OnRestored: func() { calls++ }}, nil)
 			for _, step := range []struct {
-				status            tree.LoadStatus
+				status            restore.State
 				inProgress, calls int
-			}{{tree.LoadStatus{Backup: "x", Parts: 1}, 1, 0}, {}, {tree.LoadStatus{Backup: "x", Parts: 2, Done: true}, 0, 1}} {
-				f.node.StateMachine().(*tree.Tree).LoadStatus = step.status
+			}{{restore.State{ID: "x", Parts: 1}, 1, 0}, {}, {restore.State{ID: "x", Parts: 2, IsDone: true}, 0, 1}} {
+				f.node.StateMachine().(*tree.Tree).Restoring = step.status
 				f.emit(test.effects...)
 				f.emit()
-				f.send("GET /backup?local=yes", "").want(200)
-				if step.inProgress == 1 {
-					f.send("GET /readyz", "").want(503, "until a backup has been restored")
-				}
+				f.send("GET /backup?local=yes", "").want([]int{200, 409}[step.inProgress])
 				if f.wantMetric("restore_in_progress", step.inProgress); calls != step.calls {
 					t.Errorf("OnRestored has been called %d times at %+v", calls, step.status)
 				}
@@ -217,39 +216,6 @@ func TestCompletedRestoreAdmitsClients(t *testing.T) {
 	}
 }
 
-// The server pauses before it submits a part. Meanwhile another restores the backup, and clients delete its keys.
-func TestStalledRestoreBringsBackNoKey(t *testing.T) {
-	backup := twoPartBackup(t, admin.JournalStore, "x")
-	withFixture(t, admin.JournalStore, func(f *fixture) {
-		keys := f.node.StateMachine()
-		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
-			if _, isPart := r.Command.(kv.Transaction); isPart {
-				keys.Apply(r.Command)
-				keys.Apply(kv.Command{Op: kv.Delete, Key: "a"})
-			}
-			f.followScript(r, out)
-		}
-		f.send("PUT /backup", backup).want(409, "clients have written")
-		f.send("GET /v1/status", "").want(200, `"keys":0`)
-	})
-}
-
-// The server pauses between two parts. The operator gives up, and a client writes and deletes a key of the second.
-func TestHalfDoneRestoreBringsBackNoKey(t *testing.T) {
-	withFixture(t, admin.JournalStore, func(f *fixture) {
-		keys := f.node.StateMachine()
-		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
-			if part, isPart := r.Command.(kv.Transaction); isPart && part.Commands[0].Key == "b" {
-				keys.Apply(kv.Command{Op: kv.Put, Key: "b"})
-				keys.Apply(kv.Command{Op: kv.Delete, Key: "b"})
-			}
-			f.followScript(r, out)
-		}
-		f.send("PUT /backup", twoPartBackup(t, admin.JournalStore, "x")).want(409, "clients have written", unknown)
-		f.send("GET /v1/status", "").want(200, `"keys":1`)
-	})
-}
-
 // Clients have emptied a restored tree when an earlier attempt with another file arrives.
 func TestTreeIsRestoredOnlyOnce(t *testing.T) {
 	withFixture(t, admin.TreeStore, func(f *fixture) {
@@ -258,18 +224,15 @@ func TestTreeIsRestoredOnlyOnce(t *testing.T) {
 	})
 }
 
-// The server pauses before it submits a part, and another begins to restore a backup with other keys.
-func TestTwoBackupsDoNotMix(t *testing.T) {
+// The response is lost after the restore, and clients write before the command repeats its request.
+func TestRepeatedRequestLearnsOfItsOwnRestore(t *testing.T) {
 	withFixture(t, admin.JournalStore, func(f *fixture) {
-		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
-			if _, isPart := r.Command.(kv.Transaction); isPart {
-				f.node.StateMachine().Apply(kv.Transaction{Commands: []kv.Command{
-					{Op: kv.Load, Key: "other", Absent: true}, {Op: kv.Load, Key: adminapi.RestoreKey, Absent: true, Value: "its checksum"},
-				}})
-			}
-			f.followScript(r, out)
+		for range 2 {
+			put := f.newExchange(f.t.Context(), "PUT /backup", twoPartBackup(f.t, admin.JournalStore, "x"))
+			put.request.Header.Set(adminapi.IdempotencyHeader, "7")
+			f.serve(put).want(200, `"written":2`)
+			f.send("POST /v1/command", `{"op":"delete","key":"a"}`).want(200)
 		}
-		f.send("PUT /backup", twoPartBackup(t, admin.JournalStore, "x")).want(429, noEffect)
 		f.send("GET /v1/status", "").want(200, `"keys":1`)
 	})
 }

@@ -121,7 +121,7 @@ type Service struct {
 	// digests holds the last two hashes of the node's data, the latest first. Replicas are compared
 	// by them.
 	digests atomic.Pointer[[2]*pendingDigest]
-	// restoring is true while only a part of a backup has been restored into the tree of znodes.
+	// restoring is true while parts of a backup are staged.
 	restoring atomic.Bool
 	// procedure is the node's tree.Procedure, or nil.
 	procedure atomic.Value
@@ -138,9 +138,8 @@ type Service struct {
 	// reported remembers the last backup restore and membership change that were written to the
 	// server's log output, so that each is logged once.
 	reported reportedEvents
-	// restoreProgress is how far the restore of a backup into the ZooKeeper tree had got after the
-	// node's previous event.
-	restoreProgress tree.LoadStatus
+	// restoreProgress is how far the restore of a backup had got after the node's previous event.
+	restoreProgress restoreProgress
 }
 
 // New returns the HTTP service of a node. It answers requests that need the node with the error
@@ -211,9 +210,12 @@ func (s *Service) Observe(step tcp.Step) {
 	if s.config.Store != OpaqueStore {
 		machine := stateMachineOf(step.Node)
 		s.digestNewMark(machine)
-		s.reportRestore(machine, fromSnapshot)
+		if znodes, isTree := machine.(*tree.Tree); isTree {
+			s.reportExport(znodes.ExportStage)
+		}
 	}
-	if procedure := procedureOf(step.Node); s.procedure.Load() != procedure {
+	s.reportRestore(step.Node, fromSnapshot)
+	if procedure := s.procedureOf(step.Node); s.procedure.Load() != procedure {
 		s.procedure.Store(procedure)
 	}
 }

@@ -44,6 +44,7 @@ func (s *Service) copyShards(r *request, local bool) (adminapi.BackupHeader, pro
 			journal.Values.Set(key, value)
 		}
 	}
+	header.Ancestors = adminapi.AncestorsOf(journal)
 	return header, journal, nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -24,6 +25,7 @@ func (s *Service) serveStatus(r *request) (any, error) {
 	status.Version = version.String()
 	isRunning := r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) {
 		status.Recovering = isRecovering(node)
+		status.Procedure = s.procedureOf(node)
 		status.Doubts = s.doubts.summarize(node)
 		machine := stateMachineOf(node)
 		if shard, isShard := protocols.As[commit.Shard](node); isShard {
@@ -34,7 +36,6 @@ func (s *Service) serveStatus(r *request) (any, error) {
 			status.Keys = countClientKeys(m, len(m.Values))
 		case *tree.Tree:
 			status.Revision, status.Keys = uint64(m.Zxid), m.Nodes.Count
-			status.Procedure = procedureOf(node)
 			quota := quotaOf(node)
 			status.Tree = adminapi.TreeUsage{Bytes: m.Bytes, Quota: quota.Bytes, LimitedBy: quota.Voter}
 		case *kv.Journal:
@@ -59,18 +60,20 @@ func (s *Service) serveStatus(r *request) (any, error) {
 	return status, nil
 }
 
-// countClientKeys leaves adminapi.RestoreKey out of the number of all keys of a store.
+// countClientKeys leaves restore.AncestryKey out of the number of all keys of a store.
 func countClientKeys(store protocols.StateMachine, all int) int {
-	if result, _ := store.Query(kv.Command{Op: kv.Get, Key: adminapi.RestoreKey}); result.(kv.Result).Found {
+	if result, _ := store.Query(kv.Command{Op: kv.Get, Key: restore.AncestryKey}); result.(kv.Result).Found {
 		return all - 1
 	}
 	return all
 }
 
-// procedureOf returns the procedure that is in progress at a node of the coordination service.
-func procedureOf(node protocols.Node) tree.Procedure {
+// procedureOf returns the procedure that is in progress at a node.
+func (s *Service) procedureOf(node protocols.Node) tree.Procedure {
 	if server, ok := protocols.As[*zookeeper.Server](node); ok {
 		return server.Procedure()
+	} else if s.restoring.Load() {
+		return tree.Restoring
 	}
 	return tree.NoProcedure
 }
@@ -111,7 +114,7 @@ func (s *Service) checkReady(ctx context.Context) error {
 	if s.node.Driver() == nil {
 		return stoppedError()
 	}
-	if s.restoring.Load() || s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
+	if s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
 		return errors.New("the node accepts no clients until a backup has been restored")
 	}
 	if tree.ExportStage(s.exportStage.Load()) == tree.Frozen {

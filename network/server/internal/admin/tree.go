@@ -104,7 +104,7 @@ func (s *Service) serveSnapshot(r *request) (any, error) {
 	t, err := s.copyTree(r)
 	if err != nil {
 		return nil, err
-	} else if t.LoadStatus.InProgress() || s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
+	} else if t.LoadStatus.InProgress() || t.CanLoad() && s.awaitsData() {
 		return nil, adminapi.NewError(protocols.Conflict, "the cluster waits for a backup or for ZooKeeper's data", "complete the restore or the migration first")
 	}
 	r.w.Header().Set("Content-Type", "application/octet-stream")

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
 )
 
@@ -16,11 +17,11 @@ import (
 // if all nodes have held their locks at the same time. The copies are then read in parts, without locks.
 
 // allKeys stands for all keys of a node in the lock table, including those that do not exist yet. A read lock on it
-// conflicts with every write lock. No client can write a key that begins with a zero byte.
-const allKeys = "\x00all"
+// conflicts with every write lock, and a write lock with every lock. No client can write a key that begins with a zero byte.
+const allKeys = commit.AllKeys
 
-// MarkPriority is the Request.Priority of a kv.Mark. It conflicts with all writers, so under load it would never win by age.
-const MarkPriority = math.MaxInt32 / 2
+// AllKeysPriority is the Request.Priority of a backup or a restore. It conflicts with all writers, so under load it would never win by age.
+const AllKeysPriority = math.MaxInt32 / 2
 
 const (
 	// copiesMax is the number of copies that a node keeps, and so of backups that can run at once.

@@ -40,6 +40,7 @@
 // before any is asked to vote.
 //
 // A backup is a read-only transaction with one lock on all keys of each node: see [Copy] and kv.ShardReader.
+// Each part of a restore is a transaction that writes all keys.
 //
 // # Undo and redo
 //

@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/kv"
 )
 
 // Journal writes a node's log. A record that must be durable before a message is sent is forced,
@@ -139,7 +140,7 @@ func (b *Branch) Size() (bytes int) {
 	for _, result := range b.Results {
 		bytes += result.Size()
 	}
-	return bytes
+	return bytes + kv.SizeOf(b.Restore)
 }
 
 // Size implements protocols.Sized.
@@ -153,7 +154,7 @@ func (s Snapshot) Size() (bytes int) {
 	for _, key := range ordered.Keys(s.Values) {
 		bytes += len(key) + len(s.Values[key])
 	}
-	return bytes
+	return bytes + s.Restoring.Staged.Size()
 }
 
 // reservationSize is how many transaction sequence numbers a coordinator reserves with one log

@@ -40,7 +40,10 @@ func (k KeySet) Conflicts(commands []kv.Command) bool {
 	if IsMark(commands) {
 		return k[someKey]
 	}
-	_, areAllRead := k[allKeys]
+	areAllWritten, areAllRead := k[allKeys]
+	if areAllWritten || LocksAllKeys(commands) {
+		return len(k) > 0
+	}
 	return slices.ContainsFunc(commands, func(c kv.Command) bool {
 		isWritten, isUsed := k[c.Key]
 		return isWritten || (isUsed || areAllRead) && isWrite(c)
@@ -67,9 +70,13 @@ func keysOf(commands []kv.Command) (shared, exclusive []string) {
 func (s *Store) holdersAgainst(r *Request) (holders []ID) {
 	if IsMark(r.Commands) {
 		return s.writers()
+	} else if r.Restore != nil {
+		return slices.Sorted(maps.Keys(s.Branches))
 	}
-	if !r.IsReadOnly() {
-		holders = append(holders, s.Locks[allKeys].Shared...)
+	if lock := s.Locks[allKeys]; lock.Exclusive != 0 {
+		return []ID{lock.Exclusive}
+	} else if !r.IsReadOnly() {
+		holders = append(holders, lock.Shared...)
 	}
 	for _, c := range r.Commands {
 		lock := s.Locks[c.Key]

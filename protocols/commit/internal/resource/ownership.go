@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 )
 
 // Ownership maps each key to the node that owns it.
@@ -86,6 +87,8 @@ type Part struct {
 	Commands []kv.Command
 	// Indices holds the position of each of Commands in the client's request.
 	Indices []int
+	// Restore is the node's share of a restore.Part, or nil.
+	Restore protocols.Command
 }
 
 // IsReadOnly reports whether p, one participant's share of a transaction, consists only of reads.
@@ -106,6 +109,8 @@ func (o Ownership) Split(command protocols.Command) (parts []Part, conditional b
 	case kv.Transaction:
 		commands = c.Commands
 		conditional = true
+	case restore.Part:
+		return o.splitRestore(c)
 	default:
 		return nil, false, fmt.Errorf("command is a %T, not a kv.Command or kv.Transaction", command)
 	}
@@ -171,6 +176,9 @@ func Join(parts []Part, isTransaction bool, results [][]kv.Result) protocols.Res
 func ErrorResult(command protocols.Command, err error) protocols.Result {
 	if _, transaction := command.(kv.Transaction); transaction {
 		return kv.TransactionResult{Aborted: true, Error: err.Error()}
+	}
+	if _, isPart := command.(restore.Part); isPart {
+		return restore.Result{Refusal: restore.Invalid, Reason: err.Error()}
 	}
 	return kv.Result{Error: err.Error()}
 }

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 )
 
 // Salvage loads what is readable on a disk into the empty store s. It takes no locks, so s can only be read.
@@ -15,9 +16,10 @@ func (s *Store) Salvage(disk protocols.Disk) {
 		s.restore(snapshot)
 	}
 	var beforeGap []Branch // Their decisions may have been in the unreadable records.
-	for _, record := range disk.Log {
+	for i, record := range disk.Log {
 		switch r := record.(type) {
 		case nil:
+			s.skipLostRestore(disk.Log[i:])
 			beforeGap = s.PreparedBranches()
 		case Prepared:
 			s.inferDecisions(beforeGap, &r.Branch)
@@ -63,6 +65,12 @@ func (s *Store) Contents(self protocols.NodeID) commit.Contents {
 				write = kv.Command{Op: kv.Put, Key: image.Key, Value: image.After.Text}
 			}
 			part.Writes = append(part.Writes, write)
+		}
+		if share, isRestore := branch.Restore.(restore.Part); isRestore {
+			values := s.restoredKeys(share)
+			for _, key := range slices.Sorted(maps.Keys(values)) {
+				part.Writes = append(part.Writes, kv.Command{Op: kv.Put, Key: key, Value: values[key]})
+			}
 		}
 		if len(part.Writes) > 0 {
 			c.Prepared = append(c.Prepared, part)

@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 )
 
 // Store holds the keys that one participant owns, their locks, and the transactions in progress on
@@ -17,8 +18,10 @@ import (
 type Store struct {
 	// Committed holds the committed values of the keys that the node owns.
 	Committed kv.KV
-	// HasDeleted is true once a transaction has left absent a key that it writes. A kv.Load is refused from then on.
+	// HasDeleted is true once a transaction has deleted a key, which a restore could bring back.
 	HasDeleted bool
+	// Restoring is the restore that is in progress, or the one that has given the node its keys.
+	Restoring restore.State
 	// Locks holds the lock of each key that is locked.
 	Locks map[string]Lock
 	// Branches holds this node's part of each transaction that it has executed and that is not yet
@@ -165,14 +168,18 @@ func (s *Store) Execute(r Request) ExecResult {
 	if blocked {
 		return ExecResult{Vote: No, Refusal: protocols.Conflict, Blocker: blocker}
 	}
-	isLateLoad := s.HasDeleted && slices.ContainsFunc(r.Commands, func(c kv.Command) bool { return c.Op == kv.Load })
-	if isLateLoad || s.rewrittenBytes(r.Commands) > resultBytesMax {
+	if part, isPart := r.Restore.(restore.Part); isPart {
+		if refusal := s.Restoring.Check(part, s.isUsed()); refusal != "" {
+			return ExecResult{Vote: No, Refusal: refusal}
+		}
+	}
+	if s.rewrittenBytes(r.Commands) > resultBytesMax {
 		return ExecResult{Vote: No, Refusal: protocols.Unsupported}
 	}
 	shared, exclusive := keysOf(r.Commands)
 	branch := Branch{
 		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber,
-		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive, Priority: r.Priority,
+		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive, Priority: r.Priority, Restore: r.Restore,
 	}
 	succeeded := s.applyTentatively(&r, &branch)
 	if (kv.TransactionResult{Results: branch.Results}).Size()*len(r.Participants) > resultBytesMax {
@@ -203,6 +210,9 @@ func (s *Store) voteOf(b *Branch) Vote {
 func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 	if IsMark(r.Commands) {
 		branch.Results = []kv.Result{s.keepCopy()}
+		return true
+	} else if r.Restore != nil {
+		branch.Results = []kv.Result{{}}
 		return true
 	}
 	images := make([]Image, 0, 4) // With a constant capacity, the slice needs no allocation.
@@ -285,9 +295,11 @@ func (s *Store) Resolve(id ID, decision Decision) {
 func (s *Store) commitBranch(branch *Branch) {
 	for _, image := range branch.Images {
 		s.setValue(image.Key, image.After)
+		s.HasDeleted = s.HasDeleted || !image.After.Present
+		s.Restoring.Abandon()
 	}
-	for _, key := range branch.Exclusive { // A key that is written and deleted again has no image.
-		s.HasDeleted = s.HasDeleted || !valueIn(s.Committed.Values, key).Present
+	if part, isPart := branch.Restore.(restore.Part); isPart {
+		s.commitRestore(part)
 	}
 	if len(branch.Exclusive) > 0 {
 		s.updateSession(branch, "")

@@ -394,25 +394,3 @@ func TestTwoAttemptsDoNotWaitForEachOther(t *testing.T) {
 		}
 	}
 }
-
-func TestLoadIsRefusedAfterADeletion(t *testing.T) {
-	s := newStore(t, nil)
-	load := kv.Command{Op: kv.Load, Key: "b", Absent: true}
-	var log []protocols.Record
-	for i, decision := range []resource.Decision{resource.Abort, resource.Commit} {
-		part, deletion := request(uint64(2*i+1), 1, both, load), request(uint64(2*i+2), 2, both, put("b", "1"), kv.Command{Op: kv.Delete, Key: "b"})
-		expectVote(t, s.Execute(part), resource.Yes, "")
-		s.Release(part.Transaction)
-		expectVote(t, s.Execute(deletion), resource.Yes, "")
-		log = append(log, s.Prepare(deletion.Transaction), resource.Resolved{Transaction: deletion.Transaction, Decision: decision})
-		s.Resolve(deletion.Transaction, decision)
-	}
-	expectVote(t, s.Execute(request(5, 1, both, load)), resource.No, protocols.Unsupported)
-	for _, disk := range []protocols.Disk{{Log: log}, {Snapshot: s.Snapshot(4, 0, nil)}} {
-		restarted := newStore(t, nil)
-		if _, err := restarted.Recover(disk); err != nil {
-			t.Fatal(err)
-		}
-		expectVote(t, restarted.Execute(request(6, 1, both, load)), resource.No, protocols.Unsupported)
-	}
-}

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 )
 
 // ID identifies a transaction. The upper 16 bits hold the coordinator and the lower 48 a sequence
@@ -93,6 +94,8 @@ type Request struct {
 	Reply protocols.Result
 	// Priority is the number of conflicts in a row that the coordinator has lost on one of the transaction's keys.
 	Priority int
+	// Restore is that of the participant's Part.
+	Restore protocols.Command
 }
 
 // hasOneParticipant reports whether all keys of the transaction belong to one node.
@@ -141,6 +144,8 @@ type Branch struct {
 	Reply protocols.Result
 	// Priority is that of the Request.
 	Priority int
+	// Restore is that of the Request.
+	Restore protocols.Command
 }
 
 // isOlder reports whether r counts as older than other in wait-die: by priority, then by start time, then by ID.
@@ -269,6 +274,8 @@ type Snapshot struct {
 	Heuristics []Heuristic
 	// HasDeleted is Store.HasDeleted.
 	HasDeleted bool
+	// Restoring is Store.Restoring.
+	Restoring restore.State
 }
 
 // GuardedCheckpoint keeps a version that does not know Snapshot.AboveWatermarks from starting on a snapshot that

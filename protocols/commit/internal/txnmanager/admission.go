@@ -47,8 +47,8 @@ func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested,
 	}
 	request := ClientRequest{Client: r.Client, Request: r.Request, StartTime: now, Parts: parts, Conditional: conditional}
 	place := len(s.Deferred)
-	if resource.IsMark(parts[0].Commands) { // Only the first in the queue keeps others from overtaking it.
-		request.Priority = resource.MarkPriority
+	if resource.LocksAllKeys(parts[0].Commands) { // Only the first in the queue keeps others from overtaking it.
+		request.Priority = resource.AllKeysPriority
 		place = 0
 	}
 	s.Deferred = slices.Insert(s.Deferred, place, request)

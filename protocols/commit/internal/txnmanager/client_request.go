@@ -83,7 +83,7 @@ func (c *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resour
 		Participants: resource.Nodes(c.Parts), Conditional: c.Conditional, Priority: c.Priority,
 	}
 	if at := c.PartIndex(node); at >= 0 {
-		r.Commands = c.Parts[at].Commands
+		r.Commands, r.Restore = c.Parts[at].Commands, c.Parts[at].Restore
 		if c.Incarnations != nil {
 			r.Incarnation = c.Incarnations[at]
 			if !r.IsReadOnly() {

@@ -89,7 +89,7 @@ func (s *Site) addLoad(loads linkLoads, seq uint64, c *ClientRequest) {
 
 // loadOf returns the bytes that c.Parts[at] counts for. The more participants, the more messages follow it.
 func (l *Link) loadOf(c *ClientRequest, at int) int {
-	return requestOverhead*len(c.Parts) + kv.Transaction{Commands: c.Parts[at].Commands}.Size() + l.ResultBytes
+	return requestOverhead*len(c.Parts) + kv.Transaction{Commands: c.Parts[at].Commands}.Size() + kv.SizeOf(c.Parts[at].Restore) + l.ResultBytes
 }
 
 // isLinkFull reports whether new transactions with the node must wait.

@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 )
 
 // Site is the state that a node has under every commit protocol: its keys, its log, its
@@ -157,6 +158,9 @@ func (s *Site) Contents() commit.Contents { return s.Store.Contents(s.Self) }
 
 // CommittedKeys implements commit.Shard.
 func (s *Site) CommittedKeys() *kv.KV { return &s.Store.Committed }
+
+// Restoring implements commit.Shard.
+func (s *Site) Restoring() *restore.State { return &s.Store.Restoring }
 
 // LoggedOutcomes implements commit.Shard.
 func (*Site) LoggedOutcomes(disk protocols.Disk) map[uint64]string {

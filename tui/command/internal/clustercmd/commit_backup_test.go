@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -99,7 +98,7 @@ func TestBackupOfACommitProtocol(t *testing.T) {
 			if values["count0"] == "" || len(values["large1"]) != 1<<20 {
 				t.Fatal("the last backup lacks the transfers or a large value")
 			}
-			checkRestoreResumes(t, protocol, name, values)
+			checkRestore(t, protocol, name, values)
 			if effort.Long() { // The command waits for the node for some seconds.
 				c.mustRun("cluster", "kill", "2")
 				code, _, errText := c.run("cluster", "backup", name+".2")
@@ -111,18 +110,10 @@ func TestBackupOfACommitProtocol(t *testing.T) {
 	}
 }
 
-// checkRestoreResumes restores the named backup, which holds values, into a larger cluster that has its first key.
-func checkRestoreResumes(t *testing.T, protocol, name string, values map[string]string) {
+// checkRestore restores the named backup, which holds values, into a larger cluster.
+func checkRestore(t *testing.T, protocol, name string, values map[string]string) {
 	c := startCluster(t, "--protocol", protocol, "--direct", "--nodes", "4")
-	first := slices.Min(slices.Collect(maps.Keys(values)))
-	c.put(first, "other")
-	if code, _, errText := c.run("cluster", "restore", name); code == 0 || !strings.Contains(errText, "not from this backup") {
-		t.Errorf("a restore over other data: code %d, %s", code, errText)
-	}
-	c.put(first, values[first])
-	if code, _, errText := c.run("cluster", "restore", name); code != 0 || !strings.Contains(errText, fmt.Sprint(len(values)-1, " were written now")) {
-		t.Errorf("the rest of a restore: code %d, %s", code, errText)
-	}
+	c.mustRun("cluster", "restore", name)
 	if !maps.Equal(c.backUpKeys(name+".restored"), values) {
 		t.Error("the restored cluster differs from the backup")
 	}

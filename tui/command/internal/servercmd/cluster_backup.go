@@ -188,13 +188,12 @@ func newClusterRestore(a *App) *cobra.Command {
 	var undo undoFlags
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster, or a subtree of it into one in use", Args: cli.OneArg("a file"),
-		Long: "Restore writes a backup into a new cluster, through its log, some keys at a time. If it is\n" +
-			"interrupted, run it again with the same file: it continues after the keys that are already there.\n" +
-			"Let clients in only when it has succeeded. A restore never undoes what they have written or deleted:\n" +
-			"it fails instead, and you need another new cluster. The revisions of keys start again from 0.\n\n" +
-			"Znodes are restored into a new cluster with --protocol zookeeper. It accepts no clients\n" +
-			"meanwhile, but 20 s after an interruption it is empty again, and lets them in unless it has the\n" +
-			"setting awaitRestore. After the restore the clients of the old cluster can continue: they are told\n" +
+		Long: "Restore makes the data of a new cluster equal to a backup, in one step. Until then clients see none of\n" +
+			"it, so if it is interrupted, run it again. Let clients in only when it has succeeded. A restore never\n" +
+			"undoes what they have written or deleted: it fails instead, and you need another new cluster.\n" +
+			"The revisions of keys start again.\n\n" +
+			"Znodes are restored into a new cluster with --protocol zookeeper, whose setting awaitRestore keeps\n" +
+			"clients out. All ACLs become those of the backup. The clients of the old cluster can continue: they are told\n" +
 			"that their sessions have expired, and see the znodes with the same versions and zxids. New zxids\n" +
 			"and session IDs start at the server's clock, in nanoseconds since 1970. They are therefore above all that\n" +
 			"the old cluster assigned, or one into which the backup was restored before. If a clock is or was\n" +
@@ -217,7 +216,7 @@ func newClusterRestore(a *App) *cobra.Command {
 		}
 		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file, aboveZxid)
 		if err != nil && errors.Is(ctx.Err(), context.Canceled) {
-			a.Hint("the restore was interrupted, and may be incomplete: keep clients away, and run this command again")
+			a.Hint("the restore was interrupted, and has happened wholly or not at all: keep clients away, and run this command again")
 			return ctx.Err()
 		} else if err != nil {
 			return restoreError(err)

@@ -13,6 +13,7 @@ import (
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/ensemble"
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -43,7 +44,11 @@ func newClusterInDoubt(a *App) *cobra.Command {
 					fmt.Fprintf(a.Out, "n%d  has nothing in doubt\n", node.Node)
 				}
 				for _, d := range node.Transactions {
-					fmt.Fprintf(a.Out, "n%d  %s  %s  keys %q\n", node.Node, d.Transaction, describeDoubt(d, nodes), d.Keys) // Clients choose the keys.
+					keys := fmt.Sprintf("keys %q", d.Keys) // Clients choose the keys.
+					if slices.Contains(d.Keys, commit.AllKeys) {
+						keys = "all keys, for a restore"
+					}
+					fmt.Fprintf(a.Out, "n%d  %s  %s  %s\n", node.Node, d.Transaction, describeDoubt(d, nodes), keys)
 				}
 				writeGaps(a.Out, node)
 			}

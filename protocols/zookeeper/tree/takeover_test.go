@@ -3,11 +3,13 @@ package tree
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/restore"
 )
 
 // sampleZnodes returns znodes of all kinds, each after its parent, and the sessions that they need.
@@ -22,7 +24,7 @@ func sampleZnodes() (nodes []Znode, sessions []LoadedSession) {
 }
 
 // packedParts returns the parts of a draft with the given content.
-func packedParts(t *testing.T, nodes []Znode, sessions []LoadedSession, partBytes int) []PackedLoad {
+func packedParts(t *testing.T, nodes []Znode, sessions []LoadedSession, partBytes int) []restore.Part {
 	t.Helper()
 	draft := NewDraft()
 	for _, s := range sessions {
@@ -35,25 +37,26 @@ func packedParts(t *testing.T, nodes []Znode, sessions []LoadedSession, partByte
 	if draft.Copy().Remove("/p0") == nil || draft.Remove("/p0/removed") != nil {
 		t.Fatal("only a znode without children can be removed")
 	}
-	return slices.Collect(draft.Parts(Load{Backup: "b", Zxid: zxid}, partBytes))
+	return slices.Collect(draft.Parts(restore.Head{ID: takeoverPrefix, Zxid: zxid}, partBytes))
 }
 
-func TestPackedLoadGivesTheSameTreeAsLoad(t *testing.T) {
+func TestTakeoverGivesTheSameTreeAsFormat7(t *testing.T) {
 	nodes, sessions := sampleZnodes()
 	want := New()
 	want.Apply(Load{Backup: "b", Part: 1, Last: true, Zxid: 1 << 40, Nodes: nodes, Sessions: sessions})
 	for _, partBytes := range []int{1, 300, 1 << 20} {
 		got := New()
 		for _, part := range packedParts(t, nodes, sessions, partBytes) {
-			if status := got.Apply(part).(LoadStatus); status.Error != "" || got.Apply(part) != status || got.ValidateSnapshot(got.Snapshot()) != nil {
-				t.Fatalf("part %d: %+v", part.Part, status)
+			if status := got.Apply(part).(restore.Result); status.Refusal != "" || got.ValidateSnapshot(got.Snapshot()) != nil {
+				t.Fatalf("part %d: %+v", part.Number, status)
 			}
+			got.Apply(part)
 			got.Restore(got.Snapshot())
 		}
 		if !maps.Equal(maps.Collect(got.Nodes.All()), maps.Collect(want.Nodes.All())) || !maps.Equal(maps.Collect(got.Owned.All()), maps.Collect(want.Owned.All())) {
 			t.Errorf("parts of %d bytes give other znodes", partBytes)
 		}
-		if got.Nodes.Count != want.Nodes.Count || got.Zxid != want.Zxid || len(got.Sessions) != len(sessions) || !got.LoadStatus.Done {
+		if got.Nodes.Count != want.Nodes.Count || got.Zxid != want.Zxid || !reflect.DeepEqual(got.Sessions, want.Sessions) || !got.Restoring.IsDone {
 			t.Errorf("parts of %d bytes give %d znodes and %d sessions at %#x", partBytes, got.Nodes.Count, len(got.Sessions), got.Zxid)
 		}
 	}
@@ -73,22 +76,23 @@ func TestPartsDoNotDependOnNumbers(t *testing.T) {
 		}
 		mixed.Apply(part)
 	}
-	if !mixed.LoadStatus.Done || mixed.Nodes.Count != builtinCount+len(nodes) {
-		t.Errorf("%+v with %d znodes", mixed.LoadStatus, mixed.Nodes.Count)
+	if !mixed.Restoring.IsDone || mixed.Nodes.Count != builtinCount+len(nodes) {
+		t.Errorf("%+v with %d znodes", mixed.Restoring, mixed.Nodes.Count)
 	}
 }
 
-func TestMalformedPackedLoadLeavesTheTreeEmpty(t *testing.T) {
+func TestMalformedTakeoverLeavesTheTreeEmpty(t *testing.T) {
 	nodes, sessions := sampleZnodes()
 	whole := packedParts(t, nodes, sessions, 1<<20)[0]
-	malformed := []PackedLoad{{Load: whole.Load, Packed: whole.Packed + whole.Packed}, whole}
-	malformed[1].Sessions = nil
+	withoutSessions, _, _ := strings.Cut(whole.Entries, "\x09"+sessionPrefix)
+	malformed := []string{whole.Entries + whole.Entries, withoutSessions}
 	for length := range 100 {
-		malformed = append(malformed, PackedLoad{Load: whole.Load, Packed: whole.Packed[:length]})
+		malformed = append(malformed, whole.Entries[:length])
 	}
-	for i, part := range malformed {
-		got := New()
-		if status := got.Apply(part).(LoadStatus); status.Refusal != InvalidPart || got.Nodes.Count != builtinCount || got.Owned.Count != 0 {
+	for i, entries := range malformed {
+		got, part := New(), whole
+		part.Entries = entries
+		if status := got.Apply(part).(restore.Result); status.Refusal != restore.Invalid || got.Nodes.Count != builtinCount || got.Owned.Count != 0 {
 			t.Errorf("part %d: %+v with %d znodes", i, status, got.Nodes.Count)
 		}
 	}
@@ -106,14 +110,14 @@ func TestSalvageKeepsThePackedPartsAroundAGap(t *testing.T) {
 			commands = append(commands, part)
 		}
 	}
-	commands[len(commands)-3] = nil
+	commands[1] = nil
 	salvaged.ApplyWithGaps(commands)
 	children := 0
 	for z := range salvaged.Znodes() {
 		stat, _ := salvaged.Stat(z.Path)
 		children += int(stat.NumChildren)
 	}
-	if lost := builtinCount + len(nodes) - salvaged.Nodes.Count; lost < 1 || lost > 8 || children != salvaged.Nodes.Count-1 || !salvaged.LoadStatus.Done {
+	if lost := builtinCount + len(nodes) - salvaged.Nodes.Count; lost < 1 || lost > 8 || children != salvaged.Nodes.Count-1 || !salvaged.Restoring.IsDone {
 		t.Errorf("%d znodes are lost, and %d of %d are counted as children", lost, children, salvaged.Nodes.Count)
 	}
 }

@@ -4,16 +4,11 @@ import (
 	"fmt"
 	"iter"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
 	"quorumlab/protocols/internal/ordered"
 )
-
-// Operators move a tree to another cluster as a series of Load commands. Sessions move only when
-// an ensemble takes over from ZooKeeper. A backup first calls Tree.EndSessions, which also deletes the
-// ephemeral znodes.
 
 // Znode is the form in which a znode is exported to a backup or another cluster. Backups store it
 // as JSON, and encode Data and ACL separately because they need not be UTF-8.
@@ -60,209 +55,6 @@ type LoadedSession struct {
 	Timeout int32
 }
 
-// Load is the command that adds one part of a backup to an empty tree. Until the last part is
-// loaded the tree accepts no sessions, so no client sees half a backup. A part with an invalid
-// znode leaves the tree empty.
-type Load struct {
-	// Backup identifies the backup, in at most maxBackupNameBytes bytes.
-	Backup string
-	// Part is the number of this part, starting at 1.
-	Part int
-	// Last is true for the backup's final part.
-	Last bool
-	// Zxid is the highest zxid that had been assigned in the cluster from which the backup was
-	// taken.
-	Zxid int64
-	// Time is the latest timestamp of the source cluster's leader, in Unix milliseconds.
-	Time int64
-	// Nodes holds the znodes, each after its parent. It may include the built-in znodes.
-	Nodes []Znode
-	// Sessions holds sessions to open. Each must come before its ephemeral znodes, or in the same part.
-	Sessions []LoadedSession
-	// ProtectsWrites keeps a takeover from replacing what others have written, and makes an abandoned load put the
-	// built-in znodes back. Old logs of format 7 lack it, and have the first rule from their first budget on.
-	ProtectsWrites bool
-	// IsOnce refuses a tree that has been loaded before. Only old logs of format 7 have it.
-	IsOnce bool
-	// UndoesNoWrite refuses a tree for which CanLoad is false, and keeps the ACLs that clients have given the built-in
-	// znodes, because a paused server may submit a load at any later time. Old logs of format 7 lack it.
-	UndoesNoWrite bool
-}
-
-// Restore is the command that loads the last part of a backup, and says where the zxids continue.
-type Restore struct {
-	Load
-	// Floor is a zxid, at most MaxLoadedZxid, above which all later zxids and session IDs will be.
-	Floor int64
-}
-
-// MaxLoadedZxid is the highest zxid with which a tree can be loaded.
-const MaxLoadedZxid = math.MaxInt64 / 2
-
-// RestoreFloor returns a zxid above all that clients can have seen of the data in a backup, whether in
-// the cluster that it was taken from or in one that it was restored into before. The backup had the given
-// zxid when it was taken. Both times are in Unix nanoseconds, and not negative.
-//
-// Nothing but the clock links a cluster with those that it has never met. Every operation takes one zxid
-// and more than a nanosecond, so a cluster that starts at the clock's reading never catches up with
-// the clock. A backup whose zxid is ahead of the clock keeps that lead.
-func RestoreFloor(zxid, taken, now int64) int64 {
-	lead := max(zxid-taken, 0)
-	return min(max(now, taken), math.MaxInt64-lead) + lead
-}
-
-// TakeoverBackup is the format of Load.Backup for the data of Apache ZooKeeper. Its argument is the last
-// zxid of that data.
-const TakeoverBackup = takeoverPrefix + "%x"
-
-const takeoverPrefix = "zookeeper-"
-
-// maxBackupNameBytes is the maximum length of the name that identifies a backup while it is being
-// restored.
-const maxBackupNameBytes = 32
-
-// Size returns the approximate size in bytes of this command, which restores one part of a backup.
-func (l Load) Size() int {
-	bytes := 0
-	for i := range l.Nodes {
-		bytes += len(l.Nodes[i].Path) + len(l.Nodes[i].Data)
-	}
-	return bytes
-}
-
-// LoadStatus says how much of a backup has been restored into the tree of znodes. A backup is
-// restored in parts, each by a replicated Load command, which returns a LoadStatus.
-type LoadStatus struct {
-	// Backup identifies the backup, and is "" if none has been loaded.
-	Backup string
-	// Parts is the number of parts loaded so far.
-	Parts int
-	// Done is true once the last part has been loaded.
-	Done bool
-	// Error tells an operator why a Load failed, and is "" if it succeeded.
-	Error string
-	// Refusal says why a Load failed, and is 0 if it succeeded.
-	Refusal LoadRefusal
-}
-
-// LoadRefusal is the reason why a part of a backup was not loaded.
-type LoadRefusal uint8
-
-const (
-	// InvalidPart means that the part can be loaded into no tree.
-	InvalidPart LoadRefusal = iota + 1
-	// OtherData means that the tree has znodes that are not from this backup.
-	OtherData
-	// PartMissing means that the tree lacks an earlier part of this backup.
-	PartMissing
-)
-
-// InProgress reports whether some but not all parts of a backup have been loaded. The tree refuses
-// all operations during that time.
-func (l *LoadStatus) InProgress() bool { return l.Parts > 0 && !l.Done }
-
-// zxidsPerCluster is the gap that is left in the zxids when a Load completes a tree:
-// the restored cluster continues at the next multiple of this value, which equals 256 ZooKeeper
-// epochs. The gap is needed because clients may have seen zxids from after the backup, and refuse a
-// server whose zxid is lower.
-const zxidsPerCluster = 1 << 40
-
-// builtinCount is the number of znodes in a new tree.
-var builtinCount = New().Nodes.Count
-
-// CanLoad reports whether the tree has only the first parts of a backup, or has been neither loaded nor written to.
-// Changes of ACLs do not count, because an operator may need the root's as the login for a restore.
-func (t *Tree) CanLoad() bool {
-	if t.LoadStatus.Parts > 0 || t.Nodes.Count > builtinCount {
-		return t.LoadStatus.InProgress()
-	}
-	for z := range t.Znodes() {
-		if z.Pzxid != 0 || z.Version != initialVersion(z.Path) {
-			return false
-		}
-	}
-	return true
-}
-
-// CanTakeOver is like CanLoad, but requires that no restore has begun and that SumChanges shows no write,
-// not even to the ACL of the root.
-func (t *Tree) CanTakeOver() bool {
-	if t.LoadStatus.InProgress() {
-		return strings.HasPrefix(t.LoadStatus.Backup, takeoverPrefix)
-	}
-	return !t.LoadStatus.Done && t.Nodes.Count == builtinCount && SumChanges(t.Znodes()) == 0
-}
-
-// load adds one part of a backup to the tree, and returns how much of the backup has been loaded.
-// Repeating a part changes nothing. floor is Restore.Floor, or 0 for a Load. packed is the command if that is a PackedLoad.
-func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
-	refused := func(refusal LoadRefusal, why string) LoadStatus {
-		done := t.LoadStatus
-		done.Refusal, done.Error = refusal, why
-		return done
-	}
-	same := l.Backup == t.LoadStatus.Backup && t.LoadStatus.Parts > 0
-	isEmptyEnough := !l.UndoesNoWrite && t.Nodes.Count == builtinCount && !(l.IsOnce && t.LoadStatus.Done) // As old logs have it.
-	switch {
-	case len(l.Backup) > maxBackupNameBytes || l.Part < 1 || l.Zxid < 0 || max(l.Zxid, floor) > MaxLoadedZxid:
-		return refused(InvalidPart, "the backup has an invalid name, part number or zxid")
-	case t.ExportStage != NotExporting:
-		return refused(OtherData, "the cluster is being exported")
-	case same && l.Part <= t.LoadStatus.Parts:
-		return t.LoadStatus
-	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
-	case (l.ProtectsWrites || t.Budget > 0) && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver():
-		return refused(OtherData, "the cluster has already been written to")
-	case l.Part == 1 && (t.CanLoad() || isEmptyEnough):
-		if l.ProtectsWrites && !t.LoadStatus.InProgress() {
-			t.SavedBuiltins = slices.Collect(t.Znodes())
-		}
-		t.clear()
-	case t.CanLoad():
-		return refused(PartMissing, "the cluster lacks an earlier part of this backup")
-	case t.Nodes.Count == builtinCount:
-		return refused(OtherData, "the cluster has been written to or restored before")
-	default:
-		return refused(OtherData, "the cluster has znodes that are not from this backup")
-	}
-	for _, s := range l.Sessions {
-		t.addSession(s)
-	}
-	err := t.addZnodes(l.Nodes, l.Zxid, isBuiltin)
-	if err == nil && packed != nil {
-		err = t.addPacked(packed)
-	}
-	if err != nil {
-		t.abandonLoad()
-		return refused(InvalidPart, err.Error())
-	}
-	if l.UndoesNoWrite {
-		t.keepChangedACLs()
-	}
-	t.LoadStatus = LoadStatus{Backup: l.Backup, Parts: l.Part, Done: l.Last}
-	if !l.Last {
-		return t.LoadStatus
-	}
-	t.SavedBuiltins = nil
-	t.countBytes()
-	t.Zxid = max(t.Zxid, l.Zxid, floor)
-	if floor == 0 { // Rounding up would give two restores with different floors the same zxids.
-		t.Zxid = (t.Zxid/zxidsPerCluster + 1) * zxidsPerCluster
-	}
-	t.Time = max(t.Time, min(l.Time, math.MaxInt64/2))
-	return t.LoadStatus
-}
-
-// keepChangedACLs gives the built-in znodes the ACLs that clients had set before the load.
-func (t *Tree) keepChangedACLs() {
-	for _, z := range t.SavedBuiltins {
-		if n, exists := t.node(z.Path); exists && z.Aversion != initialVersion(z.Path) {
-			n.ACL = packACL(z.ACL)
-			t.Nodes.Set(nodeKey(z.Path), n.pack())
-		}
-	}
-}
-
 func (t *Tree) addSession(s LoadedSession) {
 	t.Sessions[s.ID] = Session{Password: s.Password, Timeout: s.Timeout, Attachment: 1}
 }
@@ -282,20 +74,6 @@ func (t *Tree) clear() {
 	empty.Logins = t.Logins
 	empty.SavedBuiltins = t.SavedBuiltins
 	*t = *empty
-}
-
-// abandonLoad removes what has been loaded. The root gets its former ACL back, which may be all that keeps clients out.
-func (t *Tree) abandonLoad() {
-	t.clear()
-	for _, z := range t.SavedBuiltins {
-		if fresh, exists := t.node(z.Path); exists {
-			saved := nodeOf(&z)
-			saved.Children = fresh.Children
-			t.Nodes.Set(nodeKey(z.Path), saved.pack())
-		}
-	}
-	t.SavedBuiltins = nil
-	t.countBytes()
 }
 
 // addZnodes adds the znodes of a backup to the tree. It returns an error if a znode is invalid,
