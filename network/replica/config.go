@@ -98,7 +98,8 @@ type Config struct {
 	Cluster string
 	// Listen is the address at which the replica accepts its peers. Default: its address in Peers.
 	Listen string
-	// TLS, if not nil, makes the peers prove their IDs. Without it, anybody who reaches Listen can read and change everything.
+	// TLS, if not nil, protects the peers' traffic. Without it, a peer is whoever listens at its address in Peers, and anybody on
+	// the way can read and change everything.
 	TLS *TLS
 	// Log receives the replica's messages. Default: slog.Default().
 	Log *slog.Logger

@@ -121,7 +121,7 @@ func (h *host) runOnce(ctx context.Context, onRecovered func()) error {
 	}
 	defer listener.Close()
 	if h.tls == nil && !listener.Addr().(*net.TCPAddr).IP.IsLoopback() {
-		c.Log.Warn("anybody who reaches this address can read and change everything", "address", listener.Addr().String(), "hint", "set Config.TLS")
+		c.Log.Warn("anybody on the way between the replicas can read and change everything", "address", listener.Addr().String(), "hint", "set Config.TLS")
 	}
 	peers := maps.Clone(c.Peers)
 	delete(peers, c.ID)

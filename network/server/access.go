@@ -36,17 +36,17 @@ func (s *server) configureAccess(config *zkport.Config) {
 }
 
 // addPeerLogins makes the driver's connections begin with a login by SASL, if the configuration asks for it.
-// It warns if the peer port is open to all.
+// It warns if the peers' traffic is unprotected.
 func (s *server) addPeerLogins(driver *tcp.Config) {
 	if driver.Listener == nil {
 		return
 	}
+	if s.config.TLS == nil && !listensOnLoopback(driver.Listener) {
+		s.log.Warn("anybody on the way between the servers can read and change all data", "address", s.config.Listen.Peers,
+			"hint", "let the servers use TLS (sslQuorum=true in a zoo.cfg, tls in YAML)")
+	}
 	peers := s.config.ZooKeeper.SASL.Peers
 	if peers == nil {
-		if s.config.TLS == nil && !listensOnLoopback(driver.Listener) {
-			s.log.Warn("anybody who reaches the peer port can act as a server", "address", s.config.Listen.Peers,
-				"hint", "let the servers use TLS (sslQuorum=true in a zoo.cfg, tls in YAML), or listen at an address that only they reach")
-		}
 		return
 	}
 	users := peerlogin.Users{Passwords: peers.Passwords(), Kerberos: s.kerberos.peerPrincipals(driver.Peers)}
@@ -54,11 +54,17 @@ func (s *server) addPeerLogins(driver *tcp.Config) {
 	if !peers.RequiresLogin {
 		s.log.Warn("the peer port also accepts servers that do not log in", "hint", "require the login when all servers log in")
 	}
-	if !peers.LogsIn {
-		return
+	driver.Dial = s.withPeerLogin(driver.Dial)
+}
+
+// withPeerLogin makes the connections of dial log in by SASL, if the configuration asks for it. dial may be nil, as tcp.Config.Dial may.
+func (s *server) withPeerLogin(dial peerlogin.DialFunc) peerlogin.DialFunc {
+	peers := s.config.ZooKeeper.SASL.Peers
+	if peers == nil || !peers.LogsIn {
+		return dial
 	}
-	if driver.Dial == nil {
-		driver.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+	if dial == nil {
+		dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		}
 	}
@@ -66,7 +72,7 @@ func (s *server) addPeerLogins(driver *tcp.Config) {
 	if login == nil {
 		login = peerlogin.WithPassword(peers.Login())
 	}
-	driver.Dial = peerlogin.Dialer(driver.Dial, login)
+	return peerlogin.Dialer(dial, login)
 }
 
 // describeAccess returns rows (heading and text) about logins by SASL and ACLs, for the report of a

@@ -10,8 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
+	"sync/atomic"
 
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
@@ -53,6 +52,9 @@ func (s *server) recallPeers(driver *tcp.Config, parameters map[string]string) e
 	maps.Copy(driver.Peers, configured)
 	delete(driver.Peers, self)
 	driver.AdmitsUnknown = parameters["addServers"] == "yes"
+	if driver.AdmitsUnknown {
+		followNamedServers(driver)
+	}
 	driver.PeersAfter = func(change protocols.Reconfigure) map[protocols.NodeID]string {
 		peers := peersAfter(change, configured, recalled)
 		if delete(peers, self); remembers {
@@ -66,6 +68,30 @@ func (s *server) recallPeers(driver *tcp.Config, parameters map[string]string) e
 	return nil
 }
 
+// followNamedServers lets the servers connect that clients have named in a reconfig: observers, and those that are about to vote.
+func followNamedServers(driver *tcp.Config) {
+	var lists atomic.Value
+	lists.Store([2]string{})
+	driver.Observers = append(driver.Observers, func(step tcp.Step) {
+		if _, isTimer := step.Event.(protocols.TimerFired); !isTimer {
+			return
+		}
+		if node, ok := protocols.As[*zookeeper.Server](step.Node); ok {
+			lists.Store(node.NamedServers())
+		}
+	})
+	driver.NamedPeers = func() map[protocols.NodeID]string {
+		named := map[protocols.NodeID]string{}
+		for _, list := range lists.Load().([2]string) {
+			specs, _ := zookeeper.ParseSpecs(list)
+			for _, spec := range specs {
+				named[spec.ID] = tcp.JoinAddresses(append(spec.QuorumAddresses(), named[spec.ID])...)
+			}
+		}
+		return named
+	}
+}
+
 // peersAfter returns the addresses of the configured nodes and of the members after a change. A member
 // with a replicated address keeps its configured one as a second choice, because either may be outdated.
 func peersAfter(change protocols.Reconfigure, configured, recalled map[protocols.NodeID]string) map[protocols.NodeID]string {
@@ -77,13 +103,7 @@ func peersAfter(change protocols.Reconfigure, configured, recalled map[protocols
 		}
 	}
 	for _, spec := range zookeeper.MemberSpecs(change) {
-		addresses := spec.QuorumAddresses()
-		for _, address := range tcp.SplitAddresses(configured[spec.ID]) {
-			if address != "" && !slices.Contains(addresses, address) {
-				addresses = append(addresses, address)
-			}
-		}
-		peers[spec.ID] = strings.Join(addresses, "|")
+		peers[spec.ID] = tcp.JoinAddresses(append(spec.QuorumAddresses(), configured[spec.ID])...)
 	}
 	return peers
 }

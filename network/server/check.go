@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -10,17 +11,24 @@ import (
 	"text/tabwriter"
 
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
 
 // Check validates a node's configuration without starting the node, and writes a description of the
 // node to w. It opens no port and changes no file, so it may be called while the node runs. It
 // rejects a bad configuration with the same error as Run, and also what Run only warns of: a certificate that others
-// would refuse, and too little room for the node's tree.
+// would refuse, and too little room for the node's tree. If the data folder has an earlier format, it asks the peers
+// for their versions, and rejects an upgrade while one runs that this program cannot work with.
 func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) error {
 	s := newServer(protocol, config, []Option{WithLogOutput(io.Discard)})
 	plan, err := s.preflight()
 	if err := cmp.Or(err, plan.badCertificate); err != nil {
+		return err
+	}
+	upgradeRows, err := s.checkUpgrade(plan)
+	if err != nil {
 		return err
 	}
 	treeRows, err := s.checkTree(plan)
@@ -28,7 +36,7 @@ func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) 
 		return err
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, row := range slices.Concat(s.describeNode(plan), treeRows, s.describeListeners(), s.describeAccess()) {
+	for _, row := range slices.Concat(s.describeNode(plan), upgradeRows, treeRows, s.describeListeners(), s.describeAccess()) {
 		fmt.Fprintf(table, "%s\t%s\n", row[0], row[1])
 	}
 	if config.ZooCfg != nil {
@@ -38,6 +46,29 @@ func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) 
 		}
 	}
 	return table.Flush()
+}
+
+// checkUpgrade returns a row for the report if an earlier program has last used the data folder.
+func (s *server) checkUpgrade(plan startPlan) ([][2]string, error) {
+	const advice = "take a backup with the earlier program, stop all servers, and only then start them with this one; see network/server/runbooks/upgrade.md"
+	c := s.config
+	options, err := s.diskOptions(plan.parameters)
+	if err != nil {
+		return nil, err
+	}
+	store := wal.New(c.Data, options)
+	if hasLog, err := store.Check(); err != nil || !hasLog || store.Format() == wal.FormatVersion {
+		return nil, err
+	}
+	peers := tcp.Config{Cluster: c.Cluster, Peers: c.Peers, Dial: s.withPeerLogin(dialPeer), TLS: s.peerIdentity()}
+	if nodes := tcp.FindOtherVersions(context.Background(), peers); len(nodes) > 0 {
+		return nil, failure(fmt.Errorf("the servers %v run an earlier version that cannot work with this one, so do not restart them in turn\n  hint: %s", nodes, advice))
+	}
+	text := fmt.Sprintf("the first start raises the folder from format %d to %d, which the earlier program refuses", store.Format(), wal.FormatVersion)
+	if len(c.Peers) > 0 {
+		text += ". Its servers cannot work with this one: " + advice
+	}
+	return [][2]string{{"upgrade", text}}, nil
 }
 
 // describeNode returns rows (heading and text) that describe the node's cluster, its data folder
@@ -96,7 +127,7 @@ func (s *server) describeListeners() (rows [][2]string) {
 	} else if z.SASL.Peers != nil && z.SASL.Peers.RequiresLogin {
 		add("peer", c.Listen.Peers, "without TLS; servers must log in by SASL")
 	} else {
-		add("peer", c.Listen.Peers, "without TLS: anybody who reaches it can act as a server")
+		add("peer", c.Listen.Peers, "without TLS; a server must listen at its configured address")
 	}
 	login, withTLS := "no login is needed", "with TLS (client certificates: "+cmp.Or(z.ClientAuth, "need")+"); "
 	if len(z.RequireAuth) > 0 {

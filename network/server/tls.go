@@ -57,11 +57,7 @@ func (s *server) loadStores(p *startPlan) error {
 		}
 	}
 	if c.PeerTLS.Unified {
-		message := "the peer port also accepts connections without TLS"
-		if peers := c.ZooKeeper.SASL.Peers; peers == nil || !peers.RequiresLogin {
-			message += ", so anybody who reaches it can act as a server"
-		}
-		s.log.Warn(message, "hint", "turn port unification off when all servers dial with TLS")
+		s.log.Warn("the peer port also accepts connections without TLS", "hint", "turn port unification off when all servers dial with TLS")
 	}
 	return nil
 }
@@ -218,9 +214,9 @@ func (s *server) reportCertificateExpiry(report func(name, help string, value fl
 func describePeerTLS(options nodeconfig.PeerTLS) string {
 	switch {
 	case options.DialPlain:
-		return "without or with TLS, and this server dials without: anybody who reaches it can act as a server"
+		return "without or with TLS, and this server dials without"
 	case options.Unified:
-		return "without or with TLS: anybody who reaches it can act as a server"
+		return "without or with TLS; a server without must listen at its configured address"
 	case options.Name == tcp.HostName:
 		return "with mutual TLS; host names are verified"
 	case options.Name == tcp.DialedHostName, options.Name == tcp.AnyName:

@@ -115,7 +115,7 @@ func TestFailedLoginsOfPeersAreLogged(t *testing.T) {
 }
 
 func TestOpenPortsAreWarnedOf(t *testing.T) {
-	const eavesdropper, client, peer = "anybody on the way to the clients' port", "anybody who reaches the clients' port", "anybody who reaches the peer port"
+	const eavesdropper, client, peer = "anybody on the way to the clients' port", "anybody who reaches the clients' port", "anybody on the way between the servers"
 	for _, test := range []struct {
 		host, settings string
 		want           []string

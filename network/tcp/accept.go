@@ -3,7 +3,6 @@ package tcp
 import (
 	"container/list"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -30,6 +29,9 @@ type acceptor struct {
 	accepted, rejected atomic.Uint64
 	// failedLogins logs the connections that have failed to prove who they are, by TLS or SASL.
 	failedLogins *LimitedLog
+	// namesWanted wakes Driver.learnNamedPeers, and namedByPeers holds its result, or nil.
+	namesWanted  chan struct{}
+	namedByPeers atomic.Pointer[map[protocols.NodeID]string]
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
@@ -52,6 +54,9 @@ func (a *acceptor) run(ctx context.Context) {
 	a.failedLogins = NewLimitedLog(a.driver.log, slog.LevelWarn, "a peer's login failed", 5)
 	defer a.failedLogins.Flush()
 	a.unauthenticated.knownHosts = a.driver.peerHosts
+	if config.AdmitsUnknown {
+		all.Go(a.driver.learnNamedPeers)
+	}
 	throttle := NewThrottle()
 	for pause := time.Duration(0); config.Listener != nil && Sleep(ctx, pause); {
 		switch conn, err := config.Listener.Accept(); {
@@ -84,6 +89,9 @@ func (a *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 	secured, h, err := d.readHello(conn, addresses)
 	switch {
 	case err != nil:
+	case h.IsCallback:
+		writeHandshake(secured, d.answerCallback(h)) // If this fails, the call is refused.
+		conn.Close()
 	case h.IsProbe:
 		writeHandshake(secured, d.answerProbe(h).encode()) // If this fails, the prober times out.
 		conn.Close()
@@ -115,10 +123,7 @@ var ErrLogin = errors.New("the peer has not logged in")
 // isFailedLogin reports whether err, which has ended the handshake on conn, means that the dialer has not
 // proved who it is. One that only connects and goes away, as a health check does, has not tried.
 func isFailedLogin(conn net.Conn, err error) bool {
-	secured, _ := conn.(*tls.Conn)
-	if unified, ok := conn.(*unifiedConn); ok {
-		secured = unified.secured.Load()
-	}
+	secured := tlsLayer(conn)
 	isGone := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded)
 	return errors.Is(err, ErrLogin) || secured != nil && !isGone && !secured.ConnectionState().HandshakeComplete
 }
@@ -161,7 +166,7 @@ func (d *Driver) readHello(conn net.Conn, addresses map[protocols.NodeID]string)
 	if d.config.TLS != nil {
 		conn = d.config.TLS.server(conn)
 	}
-	frame, err := d.config.readHandshake(conn)
+	frame, err := readHandshake(conn, d.config.Types != "")
 	if err != nil {
 		return conn, hello{}, err
 	}
@@ -171,6 +176,17 @@ func (d *Driver) readHello(conn net.Conn, addresses map[protocols.NodeID]string)
 	}
 	if refused := d.checkHello(h, conn, addresses[h.From]); refused != nil {
 		return conn, h, refused
+	}
+	if h.IsCallback {
+		return conn, h, nil
+	}
+	if !isAuthenticated(conn) {
+		if err := d.verifyCaller(conn, h); err != nil {
+			return conn, h, err
+		}
+	}
+	if _, err := d.config.codecFor(h.From, h.Types); err != nil {
+		return conn, h, &refusal{Code: refuseCluster, Text: err.Error()}
 	}
 	return conn, h, nil
 }
@@ -182,7 +198,7 @@ func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
 	c, identity := &d.config, d.Identity()
 	mayJoin := c.AdmitsUnknown && h.From != 0 && h.From != c.Self && h.From <= protocols.MaxNodeID
 	switch {
-	case h.VersionLow > ProtocolVersion || h.VersionHigh < OldestProtocolVersion:
+	case !h.sharesVersion():
 		return &refusal{Code: refuseVersion, Text: fmt.Sprintf("node %d speaks versions %d to %d, not %d to %d as node %d does",
 			c.Self, OldestProtocolVersion, ProtocolVersion, h.VersionLow, h.VersionHigh, h.From)}
 	case h.Cluster != c.Cluster:
@@ -194,6 +210,8 @@ func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
 			c.Self, identity, h.From, h.Identity, otherClusterHint)}
 	case h.To != c.Self:
 		return &refusal{Code: refuseNode, Text: fmt.Sprintf("this is node %d, not %d", c.Self, h.To)}
+	case h.IsCallback: // Its answer is of use to nobody but the node that this one calls.
+		return nil
 	case d.currentPeers()[h.From] == nil && !mayJoin:
 		return &refusal{Code: refuseNode, Text: fmt.Sprintf("node %d is not of this cluster", h.From)}
 	}
@@ -209,9 +227,6 @@ func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
 	if !identity.Admits(h.Identity) {
 		d.reportCall(h.From)
 		return &refusal{Code: refuseCluster, Text: fmt.Sprintf("node %d has no data, and joins only a cluster that it finds at the addresses in its own configuration", c.Self)}
-	}
-	if _, err := c.codecFor(h.From, h.Types); err != nil {
-		return &refusal{Code: refuseCluster, Text: err.Error()}
 	}
 	return nil
 }

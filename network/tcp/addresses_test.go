@@ -58,6 +58,7 @@ func TestUnknownNodeConnectsOnlyIfAdmitted(t *testing.T) {
 	for _, admits := range []bool{false, true} {
 		l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) {
 			if c.Self == 2 {
+				withLogins(c)
 				c.Peers, c.AdmitsUnknown = nil, admits
 			}
 		})

@@ -34,9 +34,13 @@ type Config struct {
 	// PeersAfter, if not nil, is called by the event loop whenever the node reports other members.
 	// Its result takes the place of Peers.
 	PeersAfter func(change protocols.Reconfigure) map[protocols.NodeID]string
-	// AdmitsUnknown is true if a node whose address this one does not know may connect. With TLS,
-	// its certificate is compared with the address from which it connects, as in ZooKeeper.
+	// AdmitsUnknown is true if a node that Peers lacks may connect. With TLS, its certificate is compared with the
+	// address from which it connects, as in ZooKeeper. Without TLS or a login, the NamedPeers of this node or of a
+	// peer must have its address.
 	AdmitsUnknown bool
+	// NamedPeers, if not nil, returns further addresses at which callers may listen, in the form of Peers. They are
+	// dialed only to call back. Any goroutine may call it.
+	NamedPeers func() map[protocols.NodeID]string
 	// Links says whether the protocol expects reliable, ordered streams or datagrams between nodes.
 	Links protocols.LinkKind
 	// Node is the consensus node that the function Start runs. It must not have received any event.
@@ -51,7 +55,7 @@ type Config struct {
 	// Dial opens a connection to a peer's address. The default uses the operating system's TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// TLS, if not nil, makes both ends of every peer connection present a certificate. Without it,
-	// anybody who can reach Listener can speak as a peer.
+	// a caller must log in (see LoginConn), or listen at its address.
 	TLS *TLSIdentity
 	// Clock reads the node's monotonic clock, whose rate must be as exact as the protocol's leases
 	// require. Its origin does not matter. The default is BootTime.
@@ -80,6 +84,8 @@ type Config struct {
 	Limits Limits
 	// Log receives the driver's log lines. If it is nil, they are discarded.
 	Log *slog.Logger
+
+	calls *openCalls
 }
 
 // Step describes to an observer, such as a trace recorder, how the consensus node has handled one
@@ -161,6 +167,10 @@ const DefaultMaxFrameBytes = 16 << 20
 // withDefaults returns the configuration with defaults for its limits, its dialer, its clock and its log.
 func (c Config) withDefaults() Config {
 	c.Limits = c.Limits.withDefaults()
+	c.calls = new(openCalls)
+	if c.NamedPeers == nil {
+		c.NamedPeers = func() map[protocols.NodeID]string { return nil }
+	}
 	if c.Dial == nil {
 		c.Dial = dialTCP
 	}

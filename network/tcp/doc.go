@@ -61,8 +61,9 @@
 // # Security
 //
 // With a [TLSIdentity], both ends of a connection present certificates that the other trusts, for
-// their node IDs or their hosts. Without one, anybody who can reach the port can speak as any node. In both
-// cases nodes trust each other's messages: they may crash, but they do not lie.
+// their node IDs or their hosts. A caller with neither a certificate nor a login gets no answer until the node at its
+// configured address has confirmed the call (callback.go). In all cases
+// nodes trust each other's messages: they may crash, but they do not lie.
 //
 // # Time
 //

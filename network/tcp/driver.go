@@ -161,7 +161,7 @@ func newDriver(config Config) (*Driver, protocols.Disk, error) {
 	d.root = observedNode{d}
 	d.clients.all = map[protocols.NodeID]Client{}
 	d.scheduler.wakeLoop = d.mailbox.wake
-	d.acceptor.driver = d
+	d.acceptor.driver, d.acceptor.namesWanted = d, make(chan struct{}, 1)
 	d.foreignLog = NewLimitedLog(d.log, slog.LevelWarn, "a peer belongs to another cluster, and is ignored", 1)
 	content, err := config.Disk.Recover(d.onSynced)
 	if err != nil {

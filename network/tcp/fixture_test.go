@@ -32,6 +32,8 @@ type fixture struct {
 	dials chan *peerEnd
 	// peersAreDown makes every dial fail.
 	peersAreDown atomic.Bool
+	// callersAreAnonymous makes the driver call back. Otherwise they count as logged in.
+	callersAreAnonymous bool
 	// openConns counts the connections that the driver has yet to close.
 	openConns atomic.Int64
 	// events gets the node's events, such as "1:a" for a message and "1:-" for a disconnection.
@@ -234,8 +236,11 @@ func (l *pipeListener) Close() error {
 // driverEnd is the driver's end of a connection.
 type driverEnd struct {
 	net.Conn
-	onClose func()
+	onClose     func()
+	isAnonymous bool
 }
+
+func (c *driverEnd) IsLoggedIn() bool { return !c.isAnonymous }
 
 func (c *driverEnd) Close() error {
 	c.onClose()
@@ -246,20 +251,23 @@ func (c *driverEnd) Close() error {
 type peerEnd struct {
 	net.Conn
 	f *fixture
+	// address is the one that the driver has dialed, if it has.
+	address string
 }
 
 func (f *fixture) newPipe() (*driverEnd, *peerEnd) {
 	near, far := net.Pipe()
 	far.SetDeadline(time.Now().Add(time.Hour)) // Keep-alives would let a failing test run forever.
 	f.openConns.Add(1)
-	return &driverEnd{near, sync.OnceFunc(func() { f.openConns.Add(-1) })}, &peerEnd{far, f}
+	return &driverEnd{near, sync.OnceFunc(func() { f.openConns.Add(-1) }), f.callersAreAnonymous}, &peerEnd{Conn: far, f: f}
 }
 
-func (f *fixture) dial(context.Context, string) (net.Conn, error) {
+func (f *fixture) dial(_ context.Context, address string) (net.Conn, error) {
 	if f.peersAreDown.Load() {
 		return nil, syscall.ECONNREFUSED
 	}
 	near, far := f.newPipe()
+	far.address = address
 	f.dials <- far
 	return near, nil
 }
@@ -314,7 +322,7 @@ func (p *peerEnd) accept() *peerEnd {
 // readAs reads a handshake frame that must have the type T.
 func readAs[T any](p *peerEnd) T {
 	p.f.t.Helper()
-	frame, err := new(Config).readHandshake(p)
+	frame, err := readHandshake(p, false)
 	typed, ok := frame.(T)
 	if !ok {
 		p.f.t.Fatalf("the driver sent %+v (error: %v), want a %T", frame, err, typed)

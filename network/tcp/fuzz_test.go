@@ -14,15 +14,16 @@ import (
 // FuzzHandshake checks that any bytes are either rejected or parsed into a frame that encodes to
 // the same bytes, and that no more than one handshake frame is read.
 func FuzzHandshake(f *testing.F) {
-	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, false, 9, ""}.encode()))
+	f.Add(network.AppendFrame(nil, hello{1, 99, 1, 2, "test", "zab", 7, false, 9, "", secret{1}, false}.encode()))
 	f.Add(network.AppendFrame(nil, welcome{1, 7, ""}.encode()))
 	f.Add(network.AppendFrame(nil, (&refusal{refuseCluster, "another one", 9}).encode()))
-	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, true, 0, ""}.encode(), "more"...)))
-	f.Add(network.AppendFrame(nil, probeReply{true, []protocols.NodeID{1, 3}, 9, []protocols.NodeID{2}}.encode()))
+	f.Add(network.AppendFrame(nil, append(hello{1, 99, 7, 8, "", "", 0, true, 0, "", secret{}, false}.encode(), "more"...)))
+	f.Add(network.AppendFrame(nil, probeReply{true, []protocols.NodeID{1, 3}, 9, []protocols.NodeID{2}, map[protocols.NodeID]string{4: "d:1"}}.encode()))
+	f.Add(network.AppendFrame(nil, callbackReply{[]secretHash{{1}}}.encode()))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, said []byte) {
 		reader := bytes.NewReader(said)
-		parsed, err := new(Config).readHandshake(reader)
+		parsed, err := readHandshake(reader, false)
 		read := len(said) - reader.Len()
 		if read > network.FrameHeader+maxHandshakeBytes {
 			t.Fatalf("%d bytes were read", read)
@@ -36,6 +37,10 @@ func FuzzHandshake(f *testing.F) {
 		var encoded []byte
 		switch p := parsed.(type) {
 		case hello:
+			if p.sharesVersion() { // Otherwise it may be incomplete.
+				encoded = p.encode()
+			}
+		case callbackReply:
 			encoded = p.encode()
 		case welcome:
 			encoded = p.encode()

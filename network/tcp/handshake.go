@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,19 +32,21 @@ import (
 // preceded by its length in one byte.
 //
 //	hello        "QLAB" 1  lowest version (16)  highest version (16)  from (16)  to (16)
-//	                       cluster  format  process ID (64)  identity (64)  types
+//	                       cluster  format  process ID (64)  identity (64)  types  secret (128)
 //	welcome      "QLAB" 2  version (16)  process ID (64)  types
 //	refusal      "QLAB" 3  code (8)  text  identity (64)
 //	probe        "QLAB" 4  the fields of a hello
 //	probe reply  "QLAB" 5  duplicate ID (8)  number of nodes (16)  each node (16)  identity (64)
 //	                       number of linked nodes (16)  each node (16)
+//	                       number of named peers (16)  each node (16) and its addresses
+//	callback     "QLAB" 6  the fields of a hello
+//	its reply    "QLAB" 7  number of calls (16)  the hash of each secret (256)
 //
-// A later version may append fields to a frame, but must not change the existing ones. The identity
-// of the sender's cluster was appended in that way, and is bootstrap.Unstated if it is missing. So were the
-// types, which have a length of 32 bits, and are left out if they are empty.
+// Types and addresses have a length of 32 bits. A later version may append fields to a frame, but must not change
+// the existing ones.
 const (
 	magic = "QLAB"
-	// maxHandshakeBytes is the largest handshake frame that is accepted, and maxTypesBytes what Config.Types may add to it.
+	// maxHandshakeBytes is the largest first frame that is accepted. Config.Types may add maxTypesBytes, as may any answer.
 	maxHandshakeBytes      = 4096
 	maxTypesBytes          = 1 << 20
 	kindHello         byte = 1
@@ -50,6 +54,8 @@ const (
 	kindRefusal       byte = 3
 	kindProbe         byte = 4
 	kindProbeReply    byte = 5
+	kindCallback      byte = 6
+	kindCallbackReply byte = 7
 )
 
 // A connection uses the highest version of the bytes on the wire that both its ends know.
@@ -81,6 +87,14 @@ type hello struct {
 	Identity bootstrap.Identity
 	// Types is the dialer's Config.Types.
 	Types longText
+	// Secret is that of the dialer's open call (callback.go). It is zero if IsCallback is true.
+	Secret secret
+	// IsCallback is true if the dialer only asks for the receiver's open calls to it.
+	IsCallback bool
+}
+
+func (h *hello) sharesVersion() bool {
+	return h.VersionLow <= ProtocolVersion && h.VersionHigh >= OldestProtocolVersion
 }
 
 // longText is a text in a handshake that may exceed maxTextBytes.
@@ -108,7 +122,19 @@ type probeReply struct {
 	Identity bootstrap.Identity
 	// Linked lists the nodes of that cluster to which the answering node is connected.
 	Linked []protocols.NodeID
+	// Named is the result of the answering node's Config.NamedPeers.
+	Named map[protocols.NodeID]string
 }
+
+// callbackReply answers a callback.
+type callbackReply struct {
+	// Calls identifies the answering node's open calls to the dialer.
+	Calls []secretHash
+}
+
+func (r *callbackReply) fields() []any { return []any{&r.Calls} }
+
+func (r callbackReply) encode() []byte { return encodeHandshake(kindCallbackReply, r.fields()) }
 
 // refusal is the handshake frame with which a node rejects an incoming connection. It also serves
 // as an error.
@@ -136,6 +162,8 @@ const (
 	refuseDialing byte = 4
 	// refuseDuplicateID means that another process is connected under the dialer's ID.
 	refuseDuplicateID byte = 5
+	// refuseUnverified means that the acceptor has not found the dialer at its address.
+	refuseUnverified byte = 6
 )
 
 // Error implements error.
@@ -150,7 +178,7 @@ var errNoAddress = errors.New("the configuration does not list it among the peer
 // fields returns pointers to the fields of a dialer's first handshake frame, in their order on the
 // wire.
 func (h *hello) fields() []any {
-	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.ProcessID, &h.Identity, &h.Types}
+	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.ProcessID, &h.Identity, &h.Types, &h.Secret}
 }
 
 // fields returns pointers to the fields of the handshake frame that accepts a connection, in their
@@ -163,13 +191,17 @@ func (r *refusal) fields() []any { return []any{&r.Code, &r.Text, &r.Identity} }
 
 // fields returns pointers to the fields of r, in their order on the wire. r is a peer's reply to a
 // probe, a one-off query for the peer's configuration.
-func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes, &r.Identity, &r.Linked} }
+func (r *probeReply) fields() []any {
+	return []any{&r.DuplicateID, &r.Nodes, &r.Identity, &r.Linked, &r.Named}
+}
 
 // encode returns the wire form of a dialer's first handshake frame. That frame either opens a
 // lasting connection or makes a one-off query (a probe).
 func (h hello) encode() []byte {
 	if h.IsProbe {
 		return encodeHandshake(kindProbe, h.fields())
+	} else if h.IsCallback {
+		return encodeHandshake(kindCallback, h.fields())
 	}
 	return encodeHandshake(kindHello, h.fields())
 }
@@ -202,8 +234,13 @@ func encodeHandshake(kind byte, fields []any) []byte {
 			length := min(len(*f), maxTextBytes)
 			put(uint8(length), []byte(*f)[:length])
 		case *longText:
-			if *f != "" {
-				put(uint32(len(*f)), []byte(*f))
+			put(uint32(len(*f)), []byte(*f))
+		case *[]secretHash:
+			put(uint16(len(*f)), *f)
+		case *map[protocols.NodeID]string:
+			put(uint16(len(*f)))
+			for _, id := range slices.Sorted(maps.Keys(*f)) {
+				put(id, uint32(len((*f)[id])), []byte((*f)[id]))
 			}
 		case *[]protocols.NodeID:
 			put(uint16(len(*f)), *f)
@@ -220,6 +257,23 @@ func encodeHandshake(kind byte, fields []any) []byte {
 func decodeFields(b []byte, fields []any) bool {
 	r, ok := bytes.NewReader(b), true
 	get := func(into any) { ok = ok && binary.Read(r, binary.BigEndian, into) == nil }
+	getCount := func() (count uint16) {
+		get(&count)
+		if ok = ok && int(count) <= r.Len(); !ok {
+			return 0
+		}
+		return count
+	}
+	getLongText := func() string {
+		var length uint32
+		get(&length)
+		if ok = ok && int64(length) <= int64(r.Len()); !ok {
+			return ""
+		}
+		text := make([]byte, length)
+		get(text)
+		return string(text)
+	}
 	for _, field := range fields {
 		switch f := field.(type) {
 		case *bool:
@@ -233,20 +287,20 @@ func decodeFields(b []byte, fields []any) bool {
 			get(text)
 			*f = string(text)
 		case *[]protocols.NodeID:
-			var count uint16
-			get(&count)
-			*f = make([]protocols.NodeID, count)
+			*f = make([]protocols.NodeID, getCount())
+			get(*f)
+		case *[]secretHash:
+			*f = make([]secretHash, getCount())
 			get(*f)
 		case *longText:
-			var length uint32
-			if binary.Read(r, binary.BigEndian, &length) == nil && int64(length) <= int64(r.Len()) {
-				text := make([]byte, length)
-				get(text)
-				*f = longText(text)
-			}
-		case *bootstrap.Identity:
-			if r.Len() > 0 {
-				get(f)
+			*f = longText(getLongText())
+		case *map[protocols.NodeID]string:
+			*f = map[protocols.NodeID]string{}
+			var last, id protocols.NodeID
+			for count := getCount(); count > 0 && ok; count, last = count-1, id {
+				get(&id)
+				(*f)[id] = getLongText()
+				ok = ok && id > last
 			}
 		default:
 			get(f)
@@ -256,7 +310,7 @@ func decodeFields(b []byte, fields []any) bool {
 }
 
 // parseHandshake decodes the payload of a handshake frame. Depending on the frame's kind, the
-// result has the type hello, welcome, *refusal or probeReply.
+// result has the type hello, welcome, *refusal, probeReply or callbackReply.
 func parseHandshake(frame []byte) (parsed any, err error) {
 	rest, hasMagic := bytes.CutPrefix(frame, []byte(magic))
 	if !hasMagic || len(rest) == 0 {
@@ -264,9 +318,9 @@ func parseHandshake(frame []byte) (parsed any, err error) {
 	}
 	ok := false
 	switch kind, rest := rest[0], rest[1:]; kind {
-	case kindHello, kindProbe:
-		h := hello{IsProbe: kind == kindProbe}
-		ok = decodeFields(rest, h.fields())
+	case kindHello, kindProbe, kindCallback:
+		h := hello{IsProbe: kind == kindProbe, IsCallback: kind == kindCallback}
+		ok = decodeFields(rest, h.fields()) || h.From != 0 && !h.sharesVersion() // A refusal of the version needs no other field.
 		parsed = h
 	case kindWelcome:
 		var w welcome
@@ -279,6 +333,10 @@ func parseHandshake(frame []byte) (parsed any, err error) {
 		var r probeReply
 		ok = decodeFields(rest, r.fields())
 		parsed = r
+	case kindCallbackReply:
+		var r callbackReply
+		ok = decodeFields(rest, r.fields())
+		parsed = r
 	default:
 		return nil, fmt.Errorf("%w: its handshake has the unknown kind %d", errNoHandshake, kind)
 	}
@@ -289,9 +347,9 @@ func parseHandshake(frame []byte) (parsed any, err error) {
 }
 
 // readHandshake reads and parses one handshake frame. It reads no byte beyond that frame.
-func (c *Config) readHandshake(r io.Reader) (any, error) {
+func readHandshake(r io.Reader, mayBeLong bool) (any, error) {
 	limit := uint32(maxHandshakeBytes)
-	if c.Types != "" {
+	if mayBeLong {
 		limit += maxTypesBytes
 	}
 	frame, err := network.ReadFrame(r, nil, limit)
@@ -355,6 +413,17 @@ func (p *peer) connect(ctx context.Context) (net.Conn, welcome, error) {
 // SplitAddresses returns the addresses in an entry of Config.Peers. The result has at least one element.
 func SplitAddresses(addresses string) []string { return strings.Split(addresses, "|") }
 
+// JoinAddresses returns an entry of Config.Peers that has each address in the given entries once.
+func JoinAddresses(entries ...string) string {
+	var all []string
+	for _, address := range SplitAddresses(strings.Join(entries, "|")) {
+		if address != "" && !slices.Contains(all, address) {
+			all = append(all, address)
+		}
+	}
+	return strings.Join(all, "|")
+}
+
 // dialedNodeKey is the key of the peer's ID in the context of Config.Dial.
 type dialedNodeKey struct{}
 
@@ -415,10 +484,15 @@ func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, address strin
 	}
 	h.VersionLow, h.VersionHigh, h.From, h.To = OldestProtocolVersion, ProtocolVersion, c.Self, id
 	h.Cluster, h.Format, h.Types = c.Cluster, c.Format, longText(c.Types)
+	if !h.IsCallback {
+		var endCall func()
+		h.Secret, endCall = c.calls.open(id)
+		defer endCall()
+	}
 	if err := writeHandshake(conn, h.encode()); err != nil {
 		return nil, nil, err
 	}
-	answer, err := c.readHandshake(conn)
+	answer, err := readHandshake(conn, true)
 	if refused, ok := answer.(*refusal); ok {
 		return nil, nil, refused
 	}

@@ -69,8 +69,22 @@ var welcomePrefix = "QLAB\x02" + encodeUint16(tcp.ProtocolVersion)
 // helloFrame builds the first frame of a dialer independently of the package's own encoder.
 func helloFrame(low, high, from, to uint16, cluster, format string) []byte {
 	return network.AppendFrame(nil, []byte("QLAB\x01"+
-		encodeUint16(low)+encodeUint16(high)+encodeUint16(from)+encodeUint16(to)+encodeText(cluster)+encodeText(format)+strings.Repeat("\x00", 16)))
+		encodeUint16(low)+encodeUint16(high)+encodeUint16(from)+encodeUint16(to)+encodeText(cluster)+encodeText(format)+strings.Repeat("\x00", 8+8+4+16)))
 }
+
+// loginListener stands for a listener at which every caller logs in, so that a test can play a peer that does not listen.
+type loginListener struct{ net.Listener }
+
+type loginConn struct{ net.Conn }
+
+func (loginConn) IsLoggedIn() bool { return true }
+
+func (l loginListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return loginConn{conn}, err
+}
+
+func withLogins(c *tcp.Config) { c.Listener = loginListener{c.Listener} }
 
 func TestInvalidHandshakesAreRejected(t *testing.T) {
 	l := newTestCluster(t, 2, protocols.Stream, nil)
@@ -111,7 +125,7 @@ func TestInvalidHandshakesAreRejected(t *testing.T) {
 
 // A newer node may append fields to its hello, and offer later versions.
 func TestNewerHelloIsUnderstood(t *testing.T) {
-	l := newTestCluster(t, 2, protocols.Stream, nil)
+	l := newTestCluster(t, 2, protocols.Stream, withLogins)
 	conn := l.dial(2)
 	frame := helloFrame(1, tcp.ProtocolVersion+1, 1, 2, "test", "words")
 	conn.Write(network.AppendFrame(nil, slices.Concat(frame[network.FrameHeader:], make([]byte, 8+96), []byte("more"))))
@@ -122,7 +136,7 @@ func TestNewerHelloIsUnderstood(t *testing.T) {
 }
 
 func TestPreviousReleaseIsWelcomedInItsVersion(t *testing.T) {
-	l := newTestCluster(t, 2, protocols.Stream, nil)
+	l := newTestCluster(t, 2, protocols.Stream, withLogins)
 	conn := l.dial(2)
 	conn.Write(helloFrame(tcp.OldestProtocolVersion, tcp.OldestProtocolVersion, 1, 2, "test", "words"))
 	answer, err := network.ReadFrame(conn, nil, 1000)
@@ -131,12 +145,12 @@ func TestPreviousReleaseIsWelcomedInItsVersion(t *testing.T) {
 	}
 }
 
-// An older node, whose hello has other fields at its end, is refused because of its version.
+// An older node, whose hello lacks the last fields, is refused because of its version.
 func TestOlderHelloIsUnderstood(t *testing.T) {
 	l := newTestCluster(t, 2, protocols.Stream, nil)
 	conn := l.dial(2)
 	frame := helloFrame(1, 1, 1, 2, "test", "words")
-	conn.Write(network.AppendFrame(nil, slices.Concat(frame[network.FrameHeader:], make([]byte, 8+64))))
+	conn.Write(network.AppendFrame(nil, frame[network.FrameHeader:len(frame)-4-16]))
 	answer, err := network.ReadFrame(conn, nil, 1000)
 	if err != nil || !strings.Contains(string(answer), "version") {
 		t.Errorf("answer %q, %v", answer, err)
@@ -174,7 +188,10 @@ func TestRubbishBreaksTheStream(t *testing.T) {
 		"a frame cut in half": network.AppendFrame(nil, []byte{0, 0, 0, 2, 0x61, 'a'})[:15],
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
+			l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) {
+				withLogins(c)
+				c.Limits.MaxFrameBytes = 1 << 12
+			})
 			conn := l.dial(2)
 			conn.Write(helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
 			if answer, err := network.ReadFrame(conn, nil, 1000); err != nil || !strings.HasPrefix(string(answer), welcomePrefix) {
@@ -194,7 +211,7 @@ func TestRubbishBreaksTheStream(t *testing.T) {
 
 // The late hello of an abandoned dial does not break the current connection.
 func TestUnconfirmedDialBreaksNothing(t *testing.T) {
-	l := newTestCluster(t, 2, protocols.Stream, nil)
+	l := newTestCluster(t, 2, protocols.Stream, withLogins)
 	l.send(1, 2, "a")
 	l.expectEvents(2, "1:a")
 	conn := l.dial(2)
@@ -211,7 +228,7 @@ func TestUnconfirmedDialBreaksNothing(t *testing.T) {
 
 // A message that is queued while a peer's handshake is answered arrives even if that handshake fails.
 func TestUnconfirmedDialLosesNoMessage(t *testing.T) {
-	l := newTestCluster(t, 2, protocols.Stream, nil)
+	l := newTestCluster(t, 2, protocols.Stream, withLogins)
 	conn := l.dial(2)
 	conn.Write(helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
 	if _, err := network.ReadFrame(conn, nil, 1000); err != nil {

@@ -72,11 +72,7 @@ func (d *Driver) linkedNodes() (nodes []protocols.NodeID) {
 // another process has the node's ID. It returns the error of the dial.
 func (p *peer) onDuplicateID(refused *refusal) error {
 	d := p.driver
-	var known []bootstrap.Identity
-	for _, other := range d.currentPeers() {
-		known = append(known, bootstrap.Identity(other.statedIdentity.Load()))
-	}
-	if !d.Identity().Believes(bootstrap.IDReport{Cluster: refused.Identity, IsTaken: true}, known) {
+	if !d.Identity().Believes(bootstrap.IDReport{Cluster: refused.Identity, IsTaken: true}, nil) {
 		return fmt.Errorf("%w; this node goes on, because that peer may belong to another cluster", refused)
 	}
 	d.fail(fmt.Errorf("%w, as node %d reports", ErrDuplicateID, p.id))

@@ -59,7 +59,6 @@ func TestForeignNodeOfAnOlderVersionIsDroppedAfterItsHello(t *testing.T) {
 
 func TestOnlyItsOwnClusterStopsANode(t *testing.T) {
 	withMember(t, func(f *fixture, ours bootstrap.Identity) {
-		readAs[probeReply](f.greetFrom(ours, 3, 0)) // The cluster has been upgraded.
 		for _, reporter := range []bootstrap.Identity{theirs, bootstrap.Unformed, bootstrap.Unstated, ours} {
 			expect(f, "whether the node runs", f.driver.Inspect(f.t.Context(), func(protocols.Node, time.Duration) {}), true)
 			f.send(3, "a")

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/netip"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"quorumlab/network"
@@ -56,9 +55,8 @@ type peer struct {
 	driver *Driver
 	id     protocols.NodeID
 	// acceptMu is held while a handshake of the peer is answered.
-	acceptMu sync.Mutex
-	// statedIdentity is the bootstrap.Identity in the peer's last hello or reply to a probe.
-	statedIdentity atomic.Uint64
+	acceptMu  sync.Mutex
+	callbacks callbackQueue
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
@@ -416,7 +414,6 @@ func (p *peer) close() {
 // connection with the peer once the peer has confirmed it. If the error is a *refusal, the caller
 // must send it. verified is the address of the peer at the time when its certificate was checked.
 func (p *peer) accept(conn net.Conn, h hello, verified string) error {
-	p.statedIdentity.Store(uint64(h.Identity))
 	p.replaceUnconfirmed(conn)
 	p.acceptMu.Lock()
 	defer p.acceptMu.Unlock()

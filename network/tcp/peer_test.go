@@ -328,7 +328,7 @@ func TestFloodEvictsOnlyTheOldestHandshake(t *testing.T) {
 
 // connFrom is a connection that comes from a given IP address.
 type connFrom struct {
-	net.Conn
+	*driverEnd
 	host string
 }
 

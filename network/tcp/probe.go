@@ -191,7 +191,9 @@ func (d *Driver) probePeers(ctx context.Context, peers map[protocols.NodeID]stri
 // this node's ID.
 func (d *Driver) probe(ctx context.Context, id protocols.NodeID, address string) (probeReply, error) {
 	conn, answer, err := d.config.dialAndGreet(ctx, id, address, hello{IsProbe: true, Identity: d.Identity()})
-	if err != nil {
+	if refused, ok := errors.AsType[*refusal](err); ok && refused.Code == refuseDuplicateID {
+		return probeReply{DuplicateID: true, Identity: refused.Identity}, nil
+	} else if err != nil {
 		return probeReply{}, err
 	}
 	defer conn.Close()
@@ -199,7 +201,6 @@ func (d *Driver) probe(ctx context.Context, id protocols.NodeID, address string)
 	if !ok {
 		return probeReply{}, errNoHandshake
 	}
-	d.peerWithID(id).statedIdentity.Store(uint64(reply.Identity))
 	return reply, nil
 }
 
@@ -207,12 +208,38 @@ func (d *Driver) probe(ctx context.Context, id protocols.NodeID, address string)
 // the nodes in this node's configuration, and says whether another process is already connected
 // under the asking peer's ID.
 func (d *Driver) answerProbe(h hello) probeReply {
-	p := d.peerWithID(h.From)
-	p.statedIdentity.Store(uint64(h.Identity))
 	return probeReply{
-		DuplicateID: p.isHeldByOtherProcess(h),
+		DuplicateID: d.peerWithID(h.From).isHeldByOtherProcess(h),
 		Nodes:       d.reachableNodes(),
 		Identity:    d.Identity(),
 		Linked:      d.linkedNodes(),
+		Named:       d.config.NamedPeers(),
 	}
+}
+
+// FindOtherVersions returns the nodes among c.Peers that run now and have no version of the wire format in common
+// with this program, in increasing order. It needs no driver, and uses only Cluster, Peers, Dial and TLS.
+func FindOtherVersions(ctx context.Context, c Config) (nodes []protocols.NodeID) {
+	c = c.withDefaults()
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	var (
+		all sync.WaitGroup
+		mu  sync.Mutex
+	)
+	for id, address := range c.Peers {
+		all.Go(func() {
+			conn, _, err := c.dialAndGreet(ctx, id, address, hello{IsProbe: true})
+			if err == nil {
+				conn.Close()
+			} else if refused, ok := errors.AsType[*refusal](err); ok && refused.Code == refuseVersion {
+				mu.Lock()
+				defer mu.Unlock()
+				nodes = append(nodes, id)
+			}
+		})
+	}
+	all.Wait()
+	slices.Sort(nodes)
+	return nodes
 }

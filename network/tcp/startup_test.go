@@ -30,7 +30,7 @@ func TestStartWaitsUntilTheIDIsUnique(t *testing.T) {
 			result := f.bootstrap(ctx)
 			p := f.greetFrom(bootstrap.Unformed, 3, firstProcess)
 			welcomed := inBackground(func() error {
-				_, err := new(Config).readHandshake(p)
+				_, err := readHandshake(p, false)
 				return err
 			})
 			expect(f, "the nodes in a probe's reply", len(readAs[probeReply](f.greetFrom(bootstrap.Unformed, 3, 0)).Nodes), 2)

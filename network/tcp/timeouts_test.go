@@ -100,7 +100,7 @@ func TestProbeNoticesAPeerThatComesUp(t *testing.T) {
 				return
 			}
 			if up {
-				new(Config).readHandshake(conn)
+				readHandshake(conn, false)
 				writeHandshake(conn, probeReply{}.encode())
 			}
 			conn.Close()
@@ -108,7 +108,7 @@ func TestProbeNoticesAPeerThatComesUp(t *testing.T) {
 	}()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	config := Config{Cluster: "test", Self: 1, Peers: peers, Limits: Limits{HandshakeTimeout: time.Hour}, Dial: dialTCP}
+	config := Config{Cluster: "test", Self: 1, Peers: peers, Limits: Limits{HandshakeTimeout: time.Hour}}.withDefaults()
 	d := &Driver{config: config, ctx: ctx}
 	d.peers.Store(&map[protocols.NodeID]*peer{})
 	if replies := d.probePeers(ctx, config.Peers); len(replies) != 1 || ctx.Err() != nil {

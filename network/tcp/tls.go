@@ -51,7 +51,7 @@ type TLSIdentity struct {
 	// ServerUsageSuffices is true if a peer that dials needs a certificate for server authentication,
 	// like one that is dialed, instead of one for client authentication.
 	ServerUsageSuffices bool
-	// AcceptsPlain is true if peers may also connect without TLS, and so without any proof.
+	// AcceptsPlain is true if peers may also connect without TLS. They are then called back.
 	AcceptsPlain bool
 	// DialsPlain is true if this node connects to its peers without TLS.
 	DialsPlain bool
@@ -108,13 +108,19 @@ func (i *TLSIdentity) server(conn net.Conn) net.Conn {
 	return tls.Server(conn, config)
 }
 
+// tlsLayer returns the TLS connection of a result of server or client that has been read from, or nil if it has none.
+func tlsLayer(conn net.Conn) *tls.Conn {
+	if unified, ok := conn.(*unifiedConn); ok {
+		return unified.secured.Load()
+	}
+	secured, _ := conn.(*tls.Conn)
+	return secured
+}
+
 // verifyPeer checks that the certificate on a connection is that of the given node, at one of its
 // addresses, which are separated by "|". conn is a result of server or client, and has been read from.
 func (i *TLSIdentity) verifyPeer(conn net.Conn, id protocols.NodeID, cluster, addresses string) (err error) {
-	secured, _ := conn.(*tls.Conn)
-	if unified, ok := conn.(*unifiedConn); ok {
-		secured = unified.secured.Load()
-	}
+	secured := tlsLayer(conn)
 	if secured == nil && (i.AcceptsPlain || i.DialsPlain) || i.Name == DialedHostName {
 		return nil
 	}

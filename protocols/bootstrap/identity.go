@@ -2,7 +2,6 @@ package bootstrap
 
 import (
 	"fmt"
-	"slices"
 )
 
 // This file holds the decisions that a transport needs before a message can reach the Node: whom to
@@ -14,8 +13,7 @@ import (
 type Identity uint64
 
 const (
-	// Unstated is the Identity of a peer that has not said to which cluster it belongs, because it runs
-	// an older version.
+	// Unstated is the Identity of a peer that has not said yet to which cluster it belongs.
 	Unstated Identity = 0
 	// Unformed is the Identity of a node that has neither formed nor joined a cluster.
 	Unformed Identity = 1
@@ -93,21 +91,12 @@ type IDReport struct {
 // Two processes with one ID could each complete a quorum, but the IDs of another cluster are no
 // concern of this node. known holds the identities that its peers have stated.
 //
-// A peer of an older version may be of any cluster, and is believed only as long as no peer is known
-// to be of this one. A node without a cluster believes everybody, unless most peers are of one cluster.
+// A node without a cluster believes everybody, unless most peers are of one cluster.
 func (i Identity) Believes(report IDReport, known []Identity) bool {
 	if i == Unformed {
 		i, _ = commonest(known)
 	}
-	switch {
-	case !report.IsTaken:
-		return false
-	case !i.IsFormed():
-		return true
-	case report.Cluster == Unstated:
-		return !slices.Contains(known, i)
-	}
-	return report.Cluster == i
+	return report.IsTaken && (!i.IsFormed() || report.Cluster == i)
 }
 
 // IsImpostor reports whether a node of the cluster i may not start because of a peer that has stated the

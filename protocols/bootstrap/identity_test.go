@@ -61,8 +61,6 @@ func TestBelieves(t *testing.T) {
 		"a member":                             {ours, ours, nil, true},
 		"a foreign node":                       {ours, theirs, nil, false},
 		"an empty node":                        {ours, Unformed, nil, false},
-		"an old version":                       {ours, Unstated, []Identity{Unstated, theirs}, true},
-		"an old version beside a member":       {ours, Unstated, []Identity{Unstated, ours}, false},
 		"an empty node hears of one cluster":   {Unformed, theirs, []Identity{theirs}, true},
 		"an empty node hears of two":           {Unformed, theirs, []Identity{theirs, ours}, true},
 		"an empty node hears an outvoted peer": {Unformed, theirs, []Identity{theirs, ours, ours}, false},

@@ -33,8 +33,7 @@ type Hello struct {
 	Observations []Observation
 	// Nodes lists the nodes in the sender's Label.Nodes.
 	Nodes []protocols.NodeID
-	// Members lists the initial voters in the sender's configuration. It is nil if Complete is true, or
-	// if the sender runs an older version.
+	// Members lists the initial voters in the sender's configuration. It is nil if Complete is true.
 	Members []protocols.NodeID
 	// AwaitsData is the sender's Node.AwaitsData.
 	AwaitsData bool

@@ -82,13 +82,15 @@ func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protoco
 		n.stepInner(now, event, out)
 		return
 	}
+	if _, isCall := received.Message.(Call); isCall { // Anybody can claim an ID, so the caller does not become a peer.
+		n.onCall(received.From, out)
+		return
+	}
 	p := n.peer(received.From)
 	switch m := received.Message.(type) {
 	case Hello:
 		n.onHello(now, p, m, out)
 		n.advance(now, out)
-	case Call:
-		n.onCall(p.ID, out)
 	case Progress:
 		if n.openLink(p, out); p.IsOpen {
 			n.observeWrites(p.ID, m.Writes, out)

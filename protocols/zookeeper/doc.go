@@ -59,6 +59,7 @@
 //     files agree (resize.go). In ZooKeeper each server counts votes by its own file.
 //   - A reconfig request without permission gets NoAuth even if the new members have no quorum.
 //     ZooKeeper reports NewConfigNoQuorum first. The same goes for an invalid one of more than about 700 bytes.
+//   - A reconfig request waits for up to 10 s for new voters that its quorum needs.
 //   - A new ensemble begins only when all its servers have been up, so that none with an
 //     empty disk can be mistaken for one that has voted. ZooKeeper needs only a majority.
 //     Until then no server serves read-only clients either.

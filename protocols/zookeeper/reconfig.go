@@ -20,6 +20,9 @@ import (
 // With Options.AddsServers, the voters' addresses are part of the change that the replication
 // protocol commits, so a server that has missed the change learns them in the next election. So is
 // the new content of the znode, which the next leader writes if this one fails or loses its vote.
+//
+// A server without TLS or SASL may connect only once its address is known, but the new voters need a quorum
+// before the change. So the leader names them (NamedServers), and gives them some time to catch up.
 
 // ReconfigRequest holds the arguments of a client's request to change the members.
 type ReconfigRequest struct {
@@ -64,7 +67,18 @@ type PendingReconfig struct {
 	HasReply bool
 	// Refusal is the consensus protocol's reason for refusing the change, or "" if it succeeded.
 	Refusal string
+	// Change is the client's request.
+	Change ReconfigRequest
+	// RetryUntil is until when the change is tried again if it lacks a quorum, or 0 if it adds no voter.
+	RetryUntil time.Duration
 }
+
+func (c *PendingReconfig) awaitsRetry(now time.Duration) bool {
+	return c.Refusal == protocols.NoQuorum && now < c.RetryUntil
+}
+
+// maxJoinWait limits how long a client's membership change waits for new voters. Half of its session's timeout does too.
+const maxJoinWait = 10 * time.Second
 
 // codeByRefusal maps the consensus protocol's reasons for refusing a membership change to
 // ZooKeeper's error codes.
@@ -137,6 +151,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 		s.rejectReconfig(now, from, m.Entry, code, out)
 		return
 	}
+	s.RequestedServers = ""
 	m.Entry.Operation = tree.ReplaceConfiguration(version, formatSpecs(specs))
 	command := protocols.Reconfigure{Members: VotersOf(specs)}
 	if s.Options.AddsServers {
@@ -146,8 +161,28 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 		s.proposeConfig(now, m.Entry, out)
 		return
 	}
-	s.Reconfig = PendingReconfig{Request: s.nextRequestID(), From: from, Entry: m.Entry}
+	s.Reconfig = PendingReconfig{Request: s.nextRequestID(), From: from, Entry: m.Entry, Change: m.Change}
+	if s.Options.AddsServers && movesVoter(before, specs) {
+		s.RequestedServers = m.Entry.Operation.Data
+		s.Reconfig.RetryUntil = now + min(time.Duration(s.tree().Sessions[m.Entry.Session].Timeout)*time.Millisecond/2, maxJoinWait)
+	}
 	s.stepReplicator(now, protocols.Requested{Request: s.Reconfig.Request, Command: command}, out)
+}
+
+// retryReconfig starts a client's change again that has lacked a quorum. The leader calls it at every tick.
+func (s *Server) retryReconfig(now time.Duration, out *protocols.Effects) {
+	if c := s.Reconfig; c.awaitsRetry(now) {
+		s.Reconfig = PendingReconfig{}
+		s.startReconfig(now, c.From, &ForwardReconfig{Entry: c.Entry, Change: c.Change}, out)
+		s.Reconfig.RetryUntil = min(s.Reconfig.RetryUntil, c.RetryUntil)
+	}
+}
+
+// NamedServers returns two lists of servers that clients have named, in the syntax of ParseSpecs: the content of
+// /zookeeper/config, and what a client with the permission has asked this leader to make of it.
+func (s *Server) NamedServers() [2]string {
+	text, _ := s.tree().Configuration()
+	return [2]string{text, s.RequestedServers}
 }
 
 // changeContext returns the text that says that the given version of /zookeeper/config is to be replaced
@@ -199,7 +234,7 @@ func (s *Server) onMembersChanged(change protocols.Reconfigure) {
 // finishReconfig completes the pending membership change once the consensus protocol has replied:
 // it proposes the new content of /zookeeper/config, or reports the refusal.
 func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
-	if !s.Reconfig.HasReply {
+	if !s.Reconfig.HasReply || s.Reconfig.awaitsRetry(now) {
 		return
 	}
 	c := s.Reconfig
@@ -208,6 +243,7 @@ func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 		s.rejectReconfig(now, c.From, c.Entry, cmp.Or(codeByRefusal[c.Refusal], tree.NewConfigNoQuorum), out)
 		return
 	}
+	s.RequestedServers = ""
 	s.proposeConfig(now, c.Entry, out)
 }
 

@@ -106,6 +106,34 @@ func TestClientsChangeMembers(t *testing.T) {
 	}
 }
 
+// Only a client with the permission names a new server, and its request waits until that has caught up, or for half its timeout.
+func TestReconfigWaitsForANewVoter(t *testing.T) {
+	change := ReconfigRequest{Joining: "server.4=d:1:2;9", FromVersion: -1}
+	for ticksToCatchUp, want := range map[int]tree.Code{1: tree.OK, 3: tree.NewConfigNoQuorum} {
+		b := newReconfigFixture(t)
+		b.server.Options.AddsServers = true
+		b.enter(5, true)
+		b.enter(6, false)
+		if code := b.change(6, change).Code; code != tree.NoAuth || b.server.NamedServers()[1] != "" {
+			t.Fatalf("without the permission, the code is %d, and the leader names %q", code, b.server.NamedServers())
+		}
+		b.log.Refuses = protocols.NoQuorum
+		b.step(protocols.Received{From: 5, Message: Request{Xid: 9, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: change}})
+		if named := b.server.NamedServers()[1]; !strings.Contains(named, "server.4=d:1:2") {
+			t.Fatalf("the leader names %q", named)
+		}
+		for range ticksToCatchUp {
+			b.log.Refuses = protocols.NoQuorum
+			b.tick()
+		}
+		b.log.Refuses = ""
+		b.tick()
+		if got := b.next(5).(Response).Result.Code; got != want {
+			t.Errorf("after %d ticks, the code is %d, want %d", ticksToCatchUp, got, want)
+		}
+	}
+}
+
 // TestClientsAreNotifiedOfMembers checks that /zookeeper/config lists the current voters, whoever
 // changed them.
 func TestClientsAreNotifiedOfMembers(t *testing.T) {

@@ -69,6 +69,9 @@ type Server struct {
 	Members []protocols.NodeID
 	// Reconfig is the membership change that the leader is making for a client.
 	Reconfig PendingReconfig
+	// RequestedServers lists the servers of the leader's latest such change, if that has a new voter. It outlasts a
+	// refusal, so that a server which needs long to catch up can be added by a later request.
+	RequestedServers string
 	// ConfigWrittenAt is when the leader last proposed a write to /zookeeper/config.
 	ConfigWrittenAt time.Duration
 	// DeletionSearch is the leader's search for empty containers and expired TTL znodes.

@@ -107,12 +107,18 @@ func (l *listener) Accept() (net.Conn, error) {
 // conn is a connection that carries no data before a login has been settled.
 type conn struct {
 	net.Conn
-	// settle carries the login out at its first call, and returns the source of the data after it.
+	// settle carries the login out at its first call, and returns the source of the data after it. That is Conn itself only if there was a login.
 	settle func() (io.Reader, error)
 }
 
 func newConn(raw net.Conn, settle func() (io.Reader, error)) net.Conn {
 	return &conn{raw, sync.OnceValues(settle)}
+}
+
+// IsLoggedIn implements tcp.LoginConn.
+func (c *conn) IsLoggedIn() bool {
+	rest, err := c.settle()
+	return err == nil && rest == io.Reader(c.Conn)
 }
 
 // NetConn returns the connection below, so that package tcp finds its throttle there.

@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,6 +16,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/nodetrace"
+	"quorumlab/network"
 	"quorumlab/protocols/catalog"
 	"quorumlab/sim/trace"
 )
@@ -58,6 +62,39 @@ func TestClusterStartsOnKeptDataFolders(t *testing.T) {
 			}
 			c.mustRun("kv", "put", "key8", "value8")
 		})
+	}
+}
+
+func TestCheckRefusesAnUpgradeWhileAnEarlierServerRuns(t *testing.T) {
+	t.Parallel()
+	c := &testCluster{t: t, dir: t.TempDir(), cache: t.TempDir()}
+	earlier, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer earlier.Close()
+	go func() {
+		if conn, err := earlier.Accept(); err == nil {
+			defer conn.Close()
+			network.ReadFrame(conn, nil, 1000)
+			conn.Write(network.AppendFrame(nil, []byte("QLAB\x03\x01\x00identity"))) // It refuses the version.
+		}
+	}()
+	data, config := filepath.Join(c.dir, "data"), filepath.Join(c.dir, "node.yaml")
+	text := fmt.Appendf(nil, "id: 1\ncluster: local\nprotocol: raft\ndata: %s\nlisten: {peers: 127.0.0.1:1, clients: 127.0.0.1:2}\npeers: {2: %s}\n", data, earlier.Addr())
+	if err := errors.Join(os.CopyFS(data, os.DirFS(filepath.Join(keptData, "raft", "n1"))), os.WriteFile(config, text, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	before := readFiles(t, data)
+	if code, _, errText := c.run("serve", "--config", config, "--check"); code != 1 || !strings.Contains(errText, "stop all servers") {
+		t.Errorf("beside an earlier server: code %d, %s", code, errText)
+	}
+	earlier.Close()
+	if report := c.mustRun("serve", "--config", config, "--check"); !strings.Contains(report, "from format 7") {
+		t.Errorf("after all have stopped, the report is\n%s", report)
+	}
+	if !maps.Equal(readFiles(t, data), before) {
+		t.Error("the check has changed a file")
 	}
 }
 

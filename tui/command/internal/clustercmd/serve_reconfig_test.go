@@ -73,14 +73,14 @@ func TestGrowAndShrinkByReconfig(t *testing.T) {
 	fileOfA := settings + a.line(1, "participant") + "\n"
 	a.start(fileOfA)
 	a.mustRun("kv put greeting hello")
-	if code, err := a.tryReconfig(zookeeper.ReconfigRequest{Joining: b.line(2, "participant")}); code != tree.NewConfigNoQuorum {
+	if code, err := a.tryReconfig(zookeeper.ReconfigRequest{Joining: d.line(2, "participant")}); code != tree.NewConfigNoQuorum {
 		t.Fatalf("a second voter that is not running: code %d, error %v", code, err)
 	}
 
 	// Server 2 starts first and is added then, and server 3 in the opposite order.
 	fileOfB := fileOfA + b.line(2, "participant") + "\n"
 	b.start(fileOfB)
-	b.mustRun("kv get greeting")
+	b.awaitLog("node 1 cannot verify a caller as node 2")
 	a.reconfig(zookeeper.ReconfigRequest{Joining: b.line(2, "participant")})
 	b.reconfig(zookeeper.ReconfigRequest{Joining: c.line(3, "participant")})
 	c.start(fileOfB + c.line(3, "observer") + "\n")
@@ -95,8 +95,7 @@ func TestGrowAndShrinkByReconfig(t *testing.T) {
 	a.awaitText("peers.json", c.peers, func() string { return a.read("quorumlab/peers.json") })
 	a.kill()
 	d.start(settings + b.line(2, "participant") + "\n" + c.line(3, "participant") + "\n" + d.line(4, "observer") + "\n")
-	d.mustRun("kv get greeting")
-	d.reconfig(zookeeper.ReconfigRequest{Joining: d.line(4, "participant"), Leaving: "2"})
+	c.reconfig(zookeeper.ReconfigRequest{Joining: d.line(4, "participant"), Leaving: "2"})
 	b.kill()
 	a.start(fileOfA)
 	a.mustRun("kv put greeting again")

@@ -36,7 +36,7 @@ func (a *App) NewServe(run Runner) *cobra.Command {
 			"A new cluster begins to serve only when all its servers have been up at the same time. From then\n" +
 			"on a majority is enough.\n\n" +
 			"To upgrade a running cluster, stop one node, start it with the new program, and continue with the\n" +
-			"next when its /readyz says that it serves.\n\n" +
+			"next when its /readyz says that it serves. Run --check first: it says if all must stop together.\n\n" +
 			"Settings may be edited node by node, except those on which safety depends, such as the sizes of\n" +
 			"quorums and the length of leases (\"fixed\" and \"timed\" in the lab's `list protocols --json`): a node\n" +
 			"refuses to run with other values than its cluster began with. Editing `peers` or `members` never\n" +
