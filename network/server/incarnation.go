@@ -78,7 +78,7 @@ func (s *server) identity(parameters map[string]string) realnode.Identity {
 // diskOptions returns the options that decide whether the node may use its data folder.
 func (s *server) diskOptions(parameters map[string]string) (wal.Options, error) {
 	options, err := new(s.identity(parameters)).DiskOptions()
-	options.LogDir = s.config.DataLog
+	options.LogDir, options.IsOnlyCopy = s.config.DataLog, len(s.config.Peers) == 0
 	return options, err
 }
 

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -91,4 +92,20 @@ func TestSystemdIsNotified(t *testing.T) {
 			t.Fatalf("got %q, %v, want %q", message[:n], err, want)
 		}
 	}
+}
+
+func TestSingleServerDoesNotStartEmptyAfterItsFolderHasGone(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "raft", "").start()
+		c.wantText(s.put(), "200 OK")
+		c.must(os.Rename(s.data, s.data+".moved"))
+		if answer := s.put(); strings.HasPrefix(answer, "200") {
+			c.Errorf("the write is acknowledged: %s", answer)
+		}
+		s.wantFailure("was deleted, moved")
+		c.wantText(Check(io.Discard, s.protocol, s.config()), s.data+".lost")
+		s.start().wantFailure(s.data + ".lost")
+		c.must(os.Rename(s.data+".moved", s.data)) // This fails if the folder has been created again.
+		s.start().want("GET /backup", "kept")
+	})
 }

@@ -136,6 +136,9 @@ func (s *Store) recordLogLocation() error {
 // Check should precede Recover. It also refuses an outdated copy of one of two folders, which Recover would
 // record as damage.
 func (s *Store) Check() (hasLog bool, err error) {
+	if err := s.checkLossOfLog(); err != nil {
+		return false, s.wrapError(err)
+	}
 	for _, folder := range []string{s.dir, s.logDir()} {
 		if hasLog, err = s.hasSegments(folder); err != nil {
 			return false, s.wrapError(describeFolderError(folder, err))

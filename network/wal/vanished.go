@@ -71,7 +71,7 @@ func (s *Store) lossPaths() []string {
 // recordLoss leaves the number of durable writes where the next start looks for it, if the only copy of the data has
 // vanished. A service manager would otherwise restart the node at once, and it would serve as a new cluster.
 func (s *Store) recordLoss() {
-	if !s.options.IsOnlyCopy || s.markerFile.CheckName(s.path(syncMarkerName)) == nil {
+	if !s.options.IsOnlyCopy || s.syncedWrites == 0 || s.markerFile.CheckName(s.path(syncMarkerName)) == nil {
 		return
 	}
 	time.Sleep(lossDelay)

@@ -43,8 +43,9 @@ type Access struct {
 	// NeedsLogin is true if every admin request except for health and metrics needs a login, even
 	// if the node's own login (Config.Login) is not set.
 	NeedsLogin bool
-	// Owner, if not "", is a login that is kept in OwnerFolder, an absolute path.
-	Owner       adminapi.OwnerLogin
+	// Owner, if not "", is the only login. Whoever can read the data folder has it.
+	Owner adminapi.OwnerLogin
+	// OwnerFolder is the absolute path of that folder.
 	OwnerFolder string
 	// OwnsRoot, if not nil, reports whether the ACL of the root znode makes a login an administrator's. isCurrent is true
 	// if the node has just answered a linearizable read.
@@ -98,7 +99,7 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 		}
 		if isOpen || path == "/v1/status" && rejection == nil {
 			// A right login protects the connection, and may show more, so any path can serve to guess passwords.
-			// The owner's login is too long for that, and commands send their client's login until they have found it.
+			// The owner's login cannot be guessed, and a command may send another until it has found that.
 			if login != "" && !loggedIn && access.Owner == "" {
 				s.refusals.Log("operation", operationOf(r), "address", r.RemoteAddr, "reason", "the login is wrong")
 			}
