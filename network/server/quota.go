@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"quorumlab/network/server/internal/capacity"
@@ -121,11 +122,23 @@ func (s *server) newQuotaObserver() func(tcp.Step) {
 		}
 		refused := service.QuotaRefusals - logged.refusals
 		if (refused > 0 || 0 < quota.Bytes && quota.Bytes < bytes) && step.At.Sub(logged.fullAt) >= time.Minute {
-			s.log.Error("the tree has reached its quota", append(describeQuota(quota, bytes), "refused_writes", refused,
+			s.log.Error("the tree has reached its quota", append(describeQuota(quota, bytes), "refused_writes", refused, "most_refused", describeMostRefused(service),
 				"hint", fmt.Sprintf("delete znodes (network/server/runbooks/tree-quota.md); otherwise %s", capacity.Advice(bytes)))...)
 			logged.refusals, logged.fullAt = service.QuotaRefusals, step.At
 		}
 	}
+}
+
+// describeMostRefused names the likely cause of a full tree, which the history may no longer show.
+func describeMostRefused(service *zookeeper.Server) string {
+	if service.MostRefused == 0 {
+		return "nobody"
+	}
+	words := []string{fmt.Sprintf("session %#x", service.MostRefused)}
+	for _, identity := range service.StateMachine().(*tree.Tree).Sessions[service.MostRefused].Identities {
+		words = append(words, fmt.Sprintf("%s:%.100s", identity.Scheme, identity.User()))
+	}
+	return strings.Join(words, " ")
 }
 
 func describeQuota(quota zookeeper.Quota, treeBytes int64) []any {

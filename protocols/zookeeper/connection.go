@@ -236,7 +236,7 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 // respondWith is like respond, for a request that has been executed or tried as a write.
 func (s *Server) respondWith(client protocols.NodeID, c *Connection, request *Request, outcome *tree.Outcome, out *protocols.Effects) {
 	if outcome.ExceedsTreeQuota {
-		s.QuotaRefusals++
+		s.countQuotaRefusal(c.Session)
 	}
 	s.respond(client, c, request, outcome.Zxid, outcome.Result, out)
 }

@@ -74,3 +74,19 @@ func (s *Server) Quota() Quota {
 	}
 	return least
 }
+
+// maxRefusalLead lets Server.MostRefused forget an earlier incident.
+const maxRefusalLead = 1000
+
+// countQuotaRefusal counts a write that the tree's quota has refused. A client that has filled the tree usually goes on trying.
+func (s *Server) countQuotaRefusal(session int64) {
+	s.QuotaRefusals++
+	if s.MostRefusedLead == 0 {
+		s.MostRefused = session
+	}
+	if session == s.MostRefused {
+		s.MostRefusedLead = min(s.MostRefusedLead+1, maxRefusalLead)
+	} else {
+		s.MostRefusedLead--
+	}
+}

@@ -140,6 +140,10 @@ type Server struct {
 	ProposedDeletions []string
 	// QuotaRefusals counts the requests of this server's clients that the tree's quota has refused.
 	QuotaRefusals int64
+	// MostRefused is the session that has had the majority of the recent ones, if any has.
+	MostRefused int64
+	// MostRefusedLead is its count in the majority vote of Boyer and Moore, at most maxRefusalLead.
+	MostRefusedLead int
 }
 
 // Options holds the parameters of a Server.

@@ -29,6 +29,8 @@ type replay struct {
 	observers
 	// deleted describes the znodes that the current batch asks to delete.
 	deleted map[string]tree.Znode
+	// written describes those that it writes, as of the latest operation that has been reported.
+	written map[string]tree.Znode
 }
 
 // observers holds the functions that a replay calls, each of which may be nil.
@@ -122,11 +124,11 @@ func (r *replay) Apply(command protocols.Command) protocols.Result {
 		millis = batch.Time
 	case tree.Graft:
 		outcome, _ := r.tree.Graft(c)
-		r.report(&outcome, c.Time, "restore", nil)
+		r.report(&outcome, c.Time, "restore", nil, nil)
 		millis = c.Time
 	case tree.AdvanceGraft:
 		outcome, _ := r.tree.AdvanceGraft(c)
-		r.report(&outcome, c.Time, "restore", nil)
+		r.report(&outcome, c.Time, "restore", nil, nil)
 		millis = c.Time
 	case tree.Mark: // It would keep an older version of the tree in memory.
 	default:

@@ -154,6 +154,18 @@ func (c *coder) request(request *zookeeper.Request) {
 		}
 	default:
 		c.operation(&request.Operation, &request.Watch)
+		c.firstChildren(&request.Operation)
+	}
+}
+
+// firstChildren encodes or decodes tree.FirstChildren. It follows the request, where ZooKeeper ignores any bytes.
+func (c *coder) firstChildren(o *tree.Operation) {
+	switch {
+	case o.Op != tree.GetChildren:
+	case c.writing && o.Data == tree.FirstChildren:
+		c.out = append(c.out, o.Data...)
+	case !c.writing && c.in == tree.FirstChildren:
+		o.Data, c.in = tree.FirstChildren, ""
 	}
 }
 

@@ -84,5 +84,6 @@
 //   - A znode can be deleted as soon as the session of its last ephemeral child has ended. ZooKeeper may
 //     still answer NotEmpty to a request that closely follows the end.
 //   - A client that asks for DeleteContainer gets Unimplemented before it is disconnected. ZooKeeper only disconnects it.
+//   - A client can ask for only the [FirstChildren] of a znode.
 //   - The opcodes CreateContainer and CreateTTL are compared with ZooKeeper only with their own modes, as its client sends them.
 package tree

@@ -13,6 +13,12 @@ const maxMultiReadBytes = 16 << 20
 // maxListBytes limits the names that one listing returns. No quota counts them, and each may have a megabyte.
 const maxListBytes = 128 << 20
 
+// FirstChildren, as the Data of a GetChildren, asks for only as many names as firstChildrenBytes allows, and at least one.
+// ZooKeeper has no such request, but ignores it. Without it, a znode with too many children to list could never be deleted.
+const FirstChildren = "quorumlab:first"
+
+const firstChildrenBytes = 256 << 10
+
 // maxSharedBytes is the size of a znode's path and ACL that a result with less data may keep in memory. A
 // result may wait for a slow client long after the znode has changed.
 const maxSharedBytes = 512
@@ -83,6 +89,10 @@ func (c *txn) read(o Operation) Result {
 	case GetACL:
 		result.ACL = c.visibleACL(n.ACL)
 	case GetChildren, GetChildrenStat:
+		if o.Data == FirstChildren {
+			result.Children = c.firstChildren(o.Path)
+			break
+		}
 		var fits bool
 		result.Children, fits = c.children(o.Path, int(n.Children), maxListBytes)
 		if !fits {
@@ -143,6 +153,17 @@ func (t *Tree) children(path string, childCount, maxBytes int) (names []string, 
 		names = append(names, block.String()[start:])
 	}
 	return names, true
+}
+
+func (t *Tree) firstChildren(path string) (names []string) {
+	bytes := 0
+	for name := range t.Nodes.Suffixes(childPrefix(path)) {
+		names = append(names, string(name))
+		if bytes += stringBytes + len(name); bytes > firstChildrenBytes {
+			break
+		}
+	}
+	return names
 }
 
 // ListExceeds reports whether a list of the children of the znode at path would be larger than

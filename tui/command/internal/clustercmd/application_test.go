@@ -41,8 +41,6 @@ func runApplication() {
 	case "fill":
 		count, _ := strconv.Atoi(os.Args[3])
 		a.fill(os.Args[2], count)
-	case "deleteall":
-		a.deleteAll(os.Args[2])
 	case "verify":
 		a.verify()
 	default:
@@ -119,19 +117,6 @@ func (a application) fill(parent string, count int) {
 		if count > 0 {
 			return
 		}
-	}
-}
-
-// deleteAll deletes a subtree, and tries again wherever a child has appeared meanwhile.
-func (a application) deleteAll(name string) {
-	for a.call(tree.Operation{Op: tree.Delete, Path: name, Version: -1}).Code == tree.NotEmpty {
-		children := a.call(tree.Operation{Op: tree.GetChildren, Path: name}).Children
-		inParallel(func(i int) bool {
-			if i < len(children) {
-				a.deleteAll(name + "/" + children[i])
-			}
-			return i < len(children)
-		})
 	}
 }
 

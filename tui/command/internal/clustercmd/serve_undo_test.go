@@ -214,7 +214,7 @@ func TestUndoSparesNewerZnodes(t *testing.T) {
 	}
 	fill("new")
 	const undo = "quorumlab cluster restore saved --subtree /a $admin"
-	s.check("", []shellCase{
+	s.check("QUORUMLAB_LOGIN="+superLogin+" admin='--servers "+s.admin+"'", []shellCase{
 		{undo + " --dry-run", cli.ExitViolated, "conflict  /a/setting  data"},
 		{undo, cli.ExitViolated, "nothing was changed"},
 		{undo + " --keep /a/setting", 0, "renumber  /a/job-0000000000  /a/job-0000000002"},
@@ -224,6 +224,36 @@ func TestUndoSparesNewerZnodes(t *testing.T) {
 		if got := k.call(tree.Operation{Op: tree.GetData, Path: path}).Data; got != want {
 			t.Errorf("%s has %q, want %q", path, got, want)
 		}
+	}
+}
+
+// The names of the subtree exceed what a client accepts in one listing.
+func TestClientThatFilledTheTreeIsFoundAndItsSubtreeDeleted(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start(superDigestLine)
+	s.await("GET /readyz", "ok\n")
+	filler, fillerSession := s.connect(zookeeper.ConnectRequest{})
+	grower, growerSession := s.connect(zookeeper.ConnectRequest{})
+	busy, _ := s.connect(zookeeper.ConnectRequest{})
+	large := strings.Repeat("x", 900_000)
+	filler.create("/leak", 0)
+	for range 20 {
+		filler.create("/leak/"+large, tree.PersistentSequential)
+	}
+	filler.create(filler.create("/leak/parent", 0)+"/child", 0)
+	busy.create("/list", 0)
+	grower.call(tree.Operation{Op: tree.SetData, Path: "/list", Data: large, Version: -1})
+	busy.call(tree.Operation{Op: tree.SetData, Path: "/list", Data: large, Version: -1})
+	busy.call(tree.Operation{Op: tree.Delete, Path: busy.create("/"+large, 0), Version: -1})
+	busy.create("/last", 0)
+	s.check("", []shellCase{
+		{"quorumlab data writers . | sed -n 3p", 0, fmt.Sprintf("session %#x  /leak", fillerSession.Session)},
+		{"quorumlab data writers . | tail -n 1", 0, fmt.Sprintf("900000    session %#x  /list", growerSession.Session)},
+	})
+	s.mustRun("kv delete --recursive leak")
+	if root := busy.call(tree.Operation{Op: tree.GetChildren, Path: "/"}); strings.Join(root.Children, " ") != "last list zookeeper" {
+		t.Errorf("the root has the children %.100q", root.Children)
 	}
 }
 

@@ -51,7 +51,7 @@ func (a *App) NewData() *cobra.Command {
 	}
 	cmd.PersistentFlags().StringVar(&f.logs, "logs", "", "the server's dataLogDir, if the log has been moved or copied from where the `folder` says")
 	return cli.Group(cmd, " of data", cli.Map([]*cobra.Command{
-		newDataVerify(f), newDataList(f), newDataLog(f), newDataDiff(f), newDataBackup(f), newDataExport(f),
+		newDataVerify(f), newDataList(f), newDataLog(f), newDataWriters(f), newDataDiff(f), newDataBackup(f), newDataExport(f),
 	}, a.inFreeMemory)...)
 }
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -172,13 +173,56 @@ func newKVGet(a *App, flags *Client) *cobra.Command {
 
 // newKVDelete returns the command `kv delete`, which deletes a key.
 func newKVDelete(a *App, flags *Client) *cobra.Command {
-	return &cobra.Command{
+	var isRecursive bool
+	cmd := &cobra.Command{
 		Use: "delete KEY", Short: "Delete a key", Args: cli.OneArg("a key"),
-		Example: "  quorumlab kv delete a",
+		Long: "Delete removes a key. With --recursive it removes a znode and all below it, however many, one by one.\n" +
+			"--timeout is then the longest time without progress. If it is interrupted, run it again.",
+		Example: "  quorumlab kv delete a\n  quorumlab kv delete --recursive /jobs",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if isRecursive {
+				return a.deleteAll(cmd.Context(), flags, args[0])
+			}
 			return a.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Delete, Key: args[0]})
 		},
 	}
+	cmd.Flags().BoolVar(&isRecursive, "recursive", false, "also delete all znodes below the key")
+	return cmd
+}
+
+// deleteAll deletes a subtree. The error has the exit code 1 if there is none.
+func (a *App) deleteAll(ctx context.Context, flags *Client, name string) error {
+	key, err := ParseKey(name)
+	if err != nil {
+		return err
+	}
+	if key == "" {
+		return cli.UsageError("name a subtree, such as /jobs", "the root cannot be deleted")
+	}
+	if err := flags.Read(); err != nil {
+		return err
+	}
+	servers, client, err := flags.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stalled := time.AfterFunc(flags.Timeout, func() { cancel(context.DeadlineExceeded) })
+	defer stalled.Stop()
+	var count atomic.Int64
+	err = client.DeleteAll(ctx, "/"+flags.UnderChroot(key), func() {
+		count.Add(1)
+		stalled.Reset(flags.Timeout)
+	})
+	a.Hint("deleted %s", cli.Plural(int(count.Load()), "znode"))
+	if err != nil {
+		return flags.Explain(ctx, servers, err)
+	}
+	done := count.Load() > 0
+	a.PrintResult(kvOutput{Schema: 1, Key: "/" + key, Done: &done}, func() {})
+	return cli.ViolatedUnless(done)
 }
 
 // newKVCAS returns the command `kv cas`, which writes a value if the key has the expected one.

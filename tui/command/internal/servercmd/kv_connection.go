@@ -216,7 +216,7 @@ func (f *Client) ExplainRejection(err error) error {
 	user, _, hasLogin := strings.Cut(f.Access.Login, ":")
 	switch code := rejection.Code; {
 	case code == tree.NotEmpty:
-		return cli.UsageError("delete those first", "there are other keys below this one")
+		return cli.UsageError("delete those first, or all with kv delete --recursive", "there are other keys below this one")
 	case code == tree.NoChildrenForEphemerals:
 		return cli.UsageError("", "the parent znode is ephemeral, and cannot have children")
 	case code == tree.QuotaExceeded:

@@ -53,11 +53,13 @@ quorumlab recipe lock --name deploy -- touch locked
 test -e locked
 on 1 tree-quota.1 >findings
 grep /leak findings
-application deleteall /leak
+grep 'session 0x' findings
+subtree=/leak
+on 1 tree-quota.2
 progresses
 
 : Somebody deletes the subtree of the application, with its busy queue.
-application deleteall /app
+quorumlab kv delete --recursive /app
 progresses
 application verify <acknowledged && exit 1
 subtree=/app

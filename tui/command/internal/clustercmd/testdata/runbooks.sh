@@ -1,10 +1,14 @@
 # Stages the accidents for TestRunbooks, so that every block runs.
 source "${0%/*}/operator.sh"
 
-subtree=/greeting
 on '1 2 3' install.1
 on '1 2 3' install.2
 on 1 install.3 back-up.1 back-up.1 tree-quota.1 full-disk.1 full-disk.2 server-down.1 no-leader.1 replicas-differ.1
+quorumlab kv put leak/a/b lost
+subtree=/leak
+on 1 tree-quota.2
+quorumlab kv get leak && exit 1
+subtree=/greeting
 
 # The znode has also been deleted once before.
 quorumlab kv delete greeting
