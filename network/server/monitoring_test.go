@@ -3,6 +3,7 @@ package server
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"quorumlab/network/internal/virtualtime"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -193,4 +195,21 @@ func TestMisspelledWordIsWarnedOf(t *testing.T) {
 		s := c.add(1, "zookeeper", "zookeeper: {words: [rouk]}").start(WithLogOutput(log))
 		c.wantText(s.read(log.Name()), "four-letter word does not exist", "word=rouk", "ruok")
 	})
+}
+
+func TestBackupAgeCountsOnlySavedBackups(t *testing.T) {
+	for _, protocol := range []string{"zookeeper", "raft", "twopc"} {
+		withCluster(t, func(c *testCluster) {
+			const age = `quorumlab_backup_age_seconds{node="1"} `
+			s := c.add(1, protocol, "").start()
+			header, _, err := adminapi.ReadBackup(strings.NewReader(strings.TrimPrefix(s.call("GET /backup", ""), "200 OK ")), nil)
+			c.must(err)
+			report := `{"identity": %q, "time": "` + header.Time.Format(time.RFC3339) + `"}`
+			c.wantText(s.call("PUT /last-backup", fmt.Sprintf(report, "another")), "409")
+			s.want("GET /metrics", age+"+Inf\n")
+			c.wantText(s.call("PUT /last-backup", fmt.Sprintf(report, header.Identity)), "200 OK")
+			c.must(s.stop())
+			s.start().want("GET /metrics", fmt.Sprint(age, time.Since(header.Time.Truncate(time.Second)).Seconds(), "\n"))
+		})
+	}
 }

@@ -119,11 +119,7 @@ func GetDigests(ctx context.Context, addresses []string, mark Mark) ([]Digest, [
 // true, the node provides its own data without consulting a quorum, so the backup may lack
 // acknowledged writes. The caller must close backup.
 func OpenBackup(ctx context.Context, addresses []string, local bool) (backup io.ReadCloser, err error) {
-	r := request{method: http.MethodGet, path: "/backup?timeout=5s", response: &backup}
-	if local {
-		r.path = "/backup?local=yes"
-	}
-	err = r.sendToAny(ctx, addresses)
+	err = backupRequest(local, &backup).sendToAny(ctx, addresses)
 	return backup, err
 }
 

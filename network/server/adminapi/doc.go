@@ -15,6 +15,7 @@
 //	POST /reload                              the node reads its list of peers again
 //	GET  /backup                              a consistent backup with all acknowledged writes
 //	GET  /backup?local=yes                    a backup of this node's data, even without a quorum
+//	PUT  /last-backup (a SavedBackup)         that backup is verified and saved, which resets quorumlab_backup_age_seconds
 //	PUT  /backup     (a backup)               → {"count": 60, "written": 60}
 //	PUT  /backup?above=ZXID                   the same; zxids continue above ZXID as well as above the clock
 //	PUT  /backup?dry-run                      writes nothing, and fails if the backup exceeds the quota or another limit

@@ -26,6 +26,14 @@ groups:
           summary: "{{ $labels.instance }} has restarted more than three times in an hour."
           description: The last lines before each start in its log say why. If they do not, the kernel may have killed it for lack of memory.
           runbook: network/server/runbooks/server-down.md
+      # A server knows only of the backups that were reported while it ran, so the best informed of the last hour counts.
+      - alert: BackupTooOld
+        expr: count_over_time((min by (job) (min_over_time(quorumlab_backup_age_seconds[1h])) > 25 * 3600)[1h:15s]) > 30 * 4
+        labels: {severity: warning}
+        annotations:
+          summary: "The servers of {{ $labels.job }} know of no good backup from the last 26 hours."
+          description: Run quorumlab cluster backup as the scheduled job does, and read why it fails.
+          runbook: network/server/runbooks/back-up.md
   - name: zookeeper
     rules:
       # Within the alert, absent would also hold for times at which Prometheus did not run.

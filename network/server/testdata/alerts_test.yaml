@@ -190,3 +190,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="TransactionInDoubt", instance="db1"}', value: 1}
           - {labels: '{alertname="HeuristicDamage", instance="db1"}', value: 1}
+  - name: backups that have stopped or were never taken, beside one that only a server which is now down knows of
+    interval: 1m
+    input_series:
+      - *leader
+      - {series: 'quorumlab_backup_age_seconds{job="stopped", instance="a"}', values: 90060+60x50}
+      - {series: 'quorumlab_backup_age_seconds{job="never", instance="b"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf}
+      - {series: 'quorumlab_backup_age_seconds{job="good", instance="c"}', values: 86400+60x5 stale}
+      - {series: 'quorumlab_backup_age_seconds{job="good", instance="d"}', values: 172800+60x50}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS[1h]))
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{alertname="BackupTooOld", job="stopped"}', value: 1}
+          - {labels: '{alertname="BackupTooOld", job="never"}', value: 1}

@@ -175,6 +175,9 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	s.reportDiskUse(func(name, help, folder string, bytes float64) {
 		write(gauge, prefix+name, bytes, help, "folder", folder)
 	})
+	if s.config.Store != OpaqueStore || s.isSharded() {
+		write(gauge, prefix+"backup_age_seconds", s.backupAge(), "The age of the last backup that quorumlab cluster backup has verified and saved, or +Inf if the node knows of none.")
+	}
 	if since := s.oldestHistory(); !since.IsZero() {
 		write(gauge, prefix+"history_seconds", max(0, time.Since(since).Seconds()), "How far back the node's old snapshots and logs reach, for an undo.")
 	}

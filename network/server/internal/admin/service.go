@@ -262,6 +262,7 @@ func (s *Service) AdminHandler() http.Handler {
 	mux.HandleFunc("PUT /backup", func(w http.ResponseWriter, r *http.Request) { // The body may have any length.
 		s.respond(&request{Request: r, w: w}, s.ifSupported(hasLog || s.isSharded(), "backups", s.serveRestore))
 	})
+	mux.Handle("PUT /last-backup", s.handle(s.ifSupported(hasLog || s.isSharded(), "backups", s.serveLastBackup)))
 	s.addTreeEndpoints(mux)
 	mux.Handle("GET /in-doubt", s.handle(s.serveInDoubt))
 	mux.Handle("POST /resolve", s.handle(s.serveResolve))
