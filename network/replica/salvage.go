@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"quorumlab/network/internal/realnode"
 	"quorumlab/network/wal"
@@ -51,7 +52,12 @@ func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...
 		var c realnode.Copy
 		folder, err := readFolder(newMachine, dir)
 		if err == nil {
-			c, err = folder.Recover(newEmpty, func(c *realnode.Copy) uint64 { return rebuild(c).Version })
+			c, err = folder.Recover(newEmpty, func(c *realnode.Copy) uint64 {
+				if c.LacksSnapshot { // The program's commands may not be valid on an empty state.
+					return 0
+				}
+				return rebuild(c).Version
+			})
 		}
 		if errors.Is(err, wal.ErrNoData) {
 			result.Damage = append(result.Damage, err.Error())
@@ -72,7 +78,7 @@ func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...
 	if first == nil {
 		return nil, fmt.Errorf("replica: none of the folders %q holds readable data", dirs)
 	}
-	best, index, err := realnode.Best(copies)
+	best, index, err := bestWithSnapshot(copies)
 	if err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
 	}
@@ -82,6 +88,20 @@ func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...
 	result.State, result.Dir, result.Missing, result.IsIncomplete = machine.State.(M), used[index], best.Missing, best.IsFlawed()
 	result.backup = func(w io.Writer) error { return content.write(context.Background(), w, first.Cluster, options.Codec) }
 	return result, err
+}
+
+// bestWithSnapshot is realnode.Best, but passes over a log to which no snapshot leads.
+func bestWithSnapshot(copies []realnode.Copy) (best realnode.Copy, index int, err error) {
+	if best, index, err = realnode.Best(copies); err != nil || !best.LacksSnapshot {
+		return best, index, err
+	} else if len(copies) == 1 {
+		return best, 0, errors.New("the snapshot is damaged or missing, and the log holds only the commands since\n  hint: keep the folders, and restore a backup")
+	}
+	best, other, err := bestWithSnapshot(slices.Delete(slices.Clone(copies), index, index+1))
+	if best.IsDamaged = true; other >= index {
+		other++
+	}
+	return best, other, err
 }
 
 func readFolder[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dir string) (*realnode.Folder, error) {

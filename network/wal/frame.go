@@ -75,6 +75,8 @@ type frame struct {
 	payload []byte
 	// damaged is true if the payload does not match its tag. The payload is then nil.
 	damaged bool
+	// unverified is what the file has in place of a damaged payload.
+	unverified []byte
 	// offset is where recovery has found the frame in its segment's file.
 	offset int
 }
@@ -141,7 +143,7 @@ func parseFrame(b []byte, segment uint64, key *segmentKey) (f frame, size int) {
 	f.kind = frameKind(b[kindOffset])
 	f.payload = b[headerBytes:size:size]
 	if !bytes.HasPrefix(b[payloadTagOffset:], key.tag(partPayload, sequence, f.payload)) {
-		f.payload, f.damaged = nil, true
+		f.payload, f.unverified, f.damaged = nil, f.payload, true
 	}
 	return f, size
 }

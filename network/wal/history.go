@@ -289,7 +289,7 @@ func (g Generation) Records() iter.Seq2[protocols.Record, error] {
 				return
 			}
 			for _, f := range frames {
-				if f.sequence > last || f.next <= next || !g.hasRecord(&f) {
+				if f.sequence > last || f.next <= next || f.next > g.next || !g.hasRecord(&f) {
 					continue
 				}
 				if f.next > next+1 && !yield(nil, nil) {

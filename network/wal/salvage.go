@@ -1,7 +1,9 @@
 package wal
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +23,8 @@ type Reading struct {
 	IsUnverified bool
 	// IsEndUnknown is true if nothing shows where the log ended, so that its last writes may be lost.
 	IsEndUnknown bool
+	// Suspects holds, by index, what the damaged records decode to. Any part of one may be wrong.
+	Suspects map[uint64]protocols.Record
 }
 
 // ErrNoFolder is wrapped by the error for a folder that has never been that of a store.
@@ -105,7 +109,7 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	state := &salvageState{}
+	state := &salvageState{suspects: map[uint64][]byte{}}
 	if err := s.salvageSegments(state, names, damagedSuffix, math.MaxUint64); err != nil {
 		return nil, err
 	}
@@ -125,7 +129,14 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 	if errors.Is(err, errLogLost) && isMarkerValid && marker.next <= 1 {
 		return nil, ErrNoData
 	}
+	suspects := map[uint64]protocols.Record{}
+	for index, payload := range state.suspects {
+		if record, err := s.options.Codec.DecodeCompatible(payload); err == nil {
+			suspects[index] = record
+		}
+	}
 	for i := range readings {
+		readings[i].Suspects = suspects
 		readings[i].Label, readings[i].Salvaged, readings[i].Writes = label, true, state.writes
 		readings[i].IsEndUnknown = readings[i].IsEndUnknown || !isMarkerValid || state.hasLostMeta
 	}
@@ -142,6 +153,8 @@ type salvageState struct {
 	hasLostPointer bool
 	// hasLostMeta is true if a start has found the metadata damaged, as it does if the log's end is unknown.
 	hasLostMeta bool
+	// suspects holds the payloads of the damaged records, by index.
+	suspects map[uint64][]byte
 }
 
 // listReadings decodes state, and combines it with the snapshots among the files with the given names.
@@ -160,6 +173,9 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 	if !lacksSnapshot && !mayLackSnapshot && (disk.Snapshot != nil || len(disk.Log) > 0) {
 		readings = append(readings, Reading{Disk: disk})
 	}
+	if lacksSnapshot && len(numbersAmong(names, segmentName+archivedSuffix)) > 0 {
+		readings = append(readings, s.readFromArchive(disk)...)
+	}
 	// Newer snapshots are looked for even if the log seems whole, because its end may be lost without a trace.
 	first := pointer.file + 1
 	if disk.SnapshotDamaged { // It may still be decoded, and may be the only copy.
@@ -167,7 +183,7 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 	}
 	for _, snapshot := range s.readUnverifiedSnapshots(names, first) {
 		disk.Snapshot, disk.SnapshotDamaged = snapshot, false
-		if len(disk.Log) > 0 || disk.Meta != nil {
+		if len(disk.Log) > 0 || disk.Meta != nil || disk.First > 1 {
 			readings = append(readings, Reading{Disk: disk, IsUnverified: true, IsEndUnknown: len(disk.Log) == 0})
 		}
 		// The damaged record stands for all that may have followed the snapshot.
@@ -182,6 +198,40 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 		return []Reading{{Disk: disk}}, nil
 	}
 	return nil, errLogLost
+}
+
+// readFromArchive returns a disk without its snapshot as it would be with the newest readable old one, if there is any.
+func (s *Store) readFromArchive(disk protocols.Disk) []Reading {
+	generations, _, _ := ReadHistory(s.dir, Options{Codec: s.options.Codec, LogDir: s.options.LogDir})
+	end, log := disk.First, disk.Log
+	for _, g := range slices.Backward(generations) {
+		if g.first < end {
+			var earlier []protocols.Record
+			doesOverlap := g.next > end
+			g.next = min(g.next, end)
+			for record, err := range g.Records() {
+				if err != nil {
+					return nil
+				}
+				earlier = append(earlier, record)
+			}
+			if !doesOverlap { // The next snapshot may have come from a peer.
+				earlier = append(earlier, nil)
+			}
+			end, log = g.first, append(earlier, log...)
+		}
+		if snapshot, err := g.Snapshot(); err == nil && g.first == end && (len(log) > len(disk.Log) || g.next > end) {
+			disk.Snapshot, disk.SnapshotDamaged, disk.Log, disk.Damaged = snapshot, false, log, nil
+			disk.First = end
+			for i, record := range log {
+				if record == nil {
+					disk.Damaged = append(disk.Damaged, end+uint64(i))
+				}
+			}
+			return []Reading{{Disk: disk}}
+		}
+	}
+	return nil
 }
 
 // skipTo accounts for the frames that are missing before f, if there are any.
@@ -225,7 +275,7 @@ func (s *Store) salvageSegments(state *salvageState, names []string, suffix stri
 		if !slices.ContainsFunc(content.frames, hasData) {
 			continue
 		}
-		for _, f := range content.frames {
+		for _, f := range withRepairedRecords(content, segments[i].key) {
 			state.skipTo(f)
 			state.sequence = f.sequence
 			if err := s.salvageFrame(state, f); err != nil {
@@ -234,6 +284,33 @@ func (s *Store) salvageSegments(state *salvageState, names []string, suffix stri
 		}
 	}
 	return nil
+}
+
+// withRepairedRecords returns the frames of a segment, and those records between them of which only the header is damaged.
+func withRepairedRecords(content segmentContent, key *segmentKey) (frames []frame) {
+	for i, previous := range content.frames {
+		frames = append(frames, previous)
+		rest := content.file[previous.offset+headerBytes+len(previous.payload)+len(previous.unverified):]
+		if i+1 < len(content.frames) {
+			rest = rest[:content.frames[i+1].offset-(len(content.file)-len(rest))]
+		}
+		if len(rest) < headerBytes {
+			continue
+		}
+		// Nearly all of a record's header follows from the previous one.
+		f := frame{kind: kindRecord, sequence: previous.sequence + 1, writes: previous.writes + 1, bounds: bounds{previous.first, previous.next + 1}}
+		f.syncedSequence, f.payload = decodeNumbers(rest[numbersOffset:]).syncedSequence, rest[headerBytes:]
+		if i+1 == len(content.frames) {
+			f.payload = f.payload[:min(uint64(len(f.payload)), uint64(binary.BigEndian.Uint32(rest[lengthOffset:])))]
+		}
+		var header [headerBytes]byte
+		f.putHeader(header[:], key)
+		// If the header's tag does not confirm that, the payload's tag must, and no other field may differ.
+		if bytes.HasPrefix(rest, header[:tagBytes]) || bytes.HasPrefix(rest[tagBytes:], header[tagBytes:]) {
+			frames = append(frames, f)
+		}
+	}
+	return frames
 }
 
 // dropReplacedRecords marks as damaged the records that the frames missing before f may have added or replaced.
@@ -274,11 +351,13 @@ func (s *Store) salvageFrame(state *salvageState, f frame) error {
 		return nil
 	case f.damaged && f.kind != kindRecord:
 		return nil
+	case f.damaged:
+		state.suspects[f.next-1] = f.unverified
 	case f.kind == kindSnapshot:
 		state.mayLackPointer, state.hasLostPointer = false, false
 	case f.kind == kindSegmentStart:
 		if f.next == 1 { // Nothing of an earlier log belongs to one that begins here.
-			*state = salvageState{sequence: f.sequence}
+			*state = salvageState{sequence: f.sequence, suspects: state.suspects}
 		}
 		return checkSegmentStart(f.payload, s.options.Identity)
 	}

@@ -33,6 +33,8 @@ type segmentContent struct {
 	frames []frame
 	// torn is true if the file has no frame, or if unreadable bytes follow the last one.
 	torn bool
+	// file is the whole file, of which the payloads are slices.
+	file []byte
 }
 
 // endsUnreadably reports whether the segment is torn, or its last frame damaged. In either case, what has
@@ -94,7 +96,7 @@ func parseSegment(segment *segment, b []byte) (content segmentContent, err error
 
 // searchFrames returns all frames of a segment, wherever they are in its file b.
 func searchFrames(segment *segment, b []byte) (content segmentContent) {
-	segment.usedBytes = min(preambleBytes, len(b))
+	segment.usedBytes, content.file = min(preambleBytes, len(b)), b
 	written := len(bytes.TrimRight(b, "\x00"))
 	for offset := preambleBytes; offset < written; {
 		f, size := parseFrame(b[offset:], segment.first, segment.key)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -24,6 +25,9 @@ type Shard interface {
 	Restoring() *restore.State
 	// LoggedOutcomes returns the outcome of each transaction for which the readable records of a disk have one.
 	LoggedOutcomes(disk protocols.Disk) map[uint64]string
+	// LastWrites returns, for each key that a readable record of the log changes if it commits, the index of the last such
+	// record. That has the key's value before and after.
+	LastWrites(disk protocols.Disk) map[string]uint64
 	// IsBehind reports whether this node's disk lacks its part of the last transaction that it shares with the given disk of
 	// a peer, and that is committed there. It must then be an older copy.
 	IsBehind(own, peer protocols.Disk) bool
@@ -61,6 +65,9 @@ type Survivor struct {
 	Node Shard
 	// Disk has Salvaged set if it may have lost a record. Such a node is not asked: it might deny a vote or a decision.
 	Disk protocols.Disk
+	// BackupEnd, unless it is 0, is the index before which the caller has the outcome of the log from a backup. Transactions
+	// that were prepared there are not in doubt.
+	BackupEnd uint64
 }
 
 // Salvaged is the result of Salvage.
@@ -84,11 +91,16 @@ func Salvage(survivors []Survivor, guess func(transaction uint64) string) Salvag
 	var prepared []PreparedWrites
 	for _, s := range survivors {
 		contents := s.Node.Contents()
-		maps.Copy(result.Values, contents.Values)
+		for _, key := range slices.Sorted(maps.Keys(contents.Values)) {
+			if s.Node.Owner(key) == s.ID || strings.HasPrefix(key, "\x00") { // A damaged snapshot may have any key.
+				result.Values[key] = contents.Values[key]
+			}
+		}
 		maps.Copy(outcomes, contents.Outcomes)
 		maps.Copy(outcomes, s.Node.LoggedOutcomes(s.Disk))
 		maps.Copy(guesses, contents.Guesses)
-		prepared = append(prepared, contents.Prepared...)
+		lastWrites := s.Node.LastWrites(s.Disk)
+		prepared = append(prepared, slices.DeleteFunc(contents.Prepared, func(p PreparedWrites) bool { return lastWrites[p.Writes[0].Key] < s.BackupEnd })...)
 		for _, d := range s.Node.ListInDoubt() {
 			tentative[d.Transaction] = cmp.Or(tentative[d.Transaction], d.Tentative)
 			if d.IsCertain {

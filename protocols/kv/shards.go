@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"quorumlab/protocols"
 )
@@ -29,6 +30,22 @@ type ShardReader struct {
 // The copies may then have only a part of that transaction.
 func (r *ShardReader) HasGuesses() bool {
 	return slices.ContainsFunc(r.Names, func(name Result) bool { return name.Found })
+}
+
+// CopyName returns the name of a node's copy that reflects its log before the index logEnd. unique tells it from all others.
+func CopyName(unique string, logEnd uint64) string { return fmt.Sprint(unique, "@", logEnd) }
+
+// LogEnds returns, for each of Nodes, the index in the CopyName of its copy. It returns nil until a Mark has succeeded.
+func (r *ShardReader) LogEnds() map[protocols.NodeID]uint64 {
+	if r.Names == nil {
+		return nil
+	}
+	ends := map[protocols.NodeID]uint64{}
+	for i, name := range r.Names {
+		_, end, _ := strings.Cut(name.Value, "@")
+		ends[r.Nodes[i]], _ = strconv.ParseUint(end, 10, 64)
+	}
+	return ends
 }
 
 // IsDone reports whether all keys have been read.

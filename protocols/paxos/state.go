@@ -139,6 +139,9 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	return log, epoch
 }
 
+// Slots returns the last slot that the node has applied, and the last in which its disk may have lost a vote, or 0.
+func (n *Node) Slots() (applied, damaged uint64) { return n.Chosen, n.LostVotes.Slot }
+
 // MergeLog takes the vote with the highest ballot in each slot, as phase 1 does. It implements protocols.MergeableLog.
 func (n *Node) MergeLog(log protocols.MergeableLog) bool {
 	other := log.(*Node)

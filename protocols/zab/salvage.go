@@ -2,8 +2,7 @@ package zab
 
 import "quorumlab/protocols"
 
-// EntryIDs implements protocols.MatchingLog, with which the logs of stopped nodes are compared. A
-// running node does not use it.
+// EntryIDs implements protocols.MatchingLog, with which backups and the logs of stopped nodes are compared.
 func (n *Node) EntryIDs() (ids []protocols.EntryID) {
 	log, _ := n.UncommittedEntries()
 	for _, record := range append([]protocols.Record{Transaction{Zxid: n.History.Committed()}}, log...) {

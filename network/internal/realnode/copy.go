@@ -28,6 +28,10 @@ type Copy struct {
 	IsUnverified bool
 	// IsUnranked is true if Epoch and Revision do not show whether another node's copy has more.
 	IsUnranked bool
+	// LacksSnapshot is true if Snapshot is empty because the real one is lost. The first of Uncommitted stands for it.
+	LacksSnapshot bool
+	// Applied identifies the last entry that Snapshot reflects. In Paxos it has only the slot, as its Index.
+	Applied protocols.EntryID
 
 	// log is the node, if the copy is from a folder. records holds its unapplied entries, and ids is their EntryIDs.
 	log     protocols.UncommittedLog
@@ -35,6 +39,14 @@ type Copy struct {
 	ids     []protocols.EntryID
 	// isEndUnknown is true if the folder does not show where the log ended.
 	isEndUnknown bool
+	// damagedSlot is the last slot of a slotLog in which a vote may be lost.
+	damagedSlot uint64
+}
+
+// A slotLog is a protocols.MergeableLog whose entries are numbered without gaps.
+type slotLog interface {
+	protocols.MergeableLog
+	Slots() (applied, damaged uint64)
 }
 
 // Capture returns the copy of a protocols.Replica. It is cheap, and must be called while the node handles no event.
@@ -48,15 +60,24 @@ func Capture(node protocols.Node) Copy {
 		c.records, c.Epoch = log.UncommittedEntries()
 		c.listCommands(log)
 	}
+	switch log := log.(type) {
+	case protocols.MatchingLog:
+		c.ids = log.EntryIDs()
+		c.Applied = c.ids[0]
+	case slotLog:
+		c.Applied.Index, c.damagedSlot = log.Slots()
+	}
 	return c
 }
 
 // listCommands derives Uncommitted and Missing from c.records. cache knows the requests in the snapshot.
 func (c *Copy) listCommands(cache protocols.ResultCache) {
-	c.Uncommitted, c.Missing = nil, countMissing(c.records)
+	c.Uncommitted, c.Missing = nil, 0
 	for _, record := range c.records {
 		if record == nil {
-			c.Uncommitted = append(c.Uncommitted, nil)
+			c.Uncommitted, c.Missing = append(c.Uncommitted, nil), c.Missing+1
+		} else if b, isBase := record.(base); isBase {
+			c.Uncommitted, c.Missing = append(c.Uncommitted, b), 0
 		} else if entry, ok := record.(protocols.CommandCarrier); ok {
 			if _, executed, obsolete := cache.CachedResult(entry.Origin()); !executed && !obsolete {
 				c.Uncommitted = append(c.Uncommitted, entry)
@@ -65,21 +86,14 @@ func (c *Copy) listCommands(cache protocols.ResultCache) {
 	}
 }
 
-func countMissing(records []protocols.Record) (count int) {
-	for _, record := range records {
-		if record == nil {
-			count++
-		}
-	}
-	return count
-}
-
 // CopyTo gives a state machine the snapshot, and applies the readable commands after it, each request once.
 func (c *Copy) CopyTo(machine protocols.StateMachine) {
 	sessions := kv.NewSessions(machine)
 	machine.Restore(c.Snapshot)
 	for i, entry := range c.Uncommitted {
-		if entry != nil {
+		if b, isBase := entry.(base); isBase {
+			machine.Restore(b.state)
+		} else if entry != nil {
 			client, request := entry.Origin()
 			sessions.Apply(client, request, entry.ClientCommand())
 		} else if journal, isJournal := machine.(*kv.Journal); isJournal {
@@ -165,7 +179,10 @@ func Best(copies []Copy) (best Copy, index int, err error) {
 		}
 	}
 	best = copies[index]
-	best.IsDamaged = best.IsDamaged || slices.ContainsFunc(copies, func(c Copy) bool { return c.mayReachBeyond(best.lastID()) })
+	if slices.ContainsFunc(copies, func(c Copy) bool { return c.mayReachBeyond(best.lastID()) }) {
+		best.IsDamaged = true
+		best.isEndUnknown = best.isEndUnknown || !best.mayReachBeyond(best.lastID())
+	}
 	return best, index, nil
 }
 
@@ -193,11 +210,14 @@ func (c *Copy) possibleIDs() []protocols.EntryID {
 // repairFrom replaces the beginning of a flawed protocols.MatchingLog with that of another, up to an entry that both have,
 // if that leaves less to doubt.
 func (c *Copy) repairFrom(other *Copy) {
-	if !c.IsFlawed() || other.IsUnverified {
+	if !c.IsFlawed() || other.IsUnverified || other.LacksSnapshot {
 		return
 	}
 	own, their, least := -1, -1, c.Missing
-	if c.IsUnverified {
+	if c.LacksSnapshot {
+		least += other.Missing
+	}
+	if c.IsUnverified || c.LacksSnapshot {
 		least++
 	}
 	places := map[protocols.EntryID][2]int{} // The position in other.ids, and the number of records missing before it.
@@ -214,14 +234,15 @@ func (c *Copy) repairFrom(other *Copy) {
 		if isUnreadable {
 			missingAfter--
 		}
-		if place, isShared := places[id]; isShared && !(isUnreadable && id.Index == 0) && place[1]+missingAfter < least {
+		if place, isShared := places[id]; isShared && !((isUnreadable || c.LacksSnapshot) && id.Index == 0) && place[1]+missingAfter < least {
 			own, their, least = i, place[0], place[1]+missingAfter
 		}
 	}
 	if own < 0 {
 		return
 	}
-	c.Snapshot, c.log, c.IsUnverified = other.Snapshot, other.log, false
+	c.Snapshot, c.Applied, c.log = other.Snapshot, other.Applied, other.log
+	c.IsUnverified, c.LacksSnapshot = false, false
 	c.records, c.ids = slices.Concat(other.records[:their], c.records[own:]), slices.Concat(other.ids[:their+1], c.ids[own+1:])
 	c.listCommands(c.log)
 	c.IsDamaged = c.isEndUnknown || c.Missing > 0
@@ -237,7 +258,12 @@ func merge(copies []Copy) (best Copy, index int) {
 		}
 	}
 	best = Capture(copies[index].log)
-	best.IsDamaged = slices.ContainsFunc(copies, func(c Copy) bool { return c.IsDamaged }) // It may have lost the only vote in a slot.
-	best.IsUnverified = copies[index].IsUnverified
+	best.log, best.IsUnverified = copies[index].log, copies[index].IsUnverified
+	best.LacksSnapshot = copies[index].LacksSnapshot && (len(best.records) == 0 || best.records[0] == nil)
+	for _, c := range copies { // Each may have lost the only vote in a slot.
+		best.damagedSlot = max(best.damagedSlot, c.damagedSlot)
+		best.isEndUnknown = best.isEndUnknown || c.isEndUnknown || c.IsDamaged && c.damagedSlot == 0
+	}
+	best.IsDamaged = best.isEndUnknown || best.LacksSnapshot || best.damagedSlot > best.Applied.Index
 	return best, index
 }

@@ -14,6 +14,7 @@ import (
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
+	"quorumlab/protocols/kv"
 )
 
 // A Folder is all that is readable in the data folder of a stopped node, including the files named *.damaged.
@@ -122,52 +123,108 @@ func (f *Folder) NewNode(machine protocols.StateMachine) (protocols.Node, error)
 	})
 }
 
-// Recover returns the copy of the best reading that the node accepts. revisionOf gives its Revision.
+// Recover returns the copy of the best reading that the node accepts. revisionOf gives its Revision. If the snapshot is lost,
+// the copy has only the log.
 func (f *Folder) Recover(newMachine func() protocols.StateMachine, revisionOf func(*Copy) uint64) (Copy, error) {
+	readings := f.Readings
+	if logOnly := readings[0]; logOnly.IsUnverified {
+		logOnly.Snapshot, logOnly.SnapshotDamaged, logOnly.IsUnverified = nil, true, false
+		readings = append(slices.Clip(readings), logOnly)
+	}
 	var copies []Copy
 	var refusal error
-	for _, reading := range f.Readings {
-		node, err := f.recoverNode(newMachine(), reading.Disk)
-		if err != nil {
+	for _, reading := range readings {
+		if c, err := f.recoverReading(reading, newMachine(), revisionOf); err == nil {
+			copies = append(copies, c)
+		} else {
 			refusal = cmp.Or(refusal, err)
-			continue
 		}
-		c := Capture(node)
-		c.log, _ = protocols.As[protocols.UncommittedLog](node)
-		if log, isMatching := c.log.(protocols.MatchingLog); isMatching {
-			c.ids = log.EntryIDs()
-		}
-		c.isEndUnknown = reading.IsEndUnknown
-		c.IsDamaged, c.IsUnverified, c.Revision = c.IsDamaged || reading.IsEndUnknown, reading.IsUnverified, revisionOf(&c)
-		copies = append(copies, c)
 	}
 	if len(copies) == 0 {
 		return Copy{}, fmt.Errorf("data folder %s: %w\n  hint: keep it, and use the folder of another node, or a backup", f.Dir, refusal)
 	}
+	if withSnapshot := slices.DeleteFunc(slices.Clone(copies), func(c Copy) bool { return c.LacksSnapshot }); len(withSnapshot) > 0 {
+		copies = withSnapshot
+	}
 	return copies[choose(copies)], nil
 }
 
-// recoverNode returns a node that has recovered the given disk. None of its effects is performed.
-func (f *Folder) recoverNode(machine protocols.StateMachine, disk protocols.Disk) (node protocols.Node, err error) {
-	if disk.SnapshotDamaged && disk.First <= 1 {
-		return nil, errors.New("the snapshot is damaged; if the node stopped while it wrote its first one, try a copy of the folder without that file")
-	} else if disk.SnapshotDamaged {
-		return nil, errors.New("the snapshot is damaged or missing, and the log holds only the writes since")
+// WithSuspects returns the folder as it would be if its damaged records were what they decode to, or nil if none does.
+// That shows which data they are about. It must not be taken for the data.
+func (f *Folder) WithSuspects() *Folder {
+	reading := f.Readings[0]
+	reading.Log = slices.Clone(reading.Log)
+	reading.Damaged = slices.DeleteFunc(slices.Clone(reading.Damaged), func(index uint64) bool {
+		reading.Log[index-reading.First] = reading.Suspects[index]
+		return reading.Suspects[index] != nil
+	})
+	if len(reading.Damaged) == len(f.Readings[0].Damaged) {
+		return nil
 	}
-	if node, err = f.NewNode(machine); err != nil {
-		return nil, err
+	suspected := *f
+	reading.IsUnverified = true
+	suspected.Readings = []wal.Reading{reading}
+	return &suspected
+}
+
+// recoverReading returns the copy of a node that has recovered a reading. None of the node's effects is performed.
+func (f *Folder) recoverReading(reading wal.Reading, machine protocols.StateMachine, revisionOf func(*Copy) uint64) (c Copy, err error) {
+	node, err := f.NewNode(machine)
+	if err != nil {
+		return c, err
 	}
+	isLoaded := false
 	defer func() { // A snapshot that fails its checksum may hold anything.
-		if r := recover(); r != nil {
+		if isLoaded && !reading.IsUnverified {
+			return
+		} else if r := recover(); r != nil {
 			err = fmt.Errorf("what is readable cannot be loaded: %v", r)
 		}
 	}()
 	var effects protocols.Effects
-	node.Step(0, protocols.Recovered{Disk: disk}, &effects)
+	node.Step(0, protocols.Recovered{Disk: reading.Disk}, &effects)
 	for _, effect := range effects {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Halted {
-			return nil, fmt.Errorf("what is readable cannot be loaded: %s", note.Text)
+			return c, fmt.Errorf("what is readable cannot be loaded: %s", note.Text)
 		}
 	}
-	return node, nil
+	c, isLoaded = Capture(node), true
+	c.log, _ = protocols.As[protocols.UncommittedLog](node)
+	if _, hasSlots := c.log.(slotLog); reading.SnapshotDamaged && c.ids == nil && !hasSlots {
+		return c, errors.New("the snapshot is damaged or missing, and the log holds only the writes since")
+	}
+	if validator, ok := machine.(kv.SnapshotValidator); ok && reading.IsUnverified {
+		if err := validator.ValidateSnapshot(c.Snapshot); err != nil {
+			return c, fmt.Errorf("the snapshot is damaged: %w", err)
+		}
+	}
+	c.isEndUnknown, c.IsUnverified = reading.IsEndUnknown, reading.IsUnverified
+	c.assessDamage(reading.Disk)
+	c.Revision = revisionOf(&c)
+	return c, nil
+}
+
+// assessDamage sets IsDamaged and LacksSnapshot for a node that has recovered a disk, and drops the unreadable records that
+// cannot have held an entry.
+func (c *Copy) assessDamage(disk protocols.Disk) {
+	missing := c.Missing
+	for i := len(c.records) - 2; i >= 0 && c.ids != nil; i-- {
+		previous, next := c.ids[i], c.ids[i+2]
+		previous.Epoch = max(previous.Epoch, 1)
+		if c.records[i] == nil && (i == 0 || c.records[i-1] != nil) && next == (protocols.EntryID{Epoch: previous.Epoch, Index: previous.Index + 1}) {
+			c.records, c.ids = slices.Delete(c.records, i, i+1), slices.Delete(c.ids, i+1, i+2)
+			c.listCommands(c.log)
+		}
+	}
+	if disk.SnapshotDamaged && len(c.records) == 0 {
+		c.records, c.isEndUnknown = []protocols.Record{nil}, true
+		if c.listCommands(c.log); c.ids != nil {
+			c.ids = append(c.ids, protocols.EntryID{})
+		}
+	}
+	c.LacksSnapshot = disk.SnapshotDamaged && c.records[0] == nil
+	if isExplained := missing > 0 || disk.SnapshotDamaged; isExplained && c.ids != nil && disk.Serial == 0 {
+		c.IsDamaged = c.Missing > 0
+	}
+	c.IsDamaged = c.IsDamaged || c.isEndUnknown
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -60,8 +61,32 @@ type BackupHeader struct {
 	LostShardsTime time.Time `json:"lost_shards_time,omitzero"`
 	// Time is when the backup was taken, or zero if the folder from which it was made does not say.
 	Time time.Time `json:"time,omitzero"`
+	// Position says where in the cluster's log the data is from, so that a salvage can continue there. It is zero if Local is true.
+	Position Position `json:"position,omitzero"`
+	// LogEnds does that for a commit protocol. The backup reflects each node's log before that index.
+	LogEnds map[protocols.NodeID]uint64 `json:"log_ends,omitempty"`
 	// Ancestors describes the backups from which the cluster descends by restores, oldest first.
 	Ancestors []Ancestor `json:"ancestors,omitempty"`
+}
+
+// A Position is the last entry of a log that a backup reflects.
+type Position struct {
+	// Epoch is that of the entry, or 0 in Paxos.
+	Epoch uint64 `json:"epoch"`
+	// Index grows within an epoch. In Paxos it is the slot.
+	Index uint64 `json:"index"`
+	// Revision is the state's, before the backup has ended its sessions.
+	Revision uint64 `json:"revision"`
+}
+
+// DescendsFrom reports whether the cluster goes back by restores to the one with the given identity.
+func (h *BackupHeader) DescendsFrom(identity string) bool {
+	return identity != "" && slices.ContainsFunc(h.Ancestors, func(a Ancestor) bool { return a.Identity == identity })
+}
+
+// Describes reports whether a is the very backup that has the given header.
+func (a Ancestor) Describes(h *BackupHeader) bool {
+	return a.Identity == h.Identity && a.Epoch == h.Epoch && a.Revision == h.Revision && a.Time.Equal(h.Time)
 }
 
 // An Ancestor is a backup that was restored.

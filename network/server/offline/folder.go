@@ -56,6 +56,10 @@ func OpenFolder(data, logs string) (*Folder, error) {
 		return nil, fmt.Errorf("%s is the folder of %q, and only that of the protocol zookeeper has a history, and can be read while its server runs\n"+
 			"  hint: stop the server and name the folder alone, or use quorumlab cluster backup", data, identity)
 	}
+	record, _ := wal.New(ownSubfolder(data), wal.Options{Codec: typeCodec, Identity: identity}).ReadLabel()
+	if label, _ := record.(bootstrap.Label); label.Complete { // A cluster that is restored from this folder needs it as its ancestor.
+		f.header.Identity = label.Identity().String()
+	}
 	if len(f.generations) == 0 {
 		return nil, fmt.Errorf("%s has no readable log\n  hint: name the server's dataLogDir with --logs, or see network/server/runbooks/damaged-log.md", data)
 	}

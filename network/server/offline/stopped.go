@@ -2,7 +2,6 @@ package offline
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -16,7 +15,6 @@ import (
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/restore"
 	"quorumlab/protocols/zookeeper/tree"
@@ -33,12 +31,19 @@ func ReadStopped(data, logs string, findProtocol func(name string) (protocols.Pr
 	if err != nil {
 		return State{}, err
 	}
-	s := State{Damage: folder.Damage, folder: folder, folders: []string{folder.Dir, cmp.Or(ownSubfolder(logs), wal.LogFolder(folder.Dir))}}
+	s, err := stateOf(folder)
+	s.folders = []string{folder.Dir, cmp.Or(ownSubfolder(logs), wal.LogFolder(folder.Dir))}
+	return s, err
+}
+
+// stateOf returns all that is readable in a folder.
+func stateOf(folder *realnode.Folder) (s State, err error) {
+	s = State{Damage: folder.Damage, folder: folder}
 	s.Header = adminapi.BackupHeader{
 		Schema: 1, Cluster: folder.Cluster, Identity: folder.Label.Identity().String(), Protocol: folder.Protocol.Name, Node: folder.ID, Local: true,
 	}
 	if folder.Protocol.Sharded {
-		return combineShards([]State{s}, func(uint64) string { return "" })
+		return combineShards([]State{s}, nil, noGuess)
 	}
 	if s.newMachine, err = chooseMachine(folder); err != nil {
 		return State{}, err
@@ -75,10 +80,13 @@ func HasHistory(data string) bool {
 func (s State) withCopy(c realnode.Copy) State {
 	s.copy = c
 	machine := s.newMachine()
-	admin.Rebuild(machine, &s.Header, &c)
+	s.Doubts = doubtsAbout(admin.Rebuild(machine, &s.Header, &c), MayLackWrite)
 	switch m := machine.(type) {
 	case *tree.Tree:
 		s.Tree, s.Header.Time = m, time.UnixMilli(m.Time).UTC()
+		if c.IsUnverified {
+			s.dropInvalidZnodes()
+		}
 	case *kv.Journal:
 		s.Keys = m
 		m.Values.Remove(restore.AncestryKey)
@@ -89,99 +97,25 @@ func (s State) withCopy(c realnode.Copy) State {
 	return s
 }
 
+// dropInvalidZnodes leaves out what a damaged snapshot has garbled, because a restore would refuse the whole backup for it.
+func (s *State) dropInvalidZnodes() {
+	valid := tree.New()
+	valid.Zxid, valid.Time = min(max(s.Tree.Zxid, 0), tree.MaxLoadedZxid/2), s.Tree.Time
+	for z := range s.Tree.Znodes() {
+		if z.Session != 0 {
+			continue
+		} else if tree.DraftOf(valid).Put([]tree.Znode{z}, tree.MaxLoadedZxid/2) != nil {
+			s.Doubts = append(s.Doubts, Doubt{z.Path, MayLackWrite})
+			continue
+		}
+		valid.Zxid = max(valid.Zxid, z.Czxid, z.Mzxid, z.Pzxid)
+	}
+	s.Tree, s.Header.Revision = valid, uint64(valid.Zxid)
+}
+
 func (s State) setKeys(values map[string]string) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		s.Keys.Values.Set(key, values[key])
 	}
 	s.Keys.Values.Remove(restore.AncestryKey)
-}
-
-// Combine returns the most complete state that the given ones have, which must be of one cluster. Among replicas it
-// chooses by epoch and revision. The shards of a commit protocol are joined by commit.Salvage, which calls guess, and
-// one backup may supply the keys that they lack.
-func Combine(states []State, guess func(transaction uint64) string) (State, error) {
-	first := states[0].Header
-	copies := make([]realnode.Copy, len(states))
-	for i, s := range states {
-		h := s.Header
-		if h.Cluster != first.Cluster || h.Protocol != first.Protocol || h.Identity != first.Identity && h.Identity != "" && first.Identity != "" {
-			return State{}, fmt.Errorf("the sources are of different clusters: %s %s, and %s %s", first.Cluster, first.Identity, h.Cluster, h.Identity)
-		}
-		if copies[i] = s.copy; s.folder == nil {
-			copies[i] = realnode.Copy{
-				Epoch: h.Epoch, Revision: h.Revision, Missing: h.Missing, IsDamaged: h.Damaged || h.PartlyRestored, IsUnverified: h.Unverified, IsUnranked: h.Unranked,
-			}
-		}
-	}
-	if slices.ContainsFunc(states, func(s State) bool { return s.folder != nil && s.folder.Protocol.Sharded }) {
-		return combineShards(states, guess)
-	}
-	best, index, err := realnode.Best(copies)
-	if err != nil || len(states) == 1 || states[index].folder == nil {
-		return states[index], err
-	}
-	return states[index].withCopy(best), nil
-}
-
-func combineShards(states []State, guess func(uint64) string) (State, error) {
-	var result, backup State
-	var survivors []commit.Survivor
-	for _, s := range states {
-		switch {
-		case s.folder == nil && backup.Keys != nil:
-			return State{}, errors.New("only one backup can supply the keys of lost nodes\n  hint: name the latest")
-		case s.folder == nil:
-			backup = s
-			continue
-		case slices.ContainsFunc(survivors, func(other commit.Survivor) bool { return other.ID == s.folder.ID }):
-			return State{}, fmt.Errorf("two folders are of node %d\n  hint: name the one with which it has last run", s.folder.ID)
-		case result.folder == nil:
-			result = s
-			result.Header.Missing = 0
-		}
-		survivor, err := newSurvivor(s.folder, states, &result.Header)
-		if err != nil {
-			return State{}, err
-		}
-		survivors = append(survivors, survivor)
-	}
-	salvaged := commit.Salvage(survivors, guess)
-	h := &result.Header
-	h.Unranked, h.HasGuesses, result.InDoubt = true, salvaged.HasGuesses, salvaged.InDoubt
-	h.LostShards = slices.DeleteFunc(result.folder.Label.Members(), func(id protocols.NodeID) bool {
-		return slices.ContainsFunc(survivors, func(s commit.Survivor) bool { return s.ID == id && !s.Disk.SnapshotDamaged })
-	})
-	result.Keys = kv.NewJournal()
-	if backup.Keys != nil {
-		h.LostShardsTime = backup.Header.Time
-		for key, value := range backup.Keys.Values.All() {
-			if slices.Contains(h.LostShards, survivors[0].Node.Owner(key)) {
-				result.Keys.Values.Set(key, value)
-			}
-		}
-	}
-	h.Ancestors = adminapi.AncestorsOf(&kv.KV{Values: salvaged.Values})
-	result.setKeys(salvaged.Values)
-	return result, nil
-}
-
-// newSurvivor returns the node of a folder, and adds to header what its disk may lack. It is damaged also if one of the
-// other folders shows that it is an older copy.
-func newSurvivor(folder *realnode.Folder, all []State, header *adminapi.BackupHeader) (commit.Survivor, error) {
-	node, err := folder.NewNode(kv.NewKV())
-	shard, isShard := node.(commit.Shard)
-	if !isShard {
-		return commit.Survivor{}, errors.Join(fmt.Errorf("the keys of %s cannot be read", folder.Dir), err)
-	}
-	reading := folder.Readings[0]
-	isOutdated := reading.DescribeDamage() == "" && slices.ContainsFunc(all, func(s State) bool {
-		return s.folder != nil && (folder.Label.IsBehind(&s.folder.Label, reading.Writes) || shard.IsBehind(reading.Disk, s.folder.Readings[0].Disk))
-	})
-	isDamaged := reading.IsEndUnknown || reading.Serial != 0 || isOutdated
-	header.Missing += len(reading.Damaged)
-	header.Damaged, header.Unverified = header.Damaged || isDamaged, header.Unverified || reading.IsUnverified
-	if reading.Salvaged = isDamaged || reading.IsUnverified || reading.DescribeDamage() != ""; reading.Salvaged {
-		header.Node = folder.ID
-	}
-	return commit.Survivor{ID: folder.ID, Node: shard, Disk: reading.Disk}, nil
 }

@@ -39,15 +39,19 @@ type replay struct {
 	hasSucceeded map[requestID]bool
 	// orphans counts the znodes of a load whose parents or sessions were in a gap, and those of a graft that has one.
 	orphans int
+	// paths holds what each of those writes is about.
+	paths map[requestID][]string
+	// isRebased is true while the znodes and the zxid are right again, because no gap has followed a Rebase.
+	isRebased bool
 }
 
 // ApplyWithGaps applies commands, among which nil stands for an unreadable one. It returns how many of the
 // clients' writes after the first gap have failed or were skipped. Those may have succeeded originally.
-// The znodes that a load cannot add count as such writes.
+// The znodes that a load cannot add count as such writes. paths lists what the others are about.
 //
 // It serves to salvage data. A replica must never call it.
-func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
-	r := replay{Tree: t, endedAttachments: map[int64]uint64{}, hasSucceeded: map[requestID]bool{}}
+func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int, paths []string) {
+	r := replay{Tree: t, endedAttachments: map[int64]uint64{}, hasSucceeded: map[requestID]bool{}, paths: map[requestID][]string{}}
 	var target restore.Target = restoreTarget{t}
 	if slices.Contains(commands, nil) {
 		commands, target = t.unpackLoads(commands), &r
@@ -64,6 +68,8 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 			for _, lost := range t.Restoring.LostParts(slices.Values(commands[i:])) {
 				t.restore(lost, target)
 			}
+		} else if backup, isRebase := command.(Rebase); isRebase {
+			r.rebase(backup)
 		} else if part, floor, isLoad := loadOf(command); isLoad && r.firstNumbers != nil {
 			r.continueLoad(part, floor)
 		} else if part, isStaged := command.(StageGraft); isStaged {
@@ -78,7 +84,7 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 		}
 	}
 	maps.DeleteFunc(r.hasSucceeded, func(_ requestID, hasSucceeded bool) bool { return hasSucceeded })
-	return len(r.hasSucceeded) + r.orphans
+	return len(r.hasSucceeded) + r.orphans, r.pathsLeftOut()
 }
 
 // Stage implements restore.Target for parts of which some may be lost.
@@ -111,7 +117,7 @@ func (r *replay) skipLostRequests(following []protocols.Command) {
 	if r.firstNumbers == nil {
 		r.gapZxid = r.Zxid
 	}
-	r.firstNumbers = map[connectionID]uint64{}
+	r.firstNumbers, r.isRebased = map[connectionID]uint64{}, false
 	for _, command := range following {
 		batch, _ := BatchOf(command)
 		for i := range batch.Entries {
@@ -137,7 +143,9 @@ func (r *replay) isDuplicate(e *Entry) bool {
 // zxid, as it did when it was executed.
 func (r *replay) continueSession(id int64, session Session) {
 	if first := r.firstNumbers[connectionID{id, session.Attachment}]; first > session.Number {
-		r.Zxid += int64(first - 1 - session.Number)
+		if !r.isRebased {
+			r.Zxid += int64(first - 1 - session.Number)
+		}
 		session.Number = first - 1
 	}
 	r.Sessions[id] = session
@@ -155,7 +163,7 @@ func (r *replay) execute(batch BudgetedBatch) {
 		case r.firstNumbers == nil:
 		case e.Session != 0:
 			r.prepareRequest(e)
-		case o.Op == CreateSession && o.Session == 0:
+		case o.Op == CreateSession && o.Session == 0 && !r.isRebased:
 			*o = Operation{} // This only takes a zxid.
 		}
 	}
@@ -164,7 +172,7 @@ func (r *replay) execute(batch BudgetedBatch) {
 			r.endedAttachments[outcome.Session] = outcome.Attachment
 		}
 		id := requestID{connectionID{outcome.Session, outcome.Attachment}, outcome.Number}
-		if _, isWrite := r.hasSucceeded[id]; isWrite && outcome.Needs == 0 && !outcome.Result.Failed() {
+		if _, isWrite := r.hasSucceeded[id]; isWrite && outcome.Needs == 0 && (!outcome.Result.Failed() || r.hasFailedOriginally(&outcome.Result)) {
 			r.hasSucceeded[id] = true
 		}
 	}
@@ -181,5 +189,6 @@ func (r *replay) prepareRequest(e *Entry) {
 	case Create, CreateStat, CreateContainer, CreateTTL, Delete, SetData, SetACL, Multi:
 		id := requestID{connectionID{e.Session, e.Attachment}, e.Number}
 		r.hasSucceeded[id] = r.hasSucceeded[id] || r.isDuplicate(e)
+		r.paths[id] = pathsOf(&e.Operation)
 	}
 }

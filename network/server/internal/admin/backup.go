@@ -103,7 +103,7 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 	header := adminapi.BackupHeader{Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(), Local: local}
 	c := realnode.Capture(node)
 	if !local {
-		c = realnode.Copy{Snapshot: c.Snapshot, Epoch: c.Epoch}
+		c = realnode.Copy{Snapshot: c.Snapshot, Epoch: c.Epoch, Applied: c.Applied}
 	}
 	return func() (adminapi.BackupHeader, protocols.StateMachine) {
 		var machine protocols.StateMachine = kv.NewJournal()
@@ -111,6 +111,9 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 			machine = tree.New()
 		}
 		Rebuild(machine, &header, &c)
+		if !local && c.Applied.Index > 0 {
+			header.Position = adminapi.Position{Epoch: c.Applied.Epoch, Index: c.Applied.Index, Revision: header.Revision}
+		}
 		if znodes, isTree := machine.(*tree.Tree); isTree {
 			znodes.PrepareBackup()
 			header.Revision = uint64(znodes.Zxid)
@@ -120,20 +123,22 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 }
 
 // Rebuild gives an empty state machine the state of a copy, and records in header how recent and complete that is.
-func Rebuild(machine protocols.StateMachine, header *adminapi.BackupHeader, c *realnode.Copy) {
+// It returns the paths of the writes that header.LeftOut counts.
+func Rebuild(machine protocols.StateMachine, header *adminapi.BackupHeader, c *realnode.Copy) (leftOut []string) {
 	header.Epoch, header.Missing = c.Epoch, c.Missing
 	header.Damaged, header.Unverified, header.Unranked = c.IsDamaged, c.IsUnverified, c.IsUnranked
 	defer func() { header.Ancestors = adminapi.AncestorsOf(machine) }()
 	if znodes, isTree := machine.(*tree.Tree); isTree {
 		znodes.Restore(c.Snapshot)
-		header.LeftOut = znodes.ApplyWithGaps(commandsOf(c.Uncommitted))
+		header.LeftOut, leftOut = znodes.ApplyWithGaps(commandsOf(c.Uncommitted))
 		header.PartlyRestored, header.Revision = znodes.LoadStatus.InProgress(), uint64(znodes.Zxid)
-		return
+		return leftOut
 	}
 	c.CopyTo(machine)
 	if journal, isJournal := machine.(*kv.Journal); isJournal {
 		header.Revision = journal.Revision
 	}
+	return nil
 }
 
 // NeedsJournal reports whether the nodes of a protocol replicate a kv.Journal, which backups and comparisons

@@ -35,9 +35,12 @@ func (s *Service) copyShards(r *request, local bool) (adminapi.BackupHeader, pro
 		if err != nil {
 			return header, nil, err
 		}
+		if header.LogEnds == nil {
+			header.LogEnds = reader.LogEnds()
+		}
 		values, err := reader.Advance(result)
 		if err != nil {
-			return header, nil, adminapi.NewError(protocols.Aborted, err.Error(), "run the command again")
+			return header, nil, adminapi.NewError(adminapi.Busy, err.Error(), "run the command again")
 		}
 		header.HasGuesses = header.HasGuesses || reader.HasGuesses()
 		for key, value := range values {

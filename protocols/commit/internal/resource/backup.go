@@ -74,7 +74,7 @@ func (s *Store) writers() []ID {
 func (s *Store) keepCopy() kv.Result {
 	protocols.Assert(len(s.writers()) == 0, "a copy is made while no key is locked for writing")
 	s.CopyCount++
-	name := fmt.Sprintf("%d.%d", s.Incarnation, s.CopyCount)
+	name := kv.CopyName(fmt.Sprintf("%d.%d", s.Incarnation, s.CopyCount), s.LogEnd)
 	if len(s.Copies) == copiesMax {
 		evicted := max(0, slices.IndexFunc(s.Copies, Copy.isRead))
 		s.Copies = slices.Delete(s.Copies, evicted, evicted+1)

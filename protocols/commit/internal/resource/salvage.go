@@ -17,17 +17,39 @@ func (s *Store) Salvage(disk protocols.Disk) {
 	}
 	var beforeGap []Branch // Their decisions may have been in the unreadable records.
 	for i, record := range disk.Log {
-		switch r := record.(type) {
-		case nil:
+		if record == nil {
 			s.skipLostRestore(disk.Log[i:])
 			beforeGap = s.PreparedBranches()
-		case Prepared:
-			s.inferDecisions(beforeGap, &r.Branch)
-		case OnePhase:
-			s.inferDecisions(beforeGap, &r.Branch)
+		}
+		branch := branchIn(record)
+		s.inferDecisions(beforeGap, &branch)
+		for _, image := range branch.Images { // It shows a lost write, whatever becomes of its own transaction.
+			s.setValue(image.Key, image.Before)
 		}
 		s.replay(record, &Recovered{})
 	}
+}
+
+// branchIn returns the branch that a record holds, or the zero value.
+func branchIn(record protocols.Record) Branch {
+	switch r := record.(type) {
+	case Prepared:
+		return r.Branch
+	case OnePhase:
+		return r.Branch
+	}
+	return Branch{}
+}
+
+// LastWrites implements commit.Shard.
+func LastWrites(disk protocols.Disk) map[string]uint64 {
+	indices := map[string]uint64{}
+	for i, record := range disk.Log {
+		for _, image := range branchIn(record).Images {
+			indices[image.Key] = max(disk.First, 1) + uint64(i)
+		}
+	}
+	return indices
 }
 
 // inferDecisions resolves those of the earlier branches that change a key which the later one changes too. They have

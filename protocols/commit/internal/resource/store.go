@@ -60,6 +60,9 @@ type Store struct {
 	CopyCount uint64
 	// Incarnation tells this start of the node from all earlier ones, for the names of Copies.
 	Incarnation uint64
+	// LogEnd is the index after the last record that is known to be durable, for the same purpose. A crash may give later
+	// indices to other records.
+	LogEnd uint64
 }
 
 // Lock lists the transactions that have locked one key. At most one of its fields is set.

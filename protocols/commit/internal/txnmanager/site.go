@@ -167,6 +167,9 @@ func (*Site) LoggedOutcomes(disk protocols.Disk) map[uint64]string {
 	return resource.LoggedOutcomes(disk)
 }
 
+// LastWrites implements commit.Shard.
+func (*Site) LastWrites(disk protocols.Disk) map[string]uint64 { return resource.LastWrites(disk) }
+
 // IsBehind implements commit.Shard.
 func (s *Site) IsBehind(own, peer protocols.Disk) bool { return resource.IsBehind(s.Self, own, peer) }
 
@@ -276,7 +279,7 @@ func (s *Site) onRecovered(p Protocol, disk protocols.Disk, out *protocols.Effec
 	}
 	s.IDs.Init(found.Reserved)
 	s.Incarnation = s.IDs.Next
-	s.Store.Incarnation = s.Incarnation
+	s.Store.Incarnation, s.Store.LogEnd = s.Incarnation, disk.NextIndex()
 	p.Recover(found, disk, out)
 	s.noteRecoveredGuesses(out)
 }
@@ -314,6 +317,7 @@ func (s *Site) ReserveIDs(out *protocols.Effects) {
 func (s *Site) onPersisted(p Protocol, mark uint64, out *protocols.Effects) {
 	s.DurableMark = mark
 	for _, force := range s.Journal.Persisted(mark) {
+		s.Store.LogEnd = force.Index + 1
 		switch force.Reason {
 		case reasonReserved:
 			s.IDs.ConfirmReservation()

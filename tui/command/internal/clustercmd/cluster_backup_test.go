@@ -111,7 +111,7 @@ func TestClusterBackup(t *testing.T) {
 			if code, _, errText := c.run("cluster", "backup", file); code != cli.ExitUsage || !strings.Contains(errText, "--force") {
 				t.Errorf("an existing backup: exit code %d, %s", code, errText)
 			}
-			if code, _, errText := c.run("cluster", "backup", "--force", file); code != cli.ExitInconclusive || !strings.Contains(errText, "lost-majority.md") {
+			if code, _, errText := c.run("cluster", "backup", "--force", "--wait", "1s", file); code != cli.ExitInconclusive || !strings.Contains(errText, "lost-majority.md") {
 				t.Errorf("without a quorum: code %d, %s", code, errText)
 			}
 			file += "-local" // The first file is from another cluster.

@@ -101,7 +101,7 @@ func TestBackupOfACommitProtocol(t *testing.T) {
 			checkRestore(t, protocol, name, values)
 			if effort.Long() { // The command waits for the node for some seconds.
 				c.mustRun("cluster", "kill", "2")
-				code, _, errText := c.run("cluster", "backup", name+".2")
+				code, _, errText := c.run("cluster", "backup", "--wait", "1s", name+".2")
 				if _, err := os.Stat(name + ".2"); err == nil || code != cli.ExitInconclusive || !strings.Contains(errText, "node 2 does not answer") {
 					t.Errorf("without node 2: code %d, %s", code, errText)
 				}

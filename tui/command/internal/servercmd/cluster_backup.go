@@ -28,12 +28,15 @@ import (
 func newClusterBackup(a *App) *cobra.Command {
 	var local int
 	var force bool
+	var patience time.Duration
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Write all keys or znodes to a file while the cluster runs", Args: cli.OneArg("a file"),
 		Long: "Backup writes the data of the cluster as of one instant, including everything acknowledged before it\n" +
 			"began. The file is text, one JSON object per line, and a reader can check that it is complete. For a\n" +
 			"cluster with --protocol zookeeper it contains everything that clients can see of the znodes, except\n" +
 			"ephemeral ones: they end with their sessions, which are not saved. The name - is the standard output.\n\n" +
+			"If --force finds an earlier backup that may have data which the new one lacks, such as one from before\n" +
+			"a restore, it keeps that as FILE.kept-N. Each complete backup resets the metric quorumlab_backup_age_seconds.\n\n" +
 			"With twopc, threepc and paxoscommit, it needs all nodes and no transaction in doubt; otherwise see `data backup`.\n\n" +
 			"If most nodes are gone for good, no node can tell what was acknowledged. With --local the file has\n" +
 			"what one node has, including the end of its log, and the exit code is 3 if that is known to be\n" +
@@ -44,7 +47,8 @@ func newClusterBackup(a *App) *cobra.Command {
 			"  (umask 077; curl -f --user ops http://10.0.0.1:4301/backup > monday.jsonl)",
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
-	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists, unless the new backup is incomplete, empty, or of another ensemble")
+	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists, unless the new backup is incomplete, empty, or of an unrelated cluster")
+	cmd.Flags().DurationVar(&patience, "wait", 30*time.Second, "how long to wait for a leader, or for a node that is down")
 	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, args []string) error {
 		if holdsData(args[0]) && !force {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
@@ -57,22 +61,36 @@ func newClusterBackup(a *App) *cobra.Command {
 			}
 			sources = admins[local-1 : local]
 		}
-		body, err := adminapi.OpenBackup(ctx, sources, local != 0)
+		return a.downloadBackup(ctx, sources, adminapi.DownloadOptions{IsLocal: local != 0, Patience: patience, CanRestart: cli.IsRegularFile(args[0]) && args[0] != standardStream}, args[0])
+	})
+}
+
+// downloadBackup saves a backup from any of the nodes to the named file, and then tells them so.
+func (a *App) downloadBackup(ctx context.Context, admins []string, options adminapi.DownloadOptions, name string) error {
+	var header adminapi.BackupHeader
+	err := adminapi.DownloadBackup(ctx, admins, options, func(body io.Reader) (err error) {
+		if options.IsLocal {
+			a.Hint(unconfirmedWarning)
+		}
+		header, err = a.saveBackup(body, name)
+		return err
+	})
+	if failure, isMissing := errors.AsType[*adminapi.NoBackupError](err); isMissing {
 		if apiError, ok := errors.AsType[*adminapi.Error](err); ok && apiError.Kind == protocols.Unsupported {
 			return cli.UsageError(apiError.Hint, "%s", apiError.Message)
 		} else if ok && isDenial(apiError) {
-			return err
+			return failure.Unwrap()
 		}
-		if err != nil {
-			a.Hint("if most nodes are gone for good, see network/server/runbooks/lost-majority.md")
-			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("there is no backup: %w", err)}
-		}
-		defer body.Close()
-		if local != 0 {
-			a.Hint(unconfirmedWarning)
-		}
-		return a.saveBackup(body, args[0])
-	})
+		a.Hint("if most nodes are gone for good, see network/server/runbooks/lost-majority.md")
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+	}
+	if err != nil || options.IsLocal || name == os.DevNull {
+		return err
+	}
+	if err := adminapi.ReportBackup(ctx, admins, &header); err != nil {
+		a.Hint("the backup is saved, but no node has recorded that for the alert BackupTooOld: %v", err)
+	}
+	return nil
 }
 
 // unconfirmedWarning is shown for a backup of what some replicas have.
@@ -89,8 +107,7 @@ func holdsData(name string) bool {
 
 // saveBackup verifies a backup while it copies it to the named file, and prints a summary. The
 // error has the exit code 3 if the backup may be incomplete. Such a backup is saved, but replaces no other.
-func (a *App) saveBackup(from io.Reader, name string) error {
-	var header adminapi.BackupHeader
+func (a *App) saveBackup(from io.Reader, name string) (header adminapi.BackupHeader, _ error) {
 	var count, clientsCount int
 	isReplacement := holdsData(name)
 	replace := cli.ReplacePrivateFile
@@ -102,12 +119,15 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 		if err != nil || !isReplacement {
 			return err
 		}
-		if warning := cmp.Or(incompleteWarning(header), whyIrreplaceable(name, header, clientsCount)); warning != "" {
-			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is not replaced, because %s\n  hint: name another file", name, warning)}
+		refusal, mayHaveMore := compareWithFile(name, header, clientsCount)
+		if refusal = cmp.Or(incompleteWarning(header), refusal); refusal != "" {
+			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is not replaced, because %s\n  hint: name another file", name, refusal)}
+		} else if mayHaveMore {
+			return a.keepCopy(name)
 		}
 		return nil
 	}); err != nil {
-		return err
+		return header, err
 	}
 	if nodeconfig.IsZooKeeper(header.Protocol) {
 		a.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, header.Revision, header.Node)
@@ -117,9 +137,9 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 		a.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
 	}
 	if warning := incompleteWarning(header); warning != "" {
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is written, but %s\n  hint: keep the folders of all nodes, and use any that has more", name, warning)}
+		return header, &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is written, but %s\n  hint: keep the folders of all nodes; give quorumlab data backup all of them, and the last backup", name, warning)}
 	}
-	return nil
+	return header, nil
 }
 
 // countClientsData returns a function that adds to count the keys in a part of a backup, and its znodes except for the root
@@ -136,26 +156,54 @@ func countClientsData(count *int) func(adminapi.BackupHeader, adminapi.BackupPar
 	}
 }
 
-// whyIrreplaceable says why a backup with the given header and count of clients' data must not replace the named file, or
-// returns "". A scheduled job goes on after an ensemble has lost its disks and has been formed anew.
-func whyIrreplaceable(name string, header adminapi.BackupHeader, count int) string {
+// compareWithFile says why a backup with the given header and count of clients' data must not replace the named file, or else
+// whether that may have data which is lost to the cluster. A scheduled job goes on after a cluster has been formed anew.
+func compareWithFile(name string, header adminapi.BackupHeader, count int) (refusal string, mayHaveMore bool) {
 	file, err := os.Open(name)
 	if err != nil {
-		return fmt.Sprint("it cannot be read: ", err)
+		return fmt.Sprint("it cannot be read: ", err), false
 	}
 	defer file.Close()
 	formerCount := 0
 	former, _, err := adminapi.ReadBackup(file, countClientsData(&formerCount)) // A damaged backup may still be the only one.
+	isSameCluster := former.Cluster == header.Cluster && former.Identity == header.Identity
+	wasRestored := slices.ContainsFunc(header.Ancestors, func(a adminapi.Ancestor) bool { return a.Describes(&former) })
+	// The file may also be from an earlier restore of one of the ancestors, which was given up.
+	isRelated := wasRestored || header.DescendsFrom(former.Identity) ||
+		slices.ContainsFunc(former.Ancestors, func(a adminapi.Ancestor) bool { return header.DescendsFrom(a.Identity) })
 	switch {
 	case former.Schema == 0: // It is no backup.
-	case former.Identity == "" && header.Identity != "":
-		return "it was not taken from a running ensemble, and may be of another one"
-	case former.Cluster != header.Cluster || former.Identity != header.Identity:
-		return "it is a backup of another ensemble"
+		return "", false
+	case !isRelated && former.Identity == "" && header.Identity != "":
+		return "it was not taken from a running ensemble, and may be of another one", false
+	case !isRelated && !isSameCluster:
+		return "it is a backup of another ensemble", false
 	case count == 0 && (formerCount > 0 || err != nil):
-		return "it has data, and the ensemble is empty"
+		return "it has data, and the ensemble is empty", false
+	case isSameCluster:
+		return "", former.Revision > header.Revision
 	}
-	return ""
+	// A later restore may have gone back behind the file, and nothing else tells two salvages of the same folders apart.
+	return "", !wasRestored || !header.Ancestors[len(header.Ancestors)-1].Describes(&former) || former.Time.IsZero()
+}
+
+// keepCopy copies a backup that is about to be replaced to a name that is free.
+func (a *App) keepCopy(name string) error {
+	var kept string
+	for n, err := 1, error(nil); err == nil; n++ {
+		kept = fmt.Sprint(name, ".kept-", n)
+		_, err = os.Lstat(kept)
+	}
+	if _, err := cli.ReadFile(name, func(r io.Reader) (any, error) {
+		return nil, cli.ReplacePrivateFile(kept, func(w io.Writer) error {
+			_, err := io.Copy(w, r)
+			return err
+		})
+	}); err != nil {
+		return err
+	}
+	a.Hint("the former %s is kept as %s, because it may have writes that the cluster lacks", name, kept)
+	return nil
 }
 
 // isDamaged reports whether the node that a backup is from had lost a part of its own data, or could not verify it.

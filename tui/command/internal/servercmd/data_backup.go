@@ -22,8 +22,9 @@ import (
 )
 
 // choiceHelp is the paragraph of help that says what becomes of several sources.
-const choiceHelp = "Name the folder or a backup of every server that is left. Of replicas, the one with the highest epoch and then\n" +
-	"the highest revision is taken. Folders are better than backups: one log can supply what another has lost."
+const choiceHelp = "Name the folder of every server that is left, and the last backup, which may be from before a restore. Of replicas,\n" +
+	"the log with the highest epoch and then the highest revision is taken. The other folders and the backup supply what it\n" +
+	"has lost. Each key or znode that may still be wrong is named, as far as anything shows it."
 
 // sourcesAndTarget returns a validator for at least one source and the name of what is written.
 func sourcesAndTarget(target string) cobra.PositionalArgs {
@@ -37,12 +38,17 @@ func sourcesAndTarget(target string) cobra.PositionalArgs {
 
 // readBest returns the most complete state that the sources have. If there are several, it lists them.
 func (f *dataFlags) readBest(ctx context.Context, sources []string, guess func(transaction uint64) string) (offline.State, error) {
-	if f.logs != "" && len(sources) > 1 {
-		return offline.State{}, cli.UsageError("copy the files of each dataLogDir into the copy of its data folder", "--logs can serve only one source")
+	folders := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return !isFolder(source) && !hasPoint(source) })
+	if f.logs != "" && len(folders) > 1 {
+		return offline.State{}, cli.UsageError("copy the files of each dataLogDir into the copy of its data folder", "--logs can serve only one folder")
 	}
 	var states []offline.State
 	for i, source := range sources {
-		state, err := f.readState(ctx, source)
+		reader := *f
+		if len(folders) > 0 && !slices.Contains(folders, source) {
+			reader.logs = ""
+		}
+		state, err := reader.readState(ctx, source)
 		if isLastHope := len(states) == 0 && i == len(sources)-1; errors.Is(err, wal.ErrNoData) && !isLastHope {
 			f.Hint("%s: it has never had data, and is left out", source)
 			continue
@@ -54,7 +60,16 @@ func (f *dataFlags) readBest(ctx context.Context, sources []string, guess func(t
 		}
 	}
 	state, err := offline.Combine(states, guess)
+	for _, doubt := range state.Doubts {
+		fmt.Fprintf(f.Err, "%s  %s\n", quoteIfOdd(doubt.Key), doubtTexts[doubt.Cause])
+	}
 	return state, Failure(err)
+}
+
+var doubtTexts = map[offline.Cause]string{
+	offline.MayLackWrite:      "may lack a write, which is unreadable or depends on one that is",
+	offline.FromBackup:        "is taken from the backup, and may be stale",
+	offline.DiffersFromBackup: "may be wrong: the damaged source and the backup differ, and the former is taken",
 }
 
 // hasPoint reports whether a source names a moment of a folder's history.
@@ -93,10 +108,10 @@ func newDataBackup(f *dataFlags) *cobra.Command {
 			"cluster, or with --subtree a part of it into one that is in use. A backup has no sessions, and ending\n" +
 			"them may add 1 to its zxid. Of a damaged folder it has all that is readable. If anything is known to\n" +
 			"be missing, the command says what, and exits with 3.\n\n" + choiceHelp + "\n\n" +
-			"The shards of a commit protocol are joined, and one older backup may supply the keys of a lost node. A\n" +
-			"transaction whose outcome no folder shows is listed, and nothing is written until you give --guess.\n\n" + sourceHelp,
+			"The shards of a commit protocol are joined. A transaction whose outcome no source shows is listed, and\n" +
+			"nothing is written until you give --guess.\n\n" + sourceHelp,
 		Example: "  quorumlab data backup /var/lib/zookeeper@2026-12-31T08:15:00Z morning.jsonl\n" +
-			"  quorumlab data backup copy-of-1 copy-of-2 rescued.jsonl",
+			"  quorumlab data backup copy-of-1 copy-of-2 monday.jsonl rescued.jsonl",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.backUp(cmd.Context(), args[:len(args)-1], args[len(args)-1], guessed, allowsUncommitted)
 		},
@@ -145,7 +160,8 @@ func (f *dataFlags) backUp(ctx context.Context, sources []string, name string, g
 	backup, w := io.Pipe()
 	defer backup.Close()
 	go func() { w.CloseWithError(state.WriteBackup(w)) }()
-	return f.saveBackup(backup, name)
+	_, err = f.saveBackup(backup, name)
+	return err
 }
 
 // printInDoubt lists the writes whose outcome is unknown.
@@ -165,8 +181,11 @@ func printInDoubt(w io.Writer, state *offline.State) {
 func newClusterSalvage(a *App) *cobra.Command {
 	var configFile string
 	cmd := &cobra.Command{
-		Use: "salvage FILE --config CONFIG", Short: "Write what a stopped server's damaged log still holds to a backup", Args: cli.OneArg("a file"),
-		Long:    "Salvage is `quorumlab data backup` for the folders that a server's configuration names.\nSee network/server/runbooks/damaged-log.md.",
+		Use: "salvage [BACKUP] FILE --config CONFIG", Short: "Write what a stopped server's damaged log still holds to a backup",
+		Args: func(cmd *cobra.Command, args []string) error {
+			return cli.OneArg("a file")(cmd, args[min(1, len(args)/2):])
+		},
+		Long:    "Salvage is `quorumlab data backup` for the folders that a server's configuration names, and for\nthe last BACKUP. See network/server/runbooks/damaged-log.md.",
 		Example: "  quorumlab cluster salvage rescued1.jsonl --config zoo1.cfg",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if configFile == "" {
@@ -177,7 +196,7 @@ func newClusterSalvage(a *App) *cobra.Command {
 				return err
 			}
 			f := &dataFlags{App: a, logs: config.DataLog}
-			return f.backUp(cmd.Context(), []string{config.Data}, args[0], nil, false)
+			return f.backUp(cmd.Context(), append([]string{config.Data}, args[:len(args)-1]...), args[len(args)-1], nil, false)
 		},
 	}
 	cmd.Flags().StringVar(&configFile, "config", "", "the server's configuration `file`")

@@ -37,7 +37,7 @@ func TestIncompleteBackupReplacesNoFile(t *testing.T) {
 	if err = errors.Join(err, os.WriteFile(name, []byte("good"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	err = new(App).saveBackup(&backup, name)
+	_, err = new(App).saveBackup(&backup, name)
 	if kept, _ := os.ReadFile(name); err == nil || string(kept) != "good" {
 		t.Errorf("the file holds %q: %v", kept, err)
 	}

@@ -68,6 +68,7 @@ application verify <acknowledged
 
 : Two servers lose their disks under load.
 progresses
+on 1 back-up.1
 for n in 2 3; do
 	kill -KILL "$(cat "$n.pid")"
 	wait "$(cat "$n.pid")" || true

@@ -38,7 +38,7 @@ on 1 lost-majority.1 lost-majority.2 lost-majority.3
 on '1 2 3' lost-majority.4
 on 1 lost-majority.5
 quorumlab kv get greeting | grep latest
-quorumlab cluster backup backup.jsonl --force 2>&1 | grep 'another ensemble'
+quorumlab cluster backup backup.jsonl --force 2>&1 | grep 'kept as backup.jsonl.kept-1'
 
 stop 3
 on '1 2' full-disk.2

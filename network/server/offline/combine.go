@@ -1,0 +1,231 @@
+package offline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"quorumlab/network/internal/realnode"
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols"
+	"quorumlab/protocols/support/restore"
+)
+
+// A Doubt names a key or a znode that a salvage may not have as its clients have left it.
+type Doubt struct {
+	// Key is the key, or the znode's path.
+	Key string
+	// Cause says what may be wrong with it.
+	Cause Cause
+}
+
+// Cause is the reason for a Doubt.
+type Cause int
+
+const (
+	// MayLackWrite means that a write to the key is unreadable, or could not be executed again.
+	MayLackWrite Cause = iota
+	// FromBackup means that the key is as a backup has it, and that later writes to it may be lost.
+	FromBackup
+	// DiffersFromBackup means that the key is as a damaged source has it, and that nothing shows whether that or the backup is right.
+	DiffersFromBackup
+)
+
+func doubtsAbout(keys []string, cause Cause) []Doubt {
+	doubts := make([]Doubt, len(keys))
+	for i, key := range keys {
+		doubts[i] = Doubt{key, cause}
+	}
+	return doubts
+}
+
+// differingKeys returns the keys or paths that only one state has, or whose data or ACL differs. It leaves out ephemeral znodes.
+func differingKeys(a, b State) (keys []string) {
+	a.IsBackup, b.IsBackup = true, true
+	for d := range Compare(a.Fingerprints("/"), b.Fingerprints("/")) {
+		if d.Fields == nil || slices.Contains(d.Fields, "data") || slices.Contains(d.Fields, "acl") {
+			keys = append(keys, d.Path)
+		}
+	}
+	return keys
+}
+
+func noGuess(uint64) string { return "" }
+
+// Combine returns the most complete state that the given ones have, which must be of one cluster or its ancestors.
+// Among replicas it chooses by epoch and revision. The shards of a commit protocol are joined by commit.Salvage, which
+// calls guess. The latest backup supplies what the folders of stopped nodes lack.
+func Combine(states []State, guess func(transaction uint64) string) (State, error) {
+	result, err := combine(states, guess)
+	slices.SortFunc(result.Doubts, func(a, b Doubt) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Cause, b.Cause)) })
+	result.Doubts = slices.CompactFunc(result.Doubts, func(a, b Doubt) bool { return a.Key == b.Key })
+	return result, err
+}
+
+func combine(states []State, guess func(uint64) string) (State, error) {
+	current, ancestors, err := splitByDescent(states)
+	if err != nil {
+		return State{}, err
+	}
+	var backup *State
+	if len(ancestors) > 0 {
+		ancestor, err := combine(ancestors, noGuess)
+		if err != nil {
+			return State{}, err
+		}
+		backup = &ancestor
+	}
+	isSharded := slices.ContainsFunc(current, func(s State) bool { return s.folder != nil && s.folder.Protocol.Sharded })
+	var folders, backups []State
+	for _, s := range current {
+		if s.folder != nil {
+			folders = append(folders, s)
+		} else if isSharded || !s.Header.Local {
+			backups = append(backups, s)
+		}
+	}
+	if len(folders)+len(backups) < len(current) {
+		return chooseUnconfirmed(current, backup)
+	}
+	if len(backups) > 0 {
+		backup = new(slices.MaxFunc(backups, func(a, b State) int {
+			return cmp.Or(cmp.Compare(a.Header.Revision, b.Header.Revision), a.Header.Time.Compare(b.Header.Time))
+		}))
+	}
+	switch {
+	case len(folders) == 0:
+		return *backup, nil
+	case isSharded:
+		return combineShards(folders, backup, guess)
+	}
+	return combineReplicas(folders, backup)
+}
+
+// splitByDescent returns the states of the latest cluster, each with all that is known of its ancestors, and the other states.
+func splitByDescent(states []State) (current, ancestors []State, err error) {
+	for _, latest := range slices.SortedStableFunc(slices.Values(states), func(a, b State) int {
+		return cmp.Or(cmp.Compare(len(b.Header.Ancestors), len(a.Header.Ancestors)), cmp.Compare(b.Header.Identity, a.Header.Identity))
+	}) {
+		h := &latest.Header
+		current, ancestors = nil, nil
+		for _, s := range states {
+			own := &s.Header
+			if own.Cluster != h.Cluster || own.Protocol != h.Protocol || own.Identity != h.Identity && own.Identity != "" || len(own.Ancestors) > len(h.Ancestors) {
+				ancestors = append(ancestors, s)
+			} else if own.Local || len(own.Ancestors) == len(h.Ancestors) { // Any other is an empty backup from before the restore.
+				own.Ancestors = h.Ancestors
+				current = append(current, s)
+			}
+		}
+		isAncestryLost := len(ancestors) > 0 && len(h.Ancestors) == 0 && !slices.ContainsFunc(current, func(s State) bool { return !s.mayHideRestore() })
+		stranger := slices.IndexFunc(ancestors, func(s State) bool {
+			mayBeAncestor := isAncestryLost && s.IsBackup && s.Header.Cluster == h.Cluster && !s.Header.DescendsFrom(h.Identity)
+			return (s.Tree == nil) != (latest.Tree == nil) || !h.DescendsFrom(s.Header.Identity) && !mayBeAncestor
+		})
+		if stranger < 0 {
+			return current, ancestors, nil
+		} else if other := &ancestors[stranger].Header; err == nil {
+			err = fmt.Errorf("the sources are of different clusters: %s %s, and %s %s", h.Cluster, h.Identity, other.Cluster, other.Identity)
+		}
+	}
+	return nil, nil, err
+}
+
+// mayHideRestore reports whether the state is from a folder whose damage may have hit a restore, and so the record of its ancestors.
+func (s State) mayHideRestore() bool {
+	switch {
+	case s.folder == nil:
+		return false
+	case s.folder.Protocol.Sharded:
+		reading := &s.folder.Readings[0]
+		return reading.IsUnverified || reading.Snapshot == nil && reading.DescribeDamage() != ""
+	}
+	if s.copy.IsUnverified || s.copy.Missing == 0 || !s.withCopy(s.copy.BeforeGap()).isEmpty() {
+		return s.copy.IsUnverified
+	}
+	suspected, isDecoded := s.withSuspects()
+	return !isDecoded || slices.ContainsFunc(suspected.copy.Uncommitted, func(entry protocols.CommandCarrier) bool {
+		if entry == nil {
+			return true
+		}
+		_, isPart := entry.ClientCommand().(restore.Part)
+		return isPart
+	})
+}
+
+// isEmpty reports whether no client has data in the state.
+func (s State) isEmpty() bool {
+	if s.Tree != nil {
+		return s.Tree.CanLoad()
+	}
+	for range adminapi.ClientKeys(s.Keys) {
+		return false
+	}
+	return true
+}
+
+// chooseUnconfirmed is combine for states of which some are one node's view without its log.
+func chooseUnconfirmed(states []State, ancestor *State) (State, error) {
+	copies := make([]realnode.Copy, len(states))
+	for i, s := range states {
+		if h := &s.Header; s.folder == nil {
+			s.copy = realnode.Copy{
+				Epoch: h.Epoch, Revision: h.Revision, Missing: h.Missing, IsDamaged: h.Damaged || h.PartlyRestored, IsUnverified: h.Unverified, IsUnranked: h.Unranked,
+			}
+		}
+		copies[i] = s.copy
+	}
+	best, index, err := realnode.Best(copies)
+	result := states[index]
+	if err == nil && ancestor != nil && (best.IsFlawed() || len(result.Header.LostShards) > 0) {
+		result.Doubts = append(result.Doubts, doubtsAbout(differingKeys(*ancestor, result), DiffersFromBackup)...)
+	}
+	return result, err
+}
+
+// isRestoredFrom reports whether the cluster of a folder began with the backup of an ancestor, as far as the folder can tell.
+func isRestoredFrom(folder, backup *adminapi.BackupHeader) bool {
+	return len(folder.Ancestors) == 0 || folder.Ancestors[len(folder.Ancestors)-1].Describes(backup)
+}
+
+// lineOf returns the ancestors of a cluster into which the given backup was restored.
+func lineOf(backup *adminapi.BackupHeader) []adminapi.Ancestor {
+	return append(slices.Clip(backup.Ancestors), adminapi.Ancestor{Identity: backup.Identity, Epoch: backup.Epoch, Revision: backup.Revision, Time: backup.Time})
+}
+
+// isOfAncestor reports whether a backup that splitByDescent has accepted beside a folder is of an earlier cluster.
+func isOfAncestor(folder, backup *adminapi.BackupHeader) bool {
+	return backup.Identity != "" && backup.Identity != folder.Identity
+}
+
+// suspectedKeys returns the keys that the damaged records of the folders seem to change, unless result has them so.
+func suspectedKeys(folders []State, result State) (keys []string) {
+	for _, s := range folders {
+		suspected, isDecoded := s.withSuspects()
+		if !isDecoded {
+			continue
+		}
+		notInResult := differingKeys(suspected, result)
+		keys = append(keys, slices.DeleteFunc(differingKeys(s, suspected), func(key string) bool {
+			_, isWrong := slices.BinarySearch(notInResult, key)
+			return !isWrong
+		})...)
+	}
+	return keys
+}
+
+// withSuspects returns the state of realnode.Folder.WithSuspects, and reports whether there is one.
+func (s State) withSuspects() (suspected State, isDecoded bool) {
+	defer func() { recover() }() // A damaged record may hold anything.
+	folder := s.folder.WithSuspects()
+	if folder == nil {
+		return State{}, false
+	}
+	suspected, err := stateOf(folder)
+	return suspected, err == nil
+}
+
+// isIncomplete reports whether damage may have cost a state any of its data.
+func isIncomplete(h *adminapi.BackupHeader) bool {
+	return h.Damaged || h.Unverified || h.PartlyRestored || h.Missing > 0 || h.LeftOut > 0 || len(h.LostShards) > 0
+}
