@@ -190,7 +190,8 @@ func (l *ledger) checkRescue() (isComplete bool) {
 	}
 	want := l.states[len(l.states)-1]
 	isComplete = !h.Damaged && !h.Unverified && h.Missing+h.LeftOut+len(h.LostShards) == 0
-	isAllSaved := since == len(l.states)-1 || !isSharded && len(left) > 1
+	hasOldSnapshots := h.Protocol == "zookeeper" && strings.HasPrefix(file, "snapshot-")
+	isAllSaved := since == len(l.states)-1 || !isSharded && len(left) > 1 || hasOldSnapshots
 	if (isComplete || isAllSaved) && !maps.Equal(got, want) || isComplete && len(result.Doubts) > 0 {
 		l.Errorf("%s: got %q, want %q; %+v %v", where, got, want, h, result.Doubts)
 	}

@@ -28,6 +28,8 @@ type Generation struct {
 	bounds
 	// snapshotBytes is the size that the snapshot's file had during ReadHistory, or 0 if there was none.
 	snapshotBytes int64
+	// isRedundant is true if the snapshot is known to have what the previous generation leads to. One from a peer does not.
+	isRedundant bool
 }
 
 // A truncation is a frame, or a series of missing ones, that removes the records from an index on.
@@ -156,6 +158,8 @@ type historyIndex struct {
 	// ends holds, for each segment, the index after its highest record, and lastFrames the number of its last frame.
 	ends, lastFrames map[uint64]uint64
 	truncations      []truncation
+	// hasDamage is true if a frame of the latest generation is unreadable.
+	hasDamage bool
 }
 
 // readFrames returns the frames of a segment. It returns none if the file is gone, or has format 6.
@@ -184,6 +188,7 @@ func (x *historyIndex) addSegment(number uint64) error {
 		if f.kind == kindRecord {
 			x.ends[number] = max(x.ends[number], f.next)
 		}
+		x.hasDamage = x.hasDamage || !isIntact
 		x.addFrame(number, &f)
 		isWhole, x.lastFrames[number] = isWhole && isIntact, f.sequence
 		x.last, x.last.payload = f, nil
@@ -208,6 +213,8 @@ func (x *historyIndex) addFrame(segment uint64, f *frame) {
 	switch {
 	case f.kind == kindSnapshot && !f.damaged && (isFirst || !bytes.Equal(f.payload, x.all[len(x.all)-1].pointer)):
 		next := Generation{index: x, pointer: bytes.Clone(f.payload), start: f.sequence, bounds: f.bounds}
+		next.isRedundant = !x.hasDamage && f.writes == x.last.writes // Any other snapshot counts as a write.
+		x.hasDamage = false
 		for _, number := range slices.Sorted(maps.Keys(x.ends)) {
 			if x.ends[number] > f.first {
 				next.segments = append(next.segments, number)

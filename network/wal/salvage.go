@@ -61,7 +61,8 @@ func (readOnlyOS) Lock(name string) (io.Closer, error) {
 // the log is where dir says.
 //
 // There is at least one reading, and more if the folder has snapshots to which no readable frame points. Only the
-// protocol can tell which of them holds the most. If no snapshot is readable, the only reading has SnapshotDamaged set.
+// protocol can tell which of them holds the most. A damaged snapshot is replaced by an older one and its log if possible.
+// If no snapshot is readable, the only reading has SnapshotDamaged set.
 //
 // Unlike Recover, it returns the last readable metadata and snapshot even if later ones are lost, and
 // cannot always tell whether the log went on. No node may therefore vote with the result.
@@ -173,8 +174,10 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 	if !lacksSnapshot && !mayLackSnapshot && (disk.Snapshot != nil || len(disk.Log) > 0) {
 		readings = append(readings, Reading{Disk: disk})
 	}
-	if lacksSnapshot && len(numbersAmong(names, segmentName+archivedSuffix)) > 0 {
-		readings = append(readings, s.readFromArchive(disk)...)
+	if disk.SnapshotDamaged {
+		if rebuilt := s.readFromArchive(disk); rebuilt != nil {
+			return rebuilt, nil
+		}
 	}
 	// Newer snapshots are looked for even if the log seems whole, because its end may be lost without a trace.
 	first := pointer.file + 1
@@ -200,34 +203,22 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 	return nil, errLogLost
 }
 
-// readFromArchive returns a disk without its snapshot as it would be with the newest readable old one, if there is any.
+// readFromArchive returns a disk whose snapshot is lost as it would be with an older one, if that and the log since are left.
 func (s *Store) readFromArchive(disk protocols.Disk) []Reading {
 	generations, _, _ := ReadHistory(s.dir, Options{Codec: s.options.Codec, LogDir: s.options.LogDir})
-	end, log := disk.First, disk.Log
-	for _, g := range slices.Backward(generations) {
-		if g.first < end {
-			var earlier []protocols.Record
-			doesOverlap := g.next > end
-			g.next = min(g.next, end)
-			for record, err := range g.Records() {
-				if err != nil {
-					return nil
-				}
-				earlier = append(earlier, record)
+	for i := len(generations) - 1; i > 0 && generations[i].isRedundant && generations[i].first == disk.First; i-- {
+		g := generations[i-1]
+		g.next = disk.First
+		var earlier []protocols.Record
+		for record, err := range g.Records() {
+			if record == nil || err != nil {
+				return nil
 			}
-			if !doesOverlap { // The next snapshot may have come from a peer.
-				earlier = append(earlier, nil)
-			}
-			end, log = g.first, append(earlier, log...)
+			earlier = append(earlier, record)
 		}
-		if snapshot, err := g.Snapshot(); err == nil && g.first == end && (len(log) > len(disk.Log) || g.next > end) {
-			disk.Snapshot, disk.SnapshotDamaged, disk.Log, disk.Damaged = snapshot, false, log, nil
-			disk.First = end
-			for i, record := range log {
-				if record == nil {
-					disk.Damaged = append(disk.Damaged, end+uint64(i))
-				}
-			}
+		disk.First, disk.Log = g.first, append(earlier, disk.Log...)
+		if snapshot, err := g.Snapshot(); err == nil {
+			disk.Snapshot, disk.SnapshotDamaged = snapshot, false
 			return []Reading{{Disk: disk}}
 		}
 	}

@@ -41,6 +41,8 @@ type Copy struct {
 	isEndUnknown bool
 	// damagedSlot is the last slot of a slotLog in which a vote may be lost.
 	damagedSlot uint64
+	// logOnly, unless it is nil, is the same folder without its unverified snapshot.
+	logOnly *Copy
 }
 
 // A slotLog is a protocols.MergeableLog whose entries are numbered without gaps.
@@ -164,7 +166,9 @@ func Best(copies []Copy) (best Copy, index int, err error) {
 	switch {
 	case len(copies) == 1:
 	case areFolders && areMergeable:
-		best, index = merge(copies)
+		if best, index = merge(withoutUnverifiedSnapshots(copies)); best.Missing > 0 || best.LacksSnapshot || slices.ContainsFunc(copies, best.endsBefore) {
+			best, index = merge(copies)
+		}
 		return best, index, nil
 	case slices.ContainsFunc(copies, func(c Copy) bool { return c.IsUnranked || c.IsFlawed() && !areFolders }):
 		return best, 0, errors.New("nothing in these copies shows which has the most writes\n" +
@@ -246,6 +250,19 @@ func (c *Copy) repairFrom(other *Copy) {
 	c.records, c.ids = slices.Concat(other.records[:their], c.records[own:]), slices.Concat(other.ids[:their+1], c.ids[own+1:])
 	c.listCommands(c.log)
 	c.IsDamaged = c.isEndUnknown || c.Missing > 0
+}
+
+func withoutUnverifiedSnapshots(copies []Copy) []Copy {
+	copies = slices.Clone(copies)
+	for i := range copies {
+		copies[i] = *cmp.Or(copies[i].logOnly, &copies[i])
+	}
+	return copies
+}
+
+// endsBefore reports whether the slots of c end before the other copy's snapshot.
+func (c Copy) endsBefore(other Copy) bool {
+	return c.Applied.Index+uint64(len(c.records)) < other.Applied.Index
 }
 
 // merge is Best for the folders of a protocols.MergeableLog.

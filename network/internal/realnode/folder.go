@@ -143,10 +143,13 @@ func (f *Folder) Recover(newMachine func() protocols.StateMachine, revisionOf fu
 	if len(copies) == 0 {
 		return Copy{}, fmt.Errorf("data folder %s: %w\n  hint: keep it, and use the folder of another node, or a backup", f.Dir, refusal)
 	}
-	if withSnapshot := slices.DeleteFunc(slices.Clone(copies), func(c Copy) bool { return c.LacksSnapshot }); len(withSnapshot) > 0 {
-		copies = withSnapshot
+	last := copies[len(copies)-1]
+	if !last.LacksSnapshot || len(copies) == 1 {
+		return copies[choose(copies)], nil
 	}
-	return copies[choose(copies)], nil
+	best := copies[choose(copies[:len(copies)-1])]
+	best.logOnly = &last
+	return best, nil
 }
 
 // WithSuspects returns the folder as it would be if its damaged records were what they decode to, or nil if none does.

@@ -117,7 +117,7 @@ func splitByDescent(states []State) (current, ancestors []State, err error) {
 				current = append(current, s)
 			}
 		}
-		isAncestryLost := len(ancestors) > 0 && len(h.Ancestors) == 0 && !slices.ContainsFunc(current, func(s State) bool { return !s.mayHideRestore() })
+		isAncestryLost := len(ancestors) > 0 && (len(h.Ancestors) == 0 || h.Unverified) && !slices.ContainsFunc(current, func(s State) bool { return !s.mayHideRestore() })
 		stranger := slices.IndexFunc(ancestors, func(s State) bool {
 			mayBeAncestor := isAncestryLost && s.IsBackup && s.Header.Cluster == h.Cluster && !s.Header.DescendsFrom(h.Identity)
 			return (s.Tree == nil) != (latest.Tree == nil) || !h.DescendsFrom(s.Header.Identity) && !mayBeAncestor
