@@ -114,10 +114,14 @@ type Reply struct {
 const (
 	// NotLeader means that the node is not the leader and does not forward requests.
 	NotLeader = "not-leader"
-	// NoQuorum means that the node is not part of a working quorum.
+	// NoQuorum means that the node is not part of a working quorum: it has no leader, its disk stalls, or a node that the
+	// request needs does not answer. The client should turn to another node.
 	NoQuorum = "no-quorum"
-	// Busy means that the node has more requests than it can serve in time.
+	// Busy means that the node has more requests than it can serve in time, although it serves some. The client should wait.
 	Busy = "busy"
+	// NotCaughtUp means that the leader works, but a change of members or of leader needs a node that is down, lags
+	// or has no vote. The operator should wait for that node.
+	NotCaughtUp = "not-caught-up"
 	// Aborted means that the transaction was aborted.
 	Aborted = "abort"
 	// Conflict means that the command conflicted with a concurrent one.

@@ -75,9 +75,13 @@ func (h *host) errorOf(ctx context.Context, answer tcp.Response) error {
 }
 
 func (h *host) describeRefusal(refusal string) string {
-	switch {
+	switch disk := h.disk.Monitor.Stats(); {
 	case h.client.Driver() == nil:
 		return cmp.Or(h.describeConflict(), "the replica belongs to no cluster yet; a new one starts when all its peers are up")
+	case refusal == protocols.NoQuorum && disk.Stalled:
+		return disk.Describe()
+	case refusal == protocols.NotCaughtUp:
+		return "a replica that the change needs is down, or has not caught up"
 	case refusal == protocols.NoQuorum, refusal == protocols.NotLeader:
 		return "the replica reaches no leader with a majority; " + cmp.Or(h.describeConflict(), "if most folders are lost for good, see replica.Salvage")
 	case refusal == protocols.Busy:

@@ -175,7 +175,7 @@ func (n *Node) refuseWritesIfLogIsFull(out *protocols.Effects) {
 func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 	interval := n.Options.duration(1)
 	n.finishExecutedWrites(out)
-	n.Writes.Tick(now, interval, out)
+	n.Writes.Tick(now, interval, n.hasWayToLeader(), out)
 	n.Reads.Tick(interval, n.Writes.WaitMax, n.Leader != 0, out)
 	if !n.isLeader() {
 		n.Reads.Repeat()

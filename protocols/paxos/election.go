@@ -86,7 +86,7 @@ func (n *Node) transferLeadership(e protocols.Requested, successor protocols.Nod
 	case successor == n.Self:
 		out.Reply(e.Client, e.Request, nil)
 	case !n.handOver(successor, out):
-		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
+		out.Refuse(e.Client, e.Request, protocols.NotCaughtUp)
 	default:
 		out.Reply(e.Client, e.Request, nil)
 		n.stepDown("handed over to a successor", out)

@@ -160,7 +160,7 @@ func TestTransfer(t *testing.T) {
 	if got := refusal(2, 3); got != protocols.NotLeader {
 		t.Errorf("a follower answers %q", got)
 	}
-	if got := refusal(1, 9); got != protocols.NoQuorum {
+	if got := refusal(1, 9); got != protocols.NotCaughtUp {
 		t.Errorf("node 9 is to lead: %q", got)
 	}
 	c.tick(1)

@@ -32,7 +32,7 @@ func (n *Node) releaseApplied(now time.Duration, after uint64) {
 
 // onBacklogTimer refuses the writes that have waited too long. It runs at every tick of an overload.
 func (n *Node) onBacklogTimer(now time.Duration, out *protocols.Effects) {
-	n.Writes.Tick(now, n.Settings.Tick, out)
+	n.Writes.Tick(now, n.Settings.Tick, n.CurrentLeader() != 0, out)
 	if n.Writes.Overload.HasBacklog() {
 		out.SetTimer(protocols.Timer{Name: timerBacklog}, n.Settings.Tick, n.Settings.Tick)
 	}

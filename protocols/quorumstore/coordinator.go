@@ -446,7 +446,7 @@ func (n *Node) timeOut(o *Operation, out *protocols.Effects) {
 	if !o.Replied && (o.Phase == PhaseFetch || o.Command.Op == kv.Get) {
 		n.reply(o, protocols.Reply{Refusal: protocols.NoQuorum}, out)
 	} else if !o.Replied {
-		n.Finished = append(n.Finished, o.Number)
+		n.Finished = append(n.Finished, FinishedOperation{Number: o.Number, HasTimedOut: true})
 	}
 	n.endOperation(o, out)
 }
@@ -455,7 +455,7 @@ func (n *Node) timeOut(o *Operation, out *protocols.Effects) {
 // request.
 func (n *Node) reply(o *Operation, reply protocols.Reply, out *protocols.Effects) {
 	o.Replied = true
-	n.Finished = append(n.Finished, o.Number)
+	n.Finished = append(n.Finished, FinishedOperation{Number: o.Number, HasTimedOut: reply.Refusal == protocols.NoQuorum})
 	if n.Clients[o.Client].Request == o.Request {
 		reply.Client = o.Client
 		reply.Request = o.Request

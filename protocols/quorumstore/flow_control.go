@@ -76,8 +76,9 @@ func (n *Node) serveBacklog(now time.Duration, out *protocols.Effects) {
 			n.startOperation(now, r, out)
 			n.releaseFinished(now) // A read may need no other node.
 		case n.Overload.MustRefuse(now, now-n.Backlog[0].QueuedAt, timeout):
-			n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request, Refusal: protocols.Busy}
-			out.Refuse(r.Client, r.Request, protocols.Busy)
+			refusal := n.Window.Refusal(now, timeout)
+			n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request, Refusal: refusal}
+			out.Refuse(r.Client, r.Request, refusal)
 		default:
 			n.Overload.Update(now, true, timeout)
 			return
@@ -89,10 +90,22 @@ func (n *Node) serveBacklog(now time.Duration, out *protocols.Effects) {
 	}
 }
 
+// FinishedOperation is an operation that needs its room in the window no longer.
+type FinishedOperation struct {
+	// Number is Operation.Number.
+	Number uint64
+	// HasTimedOut is true if too few replicas have answered.
+	HasTimedOut bool
+}
+
 // releaseFinished removes the operations that have finished in this step from the window.
 func (n *Node) releaseFinished(now time.Duration) {
-	for _, number := range n.Finished {
-		n.Window.AckOnly(now, number, n.Settings.latencyMax())
+	for _, f := range n.Finished {
+		if f.HasTimedOut {
+			n.Window.Expire(now, f.Number, n.Settings.latencyMax())
+		} else {
+			n.Window.AckOnly(now, f.Number, n.Settings.latencyMax())
+		}
 	}
 	n.Finished = n.Finished[:0]
 }

@@ -74,7 +74,7 @@ type Node struct {
 	// Window holds the operations whose clients wait for a reply.
 	Window flow.Window
 	// Finished lists the operations that leave Window at the end of this step. It is empty between steps.
-	Finished []uint64
+	Finished []FinishedOperation
 	// Backlog holds the requests for which Window has no room, oldest first.
 	Backlog []QueuedRequest
 	// Overload says how long a request may wait in Backlog.

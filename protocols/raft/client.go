@@ -118,7 +118,7 @@ func (n *Node) resubmit() {
 func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
 	n.RetryTimerSet = false
 	n.Writes.DeleteFunc(func(w pending.Write) bool { return w.AnswerFromSession(&n.Sessions, out) }) // A snapshot may include it.
-	n.Writes.Tick(now, n.Options.Tick, out)
+	n.Writes.Tick(now, n.Options.Tick, n.Leader != 0, out)
 	n.Reads.Tick(n.Options.Tick, n.Writes.WaitMax, n.Leader != 0, out)
 	if n.Role == Leader {
 		return

@@ -17,7 +17,7 @@ func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.No
 	case n.startTransfer(successor):
 		out.Reply(e.Client, e.Request, nil)
 	default:
-		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
+		out.Refuse(e.Client, e.Request, protocols.NotCaughtUp)
 	}
 }
 

@@ -51,7 +51,7 @@ func TestTransfer(t *testing.T) {
 	step(protocols.Received{From: 2, Message: Vote{Term: 1, For: n.Self}})
 	step(ack(1))
 	write(1)
-	expect(transfer(3), protocols.Reply{Refusal: protocols.NoQuorum}) // n3 has acknowledged nothing
+	expect(transfer(3), protocols.Reply{Refusal: protocols.NotCaughtUp}) // n3 has acknowledged nothing
 	expect(transfer(2), protocols.Reply{})
 	expect(transfer(1), protocols.Reply{})
 	if n.Leadership.Transferee != 0 {

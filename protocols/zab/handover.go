@@ -74,7 +74,7 @@ func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.No
 	case successor == n.Self && n.Leading.Successor == 0:
 		out.Reply(e.Client, e.Request, nil)
 	case successor != n.Self && (!known || !n.canTakeOver(position)):
-		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
+		out.Refuse(e.Client, e.Request, protocols.NotCaughtUp)
 	case n.isHandingOver() && successor != n.Leading.Successor:
 		out.Refuse(e.Client, e.Request, protocols.Conflict)
 	default:

@@ -321,7 +321,7 @@ func (n *Node) reconfigure(w protocols.Requested, command protocols.Reconfigure,
 	command.Disks = n.votingDisks(command)
 	for i, disk := range command.Disks {
 		if DiskID(disk) == damagedDisk || DiskID(disk) == unknownDisk && !hasAddress(command, i) {
-			return protocols.NoQuorum // A member without a usable disk could never vote.
+			return protocols.NotCaughtUp // A member without a usable disk could never vote.
 		}
 	}
 	next := n.newQuorumVerifier(configurationOf(0, command))
@@ -330,7 +330,7 @@ func (n *Node) reconfigure(w protocols.Requested, command protocols.Reconfigure,
 		return p == n.Position || n.isCaughtUp(p) && (next.isVoter(n.Disks, p) || n.isVoter(p))
 	}
 	if !next.containsQuorum(n.Disks, acknowledges) || !n.ActiveConfig.containsQuorum(n.Disks, acknowledges) {
-		return protocols.NoQuorum
+		return protocols.NotCaughtUp
 	}
 	for p := range leading.Learners {
 		if leading.Learners[p].Stage >= NewLeaderSent && next.isVoter(n.Disks, p) && !n.isVoter(p) {

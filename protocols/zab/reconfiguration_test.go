@@ -115,7 +115,7 @@ func TestReconfigurationIsRefused(t *testing.T) {
 		"no members":                            {members(), protocols.Aborted},
 		"unknown node":                          {members(1, 9), protocols.Aborted},
 		"twice the same":                        {members(1, 1), protocols.Aborted},
-		"no quorum without a disconnected node": {members(2, 3), protocols.NoQuorum},
+		"no quorum without a disconnected node": {members(2, 3), protocols.NotCaughtUp},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newNodeDriver(t, 3, protocols.Disk{}, nil)
@@ -141,7 +141,7 @@ func TestUnheardMemberIsRefused(t *testing.T) {
 		w.boot(id)
 	}
 	w.run(5 * time.Second)
-	if reply := w.request(w.leader(), operator, 1, members(1, 2, 3, 4)); reply == nil || reply.Refusal != protocols.NoQuorum {
+	if reply := w.request(w.leader(), operator, 1, members(1, 2, 3, 4)); reply == nil || reply.Refusal != protocols.NotCaughtUp {
 		t.Errorf("it joins before it was ever there: %+v", reply)
 	}
 	w.boot(4)
@@ -381,7 +381,7 @@ func TestAbsentMemberDoesNotEnlargeTheQuorum(t *testing.T) {
 		}
 		w.run(2 * time.Second)
 		change := protocols.Reconfigure{Members: w.ids[voters-1:], Addresses: []string{"a", "b"}}
-		if reply := w.request(1, operator, 1, change); reply == nil || reply.Refusal != protocols.NoQuorum {
+		if reply := w.request(1, operator, 1, change); reply == nil || reply.Refusal != protocols.NotCaughtUp {
 			t.Fatalf("half of the new members are absent, and the reply is %+v", reply)
 		}
 		change = protocols.Reconfigure{Members: w.ids, Addresses: slices.Repeat([]string{"a"}, voters+1)}

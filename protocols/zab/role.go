@@ -192,7 +192,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 		return
 	}
 	tick := leading.HalfTicks / 2
-	n.Writes.Tick(n.Now, n.Options.Tick, out)
+	n.Writes.Tick(n.Now, n.Options.Tick, n.isServing(), out)
 	limit := n.Options.InitLimit
 	if n.Phase == Discovery {
 		limit = n.Options.discoveryLimit(leading.Epoch)
@@ -251,7 +251,7 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 	case n.Phase != Broadcast:
 		limit = n.Options.discoveryLimit(f.Epoch)
 	}
-	n.Writes.Tick(n.Now, n.Options.Tick, out)
+	n.Writes.Tick(n.Now, n.Options.Tick, n.isServing(), out)
 	n.Writes.WatchLargeWrites(f.Leader)
 	n.reportSyncProgress(out)
 	n.reportTouchedClients(out)

@@ -124,7 +124,7 @@ func TestDamagedDiskIsNotAdmitted(t *testing.T) {
 	p := newLeader(t)
 	p.receive(4, ObserverInfo{Attempt: 8, Disk: damagedDisk})
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: members(1, 3, 4)})
-	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NoQuorum})
+	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NotCaughtUp})
 }
 
 func TestUnknownNodeConnectsDuringAChange(t *testing.T) {
@@ -327,7 +327,7 @@ func TestRemovedNodeIsToldTheMembers(t *testing.T) {
 func TestAbsentFollowerIsNoSuccessor(t *testing.T) {
 	p := newLeader(t)
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: protocols.TransferLeadership{To: 2}})
-	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NoQuorum})
+	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NotCaughtUp})
 }
 
 func TestFollowerHasNoSuccessorToName(t *testing.T) {

@@ -81,9 +81,9 @@ func (c *PendingReconfig) awaitsRetry(now time.Duration) bool {
 const maxJoinWait = 10 * time.Second
 
 // codeByRefusal maps the consensus protocol's reasons for refusing a membership change to
-// ZooKeeper's error codes.
+// ZooKeeper's error codes. Any other reason is tree.NewConfigNoQuorum.
 var codeByRefusal = map[string]tree.Code{
-	protocols.Conflict: tree.ReconfigInProgress, protocols.NoQuorum: tree.NewConfigNoQuorum, protocols.Aborted: tree.BadArguments,
+	protocols.Conflict: tree.ReconfigInProgress, protocols.Aborted: tree.BadArguments,
 }
 
 // maxUnauthorizedReconfigBytes is the Request.Size up to which a membership change is validated before the

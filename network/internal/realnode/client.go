@@ -183,7 +183,7 @@ func (c *Client) attempt(ctx context.Context, session Session, command protocols
 // isTransient reports whether a request has had no effect, but may succeed later.
 func isTransient(answer tcp.Response) bool {
 	switch answer.Refusal {
-	case protocols.NoQuorum, protocols.NotLeader, protocols.Busy:
+	case protocols.NoQuorum, protocols.NotLeader, protocols.Busy, protocols.NotCaughtUp:
 		return true
 	}
 	return errors.Is(answer.Err, tcp.ErrBusy) || errors.Is(answer.Err, tcp.ErrStopped)

@@ -78,7 +78,8 @@
 //	413 too-large       no       also unknown, if the node retried a write with a result above 64 KiB
 //	429 busy            no       too many requests are in flight, or too many large ones
 //	501 unsupported     no       the protocol cannot execute the request
-//	503 no-quorum       no       the node has no quorum or no leader; also not-leader, stopped
+//	503 no-quorum       no       the node has no quorum or no leader, so ask another; also not-leader, stopped
+//	503 not-caught-up   no       a change of members or of leader needs a node that is down or lags
 //	504 timeout         unknown  no result in time (?timeout=5s; the default is 10s)
 //
 // # Access

@@ -252,7 +252,7 @@ const (
 )
 
 // transientKinds are the kinds of Error after which another attempt may succeed.
-var transientKinds = []string{protocols.NoQuorum, protocols.NotLeader, Stopped, Busy, Timeout}
+var transientKinds = []string{protocols.NoQuorum, protocols.NotLeader, protocols.NotCaughtUp, Stopped, Busy, Timeout}
 
 // failover tries a request at one node after another.
 type failover struct {

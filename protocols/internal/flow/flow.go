@@ -8,6 +8,7 @@
 package flow
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -43,6 +44,8 @@ type Window struct {
 	RoundTrip time.Duration
 	// BaseRoundTrip is the shortest round trip since the window last had its smallest size.
 	BaseRoundTrip time.Duration
+	// WaitingSince is the time since which an acknowledgement has been awaited in vain, or 0.
+	WaitingSince time.Duration
 }
 
 // Message is an unacknowledged message.
@@ -70,6 +73,7 @@ func (w *Window) BatchBytes() int { return min(w.Capacity()/2, MaxBatchBytes) }
 // Add records that a message has been sent.
 func (w *Window) Add(now time.Duration, id uint64, bytes int) {
 	w.Bytes += bytes
+	w.WaitingSince = cmp.Or(w.WaitingSince, now)
 	m := Message{ID: id, Bytes: bytes}
 	if w.Bytes > LightLoad {
 		m.Load = w.Bytes
@@ -119,6 +123,13 @@ func (w *Window) AckOnly(now time.Duration, id uint64, timeout time.Duration) {
 	w.ackOldest(now, 1, timeout)
 }
 
+// Expire is AckOnly for a message that has timed out. The window adapts, but the wait for an acknowledgement goes on.
+func (w *Window) Expire(now time.Duration, id uint64, timeout time.Duration) {
+	since := w.WaitingSince
+	w.AckOnly(now, id, timeout)
+	w.WaitingSince = since
+}
+
 // ackOldest removes the oldest count messages, and measures their round trips.
 func (w *Window) ackOldest(now time.Duration, count int, timeout time.Duration) {
 	for _, m := range w.InFlight[:count] {
@@ -129,8 +140,10 @@ func (w *Window) ackOldest(now time.Duration, count int, timeout time.Duration) 
 	}
 	if count == len(w.InFlight) {
 		w.InFlight = w.InFlight[:0] // The next message needs no allocation.
-	} else {
+		w.WaitingSince = 0
+	} else if count > 0 {
 		w.InFlight = w.InFlight[count:]
+		w.WaitingSince = now
 	}
 }
 
@@ -157,6 +170,7 @@ func (w *Window) targetRoundTrip(timeout time.Duration) time.Duration {
 func (w *Window) Clear() {
 	w.InFlight = w.InFlight[:0]
 	w.Bytes = 0
+	w.WaitingSince = 0
 }
 
 // ResendDelay returns how long a sender should wait before it repeats an unacknowledged message, so

@@ -55,6 +55,15 @@ func (w *Window) DropOldest() {
 	w.InFlight = w.InFlight[1:]
 }
 
+// Refusal returns why a request finds no room. An outage fills a window just as an overload does, but then nothing leaves it,
+// even in the time that its oldest message takes on the thinnest link.
+func (w *Window) Refusal(now, timeout time.Duration) string {
+	if len(w.InFlight) > 0 && now-w.WaitingSince > 2*timeout+MaxTransmission(w.InFlight[0].Bytes) {
+		return protocols.NoQuorum
+	}
+	return protocols.Busy
+}
+
 // Overload tells a burst of requests, which wait for room in a window, from a lasting overload, in which they are soon
 // refused. A backlog that lasts, even one that does not grow, only delays every request, until clients give up on those
 // that are served (controlled delay; Maurer, "Fail at scale", ACM Queue 2015).
@@ -75,7 +84,7 @@ func (o *Overload) Update(now time.Duration, hasBacklog bool, timeout time.Durat
 // HasBacklog returns what Update was last told.
 func (o *Overload) HasBacklog() bool { return o.BurstEnd != 0 }
 
-// MustRefuse reports whether a request that has waited for the given time must be refused as protocols.Busy.
+// MustRefuse reports whether a request that has waited for the given time must be refused.
 func (o *Overload) MustRefuse(now, waited, timeout time.Duration) bool {
 	return o.HasBacklog() && now > o.BurstEnd && waited.Abs() > timeout/8
 }

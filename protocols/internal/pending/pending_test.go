@@ -15,10 +15,11 @@ const tick, timeout = 100 * time.Millisecond, 500 * time.Millisecond
 
 // node has the fields that a protocol would have.
 type node struct {
-	writes   Writes
-	sessions kv.Sessions
-	now      time.Duration
-	out      protocols.Effects
+	hasLeader bool
+	writes    Writes
+	sessions  kv.Sessions
+	now       time.Duration
+	out       protocols.Effects
 }
 
 func newNode() *node {
@@ -46,7 +47,7 @@ func (n *node) wait(d time.Duration) (refusals []string) {
 	n.out = nil
 	for end := n.now + d; n.now < end; {
 		n.now += tick
-		n.writes.Tick(n.now, tick, &n.out)
+		n.writes.Tick(n.now, tick, n.hasLeader, &n.out)
 	}
 	for _, effect := range n.out {
 		refusals = append(refusals, effect.(protocols.Reply).Refusal)
@@ -83,11 +84,15 @@ func TestWritesThatWaitForDisksLeaveTheWindow(t *testing.T) {
 
 func TestBurstWaitsButOverloadIsRefused(t *testing.T) {
 	n := newNode()
+	n.hasLeader = true
 	n.add(put(1, 10_000), put(2, 10))
 	expect(t, "within a timeout", n.wait(timeout))
 	expect(t, "after it", n.wait(2*tick), protocols.Busy)
 	n.add(put(3, 10))
 	expect(t, "while the window stays full", n.wait(tick), protocols.Busy)
+	n.wait(time.Minute)
+	n.writes.Add(put(4, 10), &n.sessions, &n.out)
+	expect(t, "when nothing has left it for long", n.wait(timeout), protocols.NoQuorum)
 }
 
 func TestOnlyUnsentWritesAreRefused(t *testing.T) {

@@ -264,25 +264,33 @@ func (q *Writes) Abandon(out *protocols.Effects) {
 }
 
 // Tick gives up the writes that have been in the backlog for too long. A node calls it once in each interval.
-func (q *Writes) Tick(now, interval time.Duration, out *protocols.Effects) {
+func (q *Writes) Tick(now, interval time.Duration, hasLeader bool, out *protocols.Effects) {
 	q.Overload.Update(now, q.Window.IsFull(), q.Timeout)
 	for i := range q.Backlog {
 		q.Backlog[i].Age += interval
 	}
 	q.Backlog = slices.DeleteFunc(q.Backlog, func(w Write) bool {
 		waitsForRoom := w.isThrottled() && q.Overload.HasBacklog()
-		switch {
-		case w.IsSent:
+		if w.IsSent {
 			return !q.isRepeatable(&w) || w.Age > abandonmentTimeouts*q.Timeout
-		case waitsForRoom && q.Overload.MustRefuse(now, w.Age, q.Timeout):
-			out.Refuse(w.Client, w.Request, protocols.Busy)
-		case !waitsForRoom && w.Age > q.WaitMax:
-			out.Refuse(w.Client, w.Request, protocols.NoQuorum)
-		default:
-			return false
 		}
-		return true
+		isOverdue := waitsForRoom && q.Overload.MustRefuse(now, w.Age, q.Timeout) || !waitsForRoom && w.Age > q.WaitMax
+		if isOverdue {
+			out.Refuse(w.Client, w.Request, q.refusal(now, &w, hasLeader))
+		}
+		return isOverdue
 	})
+}
+
+// refusal returns why w has not been passed on.
+func (q *Writes) refusal(now time.Duration, w *Write, hasLeader bool) string {
+	switch {
+	case !hasLeader:
+		return protocols.NoQuorum
+	case w.IsChange():
+		return protocols.NotCaughtUp
+	}
+	return q.Window.Refusal(now, q.Timeout)
 }
 
 // Overdue yields the sent writes that should be sent again, at growing intervals, and forgets the abandoned ones.

@@ -11,7 +11,10 @@ import (
 	"quorumlab/sim/render"
 )
 
-var commitProtocols = []string{"twopc", "threepc", "paxoscommit"}
+var (
+	consensusProtocols = []string{"raft", "paxos", "zab"}
+	commitProtocols    = []string{"twopc", "threepc", "paxoscommit"}
+)
 
 // play runs a scenario, in which no property may be violated, and returns its history.
 func play(t *testing.T, protocol, text string, seed uint64) history.History {

@@ -53,6 +53,9 @@ func (s *Service) execute(r *request, operation string, submit submitFunc, comma
 	defer cancel()
 	start := time.Now()
 	answer := submit(ctx, command)
+	if answer.Refusal == protocols.NoQuorum && s.DiskStall() != "" { // The other nodes may be sound.
+		return nil, adminapi.NewError(answer.Refusal, "the node's disk is stalled", "send the request to another node")
+	}
 	if err := answerError(answer); err != nil {
 		return nil, err
 	}
@@ -91,7 +94,8 @@ func answerError(answer tcp.Response) error {
 
 // refusalMessages explains each reason for which a node can refuse a request.
 var refusalMessages = map[string]string{
-	protocols.NoQuorum:    "the node has no leader, or no quorum",
+	protocols.NoQuorum:    "the node has no leader, or no quorum of the nodes that the request needs",
+	protocols.NotCaughtUp: "a node that the change needs is down, or has not caught up",
 	protocols.NotLeader:   "the node is not the leader",
 	protocols.Aborted:     "the transaction was aborted",
 	protocols.Conflict:    "the command conflicts with another one",

@@ -144,7 +144,7 @@ var httpStatuses = map[string]int{
 	adminapi.BadRequest: 400, adminapi.Unauthorized: 401, adminapi.Forbidden: 403, adminapi.NotFound: 404,
 	protocols.Conflict: 409, protocols.Aborted: 409, protocols.SessionExpired: 410, adminapi.Compacted: 410,
 	adminapi.TooLarge: 413, adminapi.Busy: 429, protocols.Unsupported: 501,
-	protocols.NoQuorum: 503, protocols.NotLeader: 503, adminapi.Stopped: 503, adminapi.Timeout: 504,
+	protocols.NoQuorum: 503, protocols.NotLeader: 503, protocols.NotCaughtUp: 503, adminapi.Stopped: 503, adminapi.Timeout: 504,
 }
 
 // toAPIError returns the error that the client gets for err. An error that does not wrap an

@@ -18,9 +18,10 @@ import (
 
 // membersHints maps each reason for refusing a membership change to advice for the operator.
 var membersHints = map[string]string{
-	protocols.Conflict: "another change is in progress, or the other nodes do not know one of the named nodes",
-	protocols.NoQuorum: "a majority of the current members and a majority of the new ones must be running and up to date; if they are gone for good, see quorumlab cluster backup --help",
-	protocols.Aborted:  "name at least one node, and only nodes that all others have among their peers",
+	protocols.Conflict:    "another change is in progress, or the other nodes do not know one of the named nodes",
+	protocols.NotCaughtUp: "a majority of the current members and a majority of the new ones must be running and up to date",
+	protocols.NoQuorum:    "a majority of the current members must be running; if they are gone for good, see quorumlab cluster backup --help",
+	protocols.Aborted:     "name at least one node, and only nodes that all others have among their peers",
 }
 
 // serveMembers serves PUT /members: it changes the voting members, provided that they all know each
@@ -45,7 +46,7 @@ func (s *Service) serveMembers(r *request) (any, error) {
 	}
 	if _, err := s.execute(r, "members", submit, protocols.Reconfigure{Members: body.Members}); err != nil {
 		apiError := toAPIError(err)
-		apiError.Hint = cmp.Or(membersHints[apiError.Kind], apiError.Hint)
+		apiError.Hint = cmp.Or(apiError.Hint, membersHints[apiError.Kind])
 		return nil, apiError
 	}
 	return body, nil
@@ -74,7 +75,7 @@ func (s *Service) serveLeader(r *request) (any, error) {
 	_, err := s.execute(r, "leader", s.submitOnce, protocols.TransferLeadership{To: body.Leader})
 	if apiError, ok := errors.AsType[*adminapi.Error](err); ok {
 		switch apiError.Kind {
-		case protocols.NoQuorum:
+		case protocols.NotCaughtUp:
 			apiError.Message = "that node is not a member, or is not up to date"
 		case protocols.NotLeader:
 			apiError.Hint = "send the request to the leader, whose GET /v1/status says \"leading\": true"

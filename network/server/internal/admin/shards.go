@@ -74,7 +74,7 @@ func (s *Service) executeNext(r *request, reader *kv.ShardReader) (protocols.Res
 		if tcp.Sleep(ctx, shardTimeout/2) { // Writers get most of the time.
 			continue
 		}
-		if answer.Refusal == protocols.Busy || answer.Err != nil && ctx.Err() == nil {
+		if answer.Refusal == protocols.Busy || answer.Refusal == protocols.NoQuorum || answer.Err != nil && ctx.Err() == nil {
 			return nil, answerError(answer)
 		}
 		return nil, adminapi.NewError(protocols.Conflict, "the keys of all nodes could not be locked in time: a transaction is in doubt, or a node is too slow",

@@ -42,7 +42,7 @@ func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested,
 		return
 	}
 	if slices.ContainsFunc(parts, func(part resource.Part) bool { return p.CountOverdue(part.Node) >= overdueMax }) {
-		out.Refuse(r.Client, r.Request, protocols.Aborted)
+		out.Refuse(r.Client, r.Request, protocols.NoQuorum)
 		return
 	}
 	request := ClientRequest{Client: r.Client, Request: r.Request, StartTime: now, Parts: parts, Conditional: conditional}
@@ -71,7 +71,7 @@ func (s *Site) admit(p Protocol, now time.Duration, out *protocols.Effects) {
 		case obstacle == "" && s.begin(p, c, out):
 			s.addLoad(loads, s.IDs.Next, c)
 			c.claim(claimed)
-		case obstacle != "" && (now-c.StartTime > s.Limits.Timeout || kept >= silentWaitersMax && s.needsSilentNode(c)):
+		case obstacle != "" && (now-c.StartTime > s.Limits.Timeout || kept >= silentWaitersMax && obstacle == protocols.NoQuorum):
 			out.Refuse(c.Client, c.Request, obstacle)
 		default:
 			if kept == 0 && obstacle == protocols.Conflict { // Smaller transactions would starve it.
@@ -91,6 +91,8 @@ func (s *Site) admit(p Protocol, now time.Duration, out *protocols.Effects) {
 // findObstacle returns why c cannot begin now, as a refusal, or "".
 func (s *Site) findObstacle(c *ClientRequest, loads linkLoads, claimed resource.KeySet) string {
 	switch {
+	case s.needsSilentNode(c):
+		return protocols.NoQuorum
 	case slices.ContainsFunc(c.Parts, func(part resource.Part) bool { return s.isLinkFull(part.Node, loads) }):
 		return protocols.Busy
 	case len(c.Parts) > 1 && slices.ContainsFunc(c.Parts, func(part resource.Part) bool { return claimed.Conflicts(part.Commands) }):

@@ -43,11 +43,11 @@ func TestRetryOfDeferredRequestIsNotRefused(t *testing.T) {
 	}
 }
 
-func TestFullLinkIsRefusedAsBusy(t *testing.T) {
+func TestSilentParticipantIsNoOverload(t *testing.T) {
 	s, _ := deferRequest()
 	var out protocols.Effects
 	s.admit(idleProtocol{}, 2*time.Second, &out)
-	if len(out) != 1 || out[0].(protocols.Reply).Refusal != protocols.Busy {
+	if len(out) != 1 || out[0].(protocols.Reply).Refusal != protocols.NoQuorum {
 		t.Errorf("the timeout causes %v", out)
 	}
 }

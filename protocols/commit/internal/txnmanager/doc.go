@@ -35,8 +35,8 @@
 //
 // A request waits at its coordinator while the link to a participant is full (see [Link]), or while it
 // conflicts with an undecided transaction of the same coordinator. After a timeout it is refused, with
-// protocols.Busy or protocols.Conflict. It is refused at once if a participant has failed to
-// acknowledge several decisions, or is silent while other requests wait. A request that waits for a lock counts toward neither limit on that node.
+// protocols.Busy or protocols.Conflict. If a participant is silent, the refusal is protocols.NoQuorum. That comes at once if
+// other requests wait, or if the participant has failed to acknowledge several decisions. A request that waits for a lock counts toward neither limit on that node.
 //
 // # Lost disks
 //
