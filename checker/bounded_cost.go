@@ -116,6 +116,8 @@ type nodeCost struct {
 	// firstKept is the first record of the log on disk that the node's latest snapshot does not replace. The disk
 	// holds earlier ones until that snapshot has been written in the background.
 	firstKept uint64
+	// snapshot is that snapshot, or nil.
+	snapshot protocols.Record
 	// grownBefore names a list that was still growing when the node restarted, until this incarnation has been checked.
 	grownBefore string
 	// applied is the last slot that the node has delivered or restored, and appliedAt is when it did so.
@@ -127,7 +129,7 @@ type nodeCost struct {
 
 // restart forgets the gauges of a node that starts with the given disk.
 func (n *nodeCost) restart(disk protocols.Disk, now time.Duration) {
-	*n = nodeCost{appliedAt: now, indexes: map[string]int{}, firstKept: min(n.firstKept, disk.NextIndex()), grownBefore: n.growingGauge()}
+	*n = nodeCost{appliedAt: now, indexes: map[string]int{}, firstKept: min(n.firstKept, disk.NextIndex()), snapshot: disk.Snapshot, grownBefore: n.growingGauge()}
 }
 
 // growingGauge returns the name of a list that is still growing, or that was when the node restarted, or "".
@@ -158,7 +160,7 @@ func (n *nodeCost) observeEffect(effect protocols.Effect, servers int, now time.
 	case protocols.Persist:
 		for _, write := range e.Writes {
 			if save, ok := write.(protocols.SaveSnapshot); ok {
-				n.firstKept = save.Before
+				n.firstKept, n.snapshot = save.Before, save.Snapshot
 			}
 		}
 	}
@@ -350,7 +352,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		if isLog && g.isAboveLimit && !isNeeded && g.overall.isGrowing(g.floor) {
 			m.doubt = i18n.New("check.bounded-cost.unneeded", "Node", m.setup.Name(id), "Field", g.name, "Time", RoundTime(step.Time))
 		}
-		if isLog && (n.periodsOfGrace > 0 || !canCompactLog || wasDisturbed) {
+		if isLog && (n.periodsOfGrace > 0 || !canCompactLog || wasDisturbed || g.isAboveLimit && m.isCheaperThanSnapshot(n, g.floor)) {
 			g.excusedLength = g.floor
 			continue
 		}
@@ -432,6 +434,13 @@ func (m *costMonitor) mustHaveNoticedHungDisk(state *Recording, id protocols.Nod
 		return f.Open && f.Node == m.setup.Name(id) && f.To-f.From <= limit
 	}
 	return m.toleratesHungDisks && slices.Contains(state.Health.HungDisks, id) && !slices.ContainsFunc(state.Faults, isRecent)
+}
+
+// isCheaperThanSnapshot reports whether a log of the given length may be smaller than the node's large snapshot. The node
+// may put off the next one until then, or each small write would pay for all the data.
+func (m *costMonitor) isCheaperThanSnapshot(n *nodeCost, records int) bool {
+	const largeBytes, minRecordBytes = 1 << 20, 32
+	return n.snapshot != nil && len(m.setup.Codec.Canonical(n.snapshot)) >= max(largeBytes, records*minRecordBytes)
 }
 
 // leaks reports whether a gauge has grown steadily, and beyond what the cluster's size and settings explain.

@@ -249,7 +249,7 @@ type Guarantees struct {
 	KeptAfterRollback []string
 	// LengthsMax is for a protocol that lists "bounded-cost" in Extra. It says how long the settings let a
 	// node's logs grow between two snapshots. They may be longer while the node lacks a quorum, or a peer catches
-	// up. A key has the form Type.Field, and "Disk.Log" stands for the records on disk.
+	// up, or its snapshot exceeds a megabyte. A key has the form Type.Field, and "Disk.Log" stands for the records on disk.
 	LengthsMax map[string]int
 	// Capacities is like LengthsMax, for lists and maps that the settings limit even then. A list that is in
 	// neither must not grow with the length of a run.

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // Chunk is one piece of a snapshot that is too large for a single message. The chunks of one
@@ -96,7 +97,8 @@ func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	defer encoder.Release()
 	var series uint64
 	length := SizeOf(whole)
-	large := length > max(size, maxDigestedBytes)
+	_, isUnversioned := whole.Machine.(kvSnapshot) // Its last part does not identify it.
+	large := length > max(size, maxDigestedBytes) && !isUnversioned
 	if !large {
 		series, length = digest(&encoder, whole)
 	}
@@ -279,3 +281,11 @@ func (s sessionsSnapshot) Size() int { return SizeOf(s.Machine) }
 
 // Size returns the approximate size in bytes of the snapshot's keys and values.
 func (j journalSnapshot) Size() int { return j.Values.Size() + j.Restoring.Staged.Size() }
+
+// Size returns the approximate size in bytes of the snapshot's keys and values.
+func (s kvSnapshot) Size() (bytes int) {
+	for _, key := range ordered.Keys(s.Values) {
+		bytes += len(key) + len(s.Values[key])
+	}
+	return bytes
+}

@@ -149,7 +149,7 @@ func parameters() []protocols.Parameter {
 		{Name: "pipeline", Default: "8", SwarmValues: []string{"1"}, Help: "batches in progress at which commands wait for a reply or for the next heartbeat"},
 		{Name: "q1", Default: "majority", Fixed: true, Help: "promises that make a quorum: majority or a number"},
 		{Name: "q2", Default: "majority", Fixed: true, Help: "votes that choose a value: majority or a number; q1 + q2 > members"},
-		{Name: "snapshot", Default: "1000", SwarmValues: []string{"3"}, Help: "slots between two snapshots"},
+		{Name: "snapshot", Default: "1000", SwarmValues: []string{"3"}, Help: "slots between two snapshots; more if the data is large"},
 		{Name: "retain", Default: "200", SwarmValues: []string{"0"}, Help: "slots that the log keeps before a snapshot, for nodes that lag behind"},
 		{Name: "part", Default: "65536", SwarmValues: []string{"100"}, Help: "size in bytes of the parts in which a snapshot is sent"},
 		{Name: "session", Default: "0", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},

@@ -155,7 +155,7 @@ func parameters() []protocols.Parameter {
 		},
 		{
 			Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "3"},
-			Help: "entries after which a snapshot replaces the log, 0 for never",
+			Help: "entries after which a snapshot replaces the log (more if the data is large), 0 for never",
 		},
 	}
 }

@@ -84,7 +84,7 @@
 //     force-order) and to readers.
 //   - Merging is the join of a semilattice, so late, repeated and reordered messages do
 //     no harm; once all is quiet, healed and handed over, owners are equal.
-//   - Log and memory are bounded: a snapshot replaces snapshot_every records. A deleted
+//   - Log and memory are bounded: a snapshot replaces snapshot_every records, or more if the data is large. A deleted
 //     key leaves a tombstone, which is dropped by the first snapshot taken at least
 //     tombstone_age ticks after the delete (by the clocks of coordinator and owner). A
 //     replica, hint or message that was away for longer may bring the deleted value back,

@@ -129,7 +129,7 @@ func parameters() []protocols.Parameter {
 		{Name: "handoff_every", Default: "10", Help: "ticks between two attempts to hand hints over, at least 1"},
 		{Name: "timeout", Default: "10", Help: "ticks after which an operation times out, more than handoff_after"},
 		{Name: "sync_every", Default: "20", SwarmValues: []string{"5"}, Help: "ticks between two comparisons of Merkle trees, 0 for never"},
-		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "3"}, Help: "records after which a snapshot replaces the log, 0 for never"},
+		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "3"}, Help: "records after which a snapshot replaces the log (more if the data is large), 0 for never"},
 		{Name: "tombstone_age", Default: "36000", Help: "ticks after which a deleted key's tombstone is dropped by the next snapshot"},
 	}
 }

@@ -144,7 +144,7 @@ func parameters() []protocols.Parameter {
 		},
 		{Name: "batch", Default: "64", SwarmValues: []string{"1"}, Help: "maximum number of entries in a message"},
 		{Name: "pipeline", Default: "8", SwarmValues: []string{"1"}, Help: "unacknowledged batches at which entries wait for a reply or for the next heartbeat"},
-		{Name: "snapshot", Default: "10000", SwarmValues: []string{"3"}, Help: "entries between two snapshots"},
+		{Name: "snapshot", Default: "10000", SwarmValues: []string{"3"}, Help: "entries between two snapshots; more if the data is large"},
 		{Name: "retain", Default: "500", SwarmValues: []string{"0"}, Help: "entries before a snapshot that stay in memory, for followers that lag behind"},
 		{Name: "chunk", Default: "65536", SwarmValues: []string{"100"}, Help: "size in bytes of the chunks in which a snapshot is sent"},
 	}

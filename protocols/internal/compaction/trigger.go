@@ -21,6 +21,8 @@ const (
 	amortizationFactor = 8
 	// maxAmortizationBytes limits that growth, because a node reads its whole log when it starts.
 	maxAmortizationBytes = 128 << 20
+	// minRecordBytes is the least that a record counts for. Otherwise a log of records without data would never be compacted.
+	minRecordBytes = 32
 	// replayDivisor is about how much faster a snapshot is written than commands of its size are executed.
 	replayDivisor = 16
 )
@@ -51,7 +53,7 @@ type Trigger struct {
 }
 
 // Add adds the size of an applied command to the bytes counted since the last snapshot.
-func (t *Trigger) Add(command protocols.Command) { t.Bytes += kv.SizeOf(command) }
+func (t *Trigger) Add(command protocols.Command) { t.Bytes += max(kv.SizeOf(command), minRecordBytes) }
 
 // metered is a state machine whose commands may take much longer to execute than their size suggests.
 type metered interface {
@@ -90,10 +92,10 @@ func (t *Trigger) Full(factor uint64) bool {
 // applied since the last one exceed a limit on their total size.
 //
 // The caller may also limit the number of such commands, and sets enoughCommands once that number
-// is reached. That makes a snapshot due as well, unless the last snapshot was very large compared
-// with these commands.
+// is reached. That makes a snapshot due as well, once the commands have a quarter of the size of the last
+// snapshot. So the cost of a small write does not grow with the stored data.
 func (t *Trigger) Due(enoughCommands bool) bool {
-	return enoughCommands && t.Bytes >= t.Limit/4 || t.Full(1)
+	return enoughCommands && t.Bytes >= t.SnapshotSize/4 || t.Full(1)
 }
 
 // DueOnDisk is like Due, for a node whose memory does not grow with its log. The size of the log

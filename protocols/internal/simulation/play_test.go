@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/scenarios"
@@ -18,6 +19,12 @@ var (
 
 // play runs a scenario, in which no property may be violated, and returns its history.
 func play(t *testing.T, protocol, text string, seed uint64) history.History {
+	t.Helper()
+	return run(t, protocol, text, seed).History
+}
+
+// run is play for a test that needs more than the history.
+func run(t *testing.T, protocol, text string, seed uint64) checker.Recording {
 	t.Helper()
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -37,7 +44,7 @@ func play(t *testing.T, protocol, text string, seed uint64) history.History {
 			t.Errorf("seed %d: %s\n%s", seed, render.English(v.Line()), text)
 		}
 	}
-	return report.Runs[0].History
+	return report.Runs[0].Recording
 }
 
 // completedIn counts the operations that have succeeded between two times.
