@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -48,9 +49,12 @@ func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) 
 	return table.Flush()
 }
 
+// ErrEarlierVersion is wrapped by the error of Check if the cluster cannot be upgraded one server at a time.
+var ErrEarlierVersion = errors.New("an earlier version that cannot work with this one")
+
 // checkUpgrade returns a row for the report if an earlier program has last used the data folder.
 func (s *server) checkUpgrade(plan startPlan) ([][2]string, error) {
-	const advice = "take a backup with the earlier program, stop all servers, and only then start them with this one; see network/server/runbooks/upgrade.md"
+	const advice = "take a backup with the earlier program, stop all servers, and only then start them with this one"
 	c := s.config
 	options, err := s.diskOptions(plan.parameters)
 	if err != nil {
@@ -62,11 +66,11 @@ func (s *server) checkUpgrade(plan startPlan) ([][2]string, error) {
 	}
 	peers := tcp.Config{Cluster: c.Cluster, Peers: c.Peers, Dial: s.withPeerLogin(dialPeer), TLS: s.peerIdentity()}
 	if nodes := tcp.FindOtherVersions(context.Background(), peers); len(nodes) > 0 {
-		return nil, failure(fmt.Errorf("the servers %v run an earlier version that cannot work with this one, so do not restart them in turn\n  hint: %s", nodes, advice))
+		return nil, failure(fmt.Errorf("the servers %v run %w, so do not restart them in turn\n  hint: %s", nodes, ErrEarlierVersion, advice))
 	}
 	text := fmt.Sprintf("the first start raises the folder from format %d to %d, which the earlier program refuses", store.Format(), wal.FormatVersion)
 	if len(c.Peers) > 0 {
-		text += ". Its servers cannot work with this one: " + advice
+		text += ". Its servers cannot work with this one: " + advice + "; see network/server/runbooks/upgrade.md"
 	}
 	return [][2]string{{"upgrade", text}}, nil
 }

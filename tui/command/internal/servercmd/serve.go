@@ -90,6 +90,8 @@ func runbookFor(err error) string {
 	switch {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return "full-disk.md"
+	case errors.Is(err, server.ErrEarlierVersion):
+		return "upgrade.md"
 	case hasHalted:
 		return "damaged-log.md"
 	}
