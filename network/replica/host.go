@@ -115,7 +115,7 @@ func (h *host) run(ctx context.Context, onRecovered func()) {
 // runOnce starts the node from its disk, and returns when it has stopped.
 func (h *host) runOnce(ctx context.Context, onRecovered func()) error {
 	c := &h.config
-	listener, err := net.Listen("tcp", c.Listen)
+	listener, err := tcp.Listen("tcp", c.Listen)
 	if err != nil {
 		return err
 	}

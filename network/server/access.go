@@ -65,7 +65,7 @@ func (s *server) withPeerLogin(dial peerlogin.DialFunc) peerlogin.DialFunc {
 	}
 	if dial == nil {
 		dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
+			return tcp.Dial(ctx, "tcp", address)
 		}
 	}
 	login := s.kerberos.peerLogin

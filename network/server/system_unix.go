@@ -13,6 +13,8 @@ import (
 	"syscall"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"quorumlab/network/tcp"
 )
 
 // This file and system_wasip1.go hold all that differs between a real and a simulated machine.
@@ -28,7 +30,7 @@ var listenTCP = func(address string) (net.Listener, error) { return listenAtEver
 func listenAtEveryIP(address string, lookUp func(host string) ([]string, error)) (net.Listener, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || host == "" {
-		return net.Listen("tcp", address)
+		return tcp.Listen("tcp", address)
 	}
 	ips, err := lookUp(host)
 	if err != nil {
@@ -37,7 +39,7 @@ func listenAtEveryIP(address string, lookUp func(host string) ([]string, error))
 	var listeners []net.Listener
 	var firstAbsence error
 	for _, ip := range slices.Compact(slices.Sorted(slices.Values(ips))) {
-		listener, err := net.Listen("tcp", net.JoinHostPort(ip, port))
+		listener, err := tcp.Listen("tcp", net.JoinHostPort(ip, port))
 		switch {
 		case err == nil:
 			listeners = append(listeners, listener)

@@ -175,7 +175,7 @@ func (c Config) withDefaults() Config {
 		c.Dial = dialTCP
 	}
 	if c.Clock == nil {
-		c.Clock = BootTime
+		c.Clock = MachineClock
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)

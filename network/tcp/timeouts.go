@@ -117,7 +117,7 @@ func withShareOfTime(ctx context.Context, shares int) (context.Context, context.
 
 // dialTCP connects to address through the operating system.
 func dialTCP(ctx context.Context, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, "tcp", address)
+	return Dial(ctx, "tcp", address)
 }
 
 // progressConn wraps a connection so that a read or write fails only if no bytes move for the

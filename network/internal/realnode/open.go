@@ -80,7 +80,7 @@ func Open(ctx context.Context, c Config) (*tcp.Driver, error) {
 	c.Disk.IsOnlyCopy = len(c.Voters) == 1 && c.Voters[0] == c.ID
 	config.Disk = wal.New(c.Dir, c.Disk)
 	if config.Clock == nil {
-		config.Clock = tcp.BootTime
+		config.Clock = tcp.MachineClock
 	}
 	if c.Protocol.ComparesClocks {
 		config.Clock = setToWallTime(config.Clock)

@@ -25,7 +25,11 @@ import (
 // httpClient keeps idle connections to nodes. Its dial timeout is short, so that a client soon moves on
 // from a machine that is down.
 var httpClient = &http.Client{Transport: &http.Transport{
-	DialContext:         (&net.Dialer{Timeout: time.Second}).DialContext,
+	DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		return tcp.Dial(ctx, network, address)
+	},
 	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: time.Second, DisableCompression: true,
 }}
 

@@ -22,6 +22,8 @@ type App struct {
 	// OpenLocal returns the cluster that `cluster up` has started in a folder, or the last one if dir is "".
 	// It is nil in a program without that command.
 	OpenLocal func(dir string) (LocalCluster, error)
+	// SharesProcess keeps the commands from tuning the Go runtime, and from ending the process when memory is short.
+	SharesProcess bool
 }
 
 // A Cluster is an ensemble.Ensemble or a LocalCluster.

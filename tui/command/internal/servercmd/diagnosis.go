@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"quorumlab/network/tcp"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -136,7 +137,7 @@ type clientCertificateError struct{ error }
 // that with text, and so does an HTTP server. Waiting for the reply also completes a handshake of TLS
 // 1.3, where the server checks the client's certificate only after the client has finished.
 func probe(ctx context.Context, server endpoint) (reply string, err error) {
-	socket, err := new(net.Dialer).DialContext(ctx, "tcp", server.address)
+	socket, err := tcp.Dial(ctx, "tcp", server.address)
 	if err != nil {
 		return "", err
 	}

@@ -27,6 +27,9 @@ func (a *App) inFreeMemory(cmd *cobra.Command) *cobra.Command {
 }
 
 func (a *App) useFreeMemory() (stop func()) {
+	if a.SharesProcess {
+		return func() {}
+	}
 	return server.UseFreeMemory(func(err error) {
 		cli.PrintError(a.Streams, err)
 		os.Exit(cli.ExitInconclusive)
