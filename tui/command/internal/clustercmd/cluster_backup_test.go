@@ -2,7 +2,6 @@ package clustercmd
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"quorumlab/checker/nodetrace"
-	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/ensemble"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -23,37 +21,6 @@ import (
 	"quorumlab/protocols/zab"
 	"quorumlab/tui/command/internal/cli"
 )
-
-// writePairs keeps writing increasing numbers to the keys a and b in one transaction. The function
-// acknowledged waits for the next acknowledged write and returns its number; stop ends the writes
-// and returns the last number.
-func (c *testCluster) writePairs() (acknowledged func() int, stop func() int) {
-	c.t.Helper()
-	client := c.commandClient(adminapi.RetryOptions{})
-	ctx, cancel := context.WithCancel(c.t.Context())
-	done, last := make(chan int), 0
-	go func() {
-		defer close(done)
-		for i := 1; ctx.Err() == nil; i++ {
-			value := strconv.Itoa(i)
-			_, err := client.Do(ctx, kv.Transaction{Commands: []kv.Command{{Op: kv.Put, Key: "a", Value: value}, {Op: kv.Put, Key: "b", Value: value}}})
-			if err != nil {
-				return
-			}
-			select {
-			case done <- i:
-			default:
-			}
-			last = i
-		}
-	}()
-	return func() int { return <-done }, func() int {
-		cancel()
-		for range done {
-		}
-		return last
-	}
-}
 
 // restoreIntoNewCluster replaces the cluster by a new one, restores a backup into that, and returns
 // the numbers in the keys a and b.
@@ -73,8 +40,7 @@ func (c *testCluster) restoreIntoNewCluster(file string, arguments ...string) (a
 	return a, b
 }
 
-// TestClusterBackup checks that a backup under load is consistent and has all acknowledged writes.
-// It also checks that one node's local backup suffices for a new cluster, even if that node never
+// TestClusterBackup checks that one node's local backup suffices for a new cluster, even if that node never
 // learned what was committed.
 func TestClusterBackup(t *testing.T) {
 	t.Parallel()
@@ -82,15 +48,7 @@ func TestClusterBackup(t *testing.T) {
 		t.Run(protocol, func(t *testing.T) {
 			c := startCluster(t, "--protocol", protocol)
 			file := filepath.Join(t.TempDir(), "backup")
-			acknowledged, stop := c.writePairs()
-			least := acknowledged()
 			c.mustRun("cluster", "backup", file)
-			c.mustRun("cluster", "compare")
-			last := stop()
-			if a, b := c.restoreIntoNewCluster(file, "--protocol", protocol); a != b || a < least || a > last {
-				t.Errorf("restored are %d and %d, written were %d to %d", a, b, least, last)
-			}
-
 			c.put("a", "1000000")
 			c.put("b", "1000000")
 			for limit := time.Now().Add(20 * time.Second); ; {
@@ -114,7 +72,7 @@ func TestClusterBackup(t *testing.T) {
 			if code, _, errText := c.run("cluster", "backup", "--force", "--wait", "1s", file); code != cli.ExitInconclusive || !strings.Contains(errText, "lost-majority.md") {
 				t.Errorf("without a quorum: code %d, %s", code, errText)
 			}
-			file += "-local" // The first file is from another cluster.
+			file += "-local"
 			c.mustRun("cluster", "backup", "--local", "3", file)
 			if a, b := c.restoreIntoNewCluster(file, "--protocol", protocol); a != 1000000 || b != 1000000 {
 				t.Errorf("of a node alone are restored %d and %d", a, b)

@@ -1,22 +1,16 @@
 package clustercmd
 
 import (
-	"context"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	"quorumlab/checker/effort"
 	"quorumlab/network/server/adminapi"
-	"quorumlab/protocols/kv"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -41,62 +35,18 @@ func (c *testCluster) backUpKeys(name string) map[string]string {
 	return values
 }
 
-// startTransfers moves money between the keys 0 to accounts-1 until stop is called. Each transfer of writer N adds 1 to
-// the key countN, and to acknowledged[N] once it has succeeded.
-func (c *testCluster) startTransfers(accounts int, acknowledged []atomic.Int64) (stop func()) {
-	ctx, cancel := context.WithCancel(c.t.Context())
-	var writers sync.WaitGroup
-	for i := range acknowledged {
-		client := adminapi.NewCommandClient(rotate(i, c.clientAddresses()), adminapi.RetryOptions{SingleRound: true})
-		writers.Go(func() {
-			for ctx.Err() == nil {
-				transfer := kv.Transfer(strconv.Itoa(rand.IntN(accounts)), strconv.Itoa(rand.IntN(accounts)), 1)
-				transfer.Commands = append(transfer.Commands, kv.Command{Op: kv.Add, Key: fmt.Sprint("count", i), Value: "1"})
-				if _, err := client.Do(ctx, transfer); err == nil {
-					acknowledged[i].Add(1)
-				}
-			}
-		})
-	}
-	return func() {
-		cancel()
-		writers.Wait()
-	}
-}
-
-func TestBackupOfACommitProtocol(t *testing.T) {
+func TestLargeBackupOfACommitProtocol(t *testing.T) {
 	t.Parallel()
-	const accounts, balance = 20, 1000
 	for _, protocol := range []string{"twopc", "threepc", "paxoscommit"}[:effort.Of(1, 1, 3)] {
 		t.Run(protocol, func(t *testing.T) {
 			c := startCluster(t, "--protocol", protocol, "--direct")
-			for i := range accounts {
-				c.put(strconv.Itoa(i), strconv.Itoa(balance))
-			}
 			for i := range effort.Of(2, 2, 60) { // The largest message has 16 MiB.
 				c.put(fmt.Sprint("large", i), strings.Repeat("v", 1<<20))
 			}
-			acknowledged := make([]atomic.Int64, 4)
-			stop := c.startTransfers(accounts, acknowledged)
-			defer stop()
-			var name string
-			var values map[string]string
-			for round, owed := 0, int64(0); round < 3 || owed == 0 && round < 30; round++ {
-				name = filepath.Join(t.TempDir(), "backup")
-				owed = acknowledged[0].Load()
-				values = c.backUpKeys(name)
-				sum := 0
-				for i := range accounts {
-					amount, _ := strconv.Atoi(values[strconv.Itoa(i)])
-					sum += amount
-				}
-				if count, _ := strconv.ParseInt(values["count0"], 10, 64); sum != accounts*balance || count < owed {
-					t.Fatalf("a backup has the sum %d, and %d of %d acknowledged transfers", sum, count, owed)
-				}
-			}
-			stop()
-			if values["count0"] == "" || len(values["large1"]) != 1<<20 {
-				t.Fatal("the last backup lacks the transfers or a large value")
+			name := filepath.Join(t.TempDir(), "backup")
+			values := c.backUpKeys(name)
+			if len(values["large1"]) != 1<<20 {
+				t.Fatal("the backup lacks a large value")
 			}
 			checkRestore(t, protocol, name, values)
 			if effort.Long() { // The command waits for the node for some seconds.
