@@ -74,8 +74,9 @@ func (s *StagedGraft) isSame(path string, former, present node) bool {
 // undoStep is AdvanceGraft for a graft with SparesNewer.
 func (t *Tree) undoStep(now int64) (Outcome, []GraftChange) {
 	s := &t.Staged
+	u := undoTxn{txn: txn{Tree: t}, graft: Graft{Time: now, RestoresKinds: true}}
 	if s.Zxid == 0 {
-		if conflicts := t.findConflicts("/", nil); len(conflicts) > 0 {
+		if conflicts := u.findConflicts("/", nil); len(conflicts) > 0 {
 			s.record(conflicts)
 			s.Result.IsRefused = true
 			s.finish()
@@ -84,7 +85,6 @@ func (t *Tree) undoStep(now int64) (Outcome, []GraftChange) {
 		t.Zxid = max(t.Zxid, s.CzxidMax) // Returned znodes keep their czxids, which a backup of another ensemble may have ahead of ours.
 	}
 	t.Zxid++
-	u := undoTxn{txn: txn{Tree: t}, graft: Graft{Time: now, RestoresKinds: true}}
 	u.revisitAncestors()
 	isDone := u.restoreNext()
 	u.commit()
@@ -97,9 +97,9 @@ func (t *Tree) undoStep(now int64) (Outcome, []GraftChange) {
 }
 
 // findConflicts appends the undecided conflicts at and below a path, if that is in both the tree and the backup.
-func (t *Tree) findConflicts(path string, conflicts []GraftChange) []GraftChange {
-	s := &t.Staged
-	present, exists := t.node(path)
+func (u *undoTxn) findConflicts(path string, conflicts []GraftChange) []GraftChange {
+	s := &u.Staged
+	present, exists := u.Tree.node(path)
 	former, isStaged := s.znode(path)
 	if !exists || isStaged && !s.isSame(path, former, present) && s.isQueueEntry(path) {
 		return conflicts
@@ -110,9 +110,9 @@ func (t *Tree) findConflicts(path string, conflicts []GraftChange) []GraftChange
 		}
 	}
 	if present.Children > 0 {
-		t.followRenumbered(path)
+		u.listed = append(u.listed, u.followRenumbered(path, present.Creates)...)
 		for child := range s.children(path, "") {
-			conflicts = t.findConflicts(child, conflicts)
+			conflicts = u.findConflicts(child, conflicts)
 		}
 	}
 	return conflicts

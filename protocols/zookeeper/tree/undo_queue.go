@@ -69,8 +69,6 @@ func (s *StagedGraft) children(path, from string) iter.Seq[string] {
 type queueEntry struct {
 	path, prefix string
 	number       int64
-	// isTaken is true if the tree has another znode at the path.
-	isTaken bool
 	// newPath is where it is to return, or "" for its own path.
 	newPath string
 }
@@ -86,7 +84,7 @@ func (t *Tree) missingEntries(queue, from string) (entries []queueEntry) {
 		former, _ := s.znode(path)
 		if present, exists := t.node(path); !exists || !s.isSame(path, former, present) {
 			prefix, number := splitSequence(path)
-			entries = append(entries, queueEntry{path: path, prefix: prefix, number: number, isTaken: exists})
+			entries = append(entries, queueEntry{path: path, prefix: prefix, number: number})
 		}
 	}
 	slices.SortStableFunc(entries, func(a, b queueEntry) int { return cmp.Compare(a.number, b.number) })
@@ -134,59 +132,83 @@ func (t *Tree) findRenumbered(queue string, missing []queueEntry) {
 	}
 }
 
-// followRenumbered moves the staged entries of a queue that an earlier undo has renumbered to the names that they have now.
-func (t *Tree) followRenumbered(queue string) {
+// followRenumbered moves the staged entries of a queue that an earlier undo has renumbered to the names that they have now. If
+// one of those has the number of another missing entry, it renumbers the others, and returns that as changes.
+func (t *Tree) followRenumbered(queue string, counter int32) (changes []GraftChange) {
 	missing := t.missingEntries(queue, "")
 	if len(missing) == 0 {
-		return
+		return nil
 	}
 	t.findRenumbered(queue, missing)
-	// An entry whose name goes to one of those takes a name that they have left. If it is taken in the tree, it is renumbered later.
-	origins := map[string]string{}
+	isTaken := map[int64]bool{}
 	for _, e := range missing {
-		origins[e.newPath] = e.path
+		_, number := splitSequence(e.newPath)
+		isTaken[number] = true
 	}
-	delete(origins, "")
-	for i := range missing {
-		if e := &missing[i]; e.newPath == "" {
-			for path := origins[e.path]; path != ""; path = origins[path] {
-				e.newPath = path
-			}
+	if slices.ContainsFunc(missing, func(e queueEntry) bool { return e.newPath == "" && isTaken[e.number] }) {
+		parent, _ := t.Staged.znode(queue)
+		if changes = t.assignNumbers(missing, max(counter, parent.Creates)); changes == nil {
+			return nil
 		}
 	}
 	t.Staged.move(queue, missing)
+	return changes
 }
 
-// renumber gives all entries of a queue that have yet to return new numbers, in their old order, if the name of any is taken.
-// It advances the queue's counter beyond them, so no producer gets one of those.
+// renumber gives all entries of a queue that have yet to return new numbers, if that of any is taken. It advances the
+// queue's counter beyond them, so no producer gets one of those.
 func (u *undoTxn) renumber(queue string) {
 	s := &u.Staged
 	missing := u.missingEntries(queue, s.Next)
-	if !slices.ContainsFunc(missing, func(e queueEntry) bool { return e.isTaken }) {
+	if len(missing) == 0 || !u.hasTakenNumber(queue, missing) {
 		return
 	}
 	parent, _ := u.node(queue)
-	next := int64(parent.Creates)
-	for i := range missing {
-		for isFree := false; !isFree; next++ {
-			missing[i].newPath = fmt.Sprintf("%s%010d", missing[i].prefix, next)
-			_, isStaged := s.znode(missing[i].newPath)
-			isFree = !isStaged && !u.exists(missing[i].newPath)
-		}
-	}
-	if next+int64(len(missing)) > math.MaxInt32 { // Each return counts too. The entries become conflicts instead.
-		return
-	}
-	parent.Creates = int32(next)
-	u.put(queue, parent)
-	s.move(queue, missing)
-	for _, e := range missing {
-		u.listed = append(u.listed, GraftChange{Path: e.path, Action: GraftRenumbers, NewPath: e.newPath})
+	if changes := u.assignNumbers(missing, parent.Creates); changes != nil {
+		parent.Creates = s.move(queue, missing)
+		u.put(queue, parent)
+		u.listed = append(u.listed, changes...)
 	}
 }
 
-// move gives the staged entries of a queue, with their descendants, their new paths.
-func (s *StagedGraft) move(queue string, entries []queueEntry) {
+// assignNumbers gives free numbers, from first on and in their order, to the entries that have no newPath. It returns nil if
+// the queue's counter would overflow. The entries whose names are taken then become conflicts.
+func (t *Tree) assignNumbers(entries []queueEntry, first int32) (changes []GraftChange) {
+	next := int64(first)
+	for i := range entries {
+		for e := &entries[i]; e.newPath == ""; next++ {
+			path := fmt.Sprintf("%s%010d", e.prefix, next)
+			_, isStaged := t.Staged.znode(path)
+			if _, exists := t.metadata(path); !exists && !isStaged {
+				e.newPath = path
+				changes = append(changes, GraftChange{Path: e.path, Action: GraftRenumbers, NewPath: path})
+			}
+		}
+	}
+	if next+int64(len(entries)) > math.MaxInt32 { // Each return counts too.
+		return nil
+	}
+	return changes
+}
+
+// hasTakenNumber reports whether a child of a queue that is not from the backup has the number of a missing entry. Their names
+// may still differ, since Curator begins each with a UUID.
+func (t *Tree) hasTakenNumber(queue string, missing []queueEntry) bool {
+	for name := range t.Nodes.Suffixes(childPrefix(queue)) {
+		path := strings.TrimSuffix(queue, "/") + "/" + string(name)
+		_, number := splitSequence(path)
+		if _, isMissing := slices.BinarySearchFunc(missing, number, func(e queueEntry, n int64) int { return cmp.Compare(e.number, n) }); isMissing {
+			present, _ := t.node(path)
+			if former, isStaged := t.Staged.znode(path); !isStaged || !t.Staged.isSame(path, former, present) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// move gives the staged entries of a queue, with their descendants, their new paths. It returns the queue's new counter.
+func (s *StagedGraft) move(queue string, entries []queueEntry) int32 {
 	var oldKeys []string
 	var moved [][2]string
 	parent, _ := s.znode(queue)
@@ -215,4 +237,5 @@ func (s *StagedGraft) move(queue string, entries []queueEntry) {
 		s.Nodes.Set(pair[0], pair[1])
 	}
 	s.Nodes.Set(undoKey(queue), parent.pack())
+	return parent.Creates
 }

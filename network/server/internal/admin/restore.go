@@ -30,8 +30,8 @@ func (s *Service) serveRestore(r *request) (any, error) {
 	switch {
 	case query.Has("subtree"):
 		return s.prepareSubtree(r, query.Get("subtree"))
-	case query.Has("prepare"):
-		return nil, adminapi.NewError(adminapi.BadRequest, "only a subtree can be prepared", "add &subtree=PATH")
+	case query.Has("prepare"), query.Has("overwrite"), query.Has("keep"):
+		return nil, adminapi.NewError(adminapi.BadRequest, "only a subtree can be prepared, or have conflicts", "add &subtree=PATH")
 	case query.Has("above") && s.config.Store != TreeStore:
 		return nil, adminapi.NewError(adminapi.BadRequest, "this cluster keeps keys, which have no zxids", "restore the backup without a zxid")
 	}

@@ -85,7 +85,7 @@ func (a *App) restoreSubtree(ctx context.Context, c Cluster, backup io.ReaderAt,
 	}
 	a.Hint("%d created, %d reverted", result.Written-result.Changed, result.Changed)
 	if result.Renumbered > 0 {
-		a.Hint("%s got new sequence numbers, in the old order, because newer entries have taken names in the queue", cli.Plural(result.Renumbered, "znode"))
+		a.Hint("%s got new sequence numbers, in the old order, because newer entries have taken some of the old numbers", cli.Plural(result.Renumbered, "znode"))
 	}
 	if result.Skipped > 0 {
 		paths := cli.Map(result.Changes, func(change tree.GraftChange) string { return quoteIfOdd(change.Path) })
