@@ -74,7 +74,7 @@ type PendingReconfig struct {
 }
 
 func (c *PendingReconfig) awaitsRetry(now time.Duration) bool {
-	return c.Refusal == protocols.NoQuorum && now < c.RetryUntil
+	return c.Refusal == protocols.NotCaughtUp && now < c.RetryUntil
 }
 
 // maxJoinWait limits how long a client's membership change waits for new voters. Half of its session's timeout does too.

@@ -117,13 +117,13 @@ func TestReconfigWaitsForANewVoter(t *testing.T) {
 		if code := b.change(6, change).Code; code != tree.NoAuth || b.server.NamedServers()[1] != "" {
 			t.Fatalf("without the permission, the code is %d, and the leader names %q", code, b.server.NamedServers())
 		}
-		b.log.Refuses = protocols.NoQuorum
+		b.log.Refuses = protocols.NotCaughtUp
 		b.step(protocols.Received{From: 5, Message: Request{Xid: 9, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: change}})
 		if named := b.server.NamedServers()[1]; !strings.Contains(named, "server.4=d:1:2") {
 			t.Fatalf("the leader names %q", named)
 		}
 		for range ticksToCatchUp {
-			b.log.Refuses = protocols.NoQuorum
+			b.log.Refuses = protocols.NotCaughtUp
 			b.tick()
 		}
 		b.log.Refuses = ""
