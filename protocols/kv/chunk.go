@@ -283,9 +283,4 @@ func (s sessionsSnapshot) Size() int { return SizeOf(s.Machine) }
 func (j journalSnapshot) Size() int { return j.Values.Size() + j.Restoring.Staged.Size() }
 
 // Size returns the approximate size in bytes of the snapshot's keys and values.
-func (s kvSnapshot) Size() (bytes int) {
-	for _, key := range ordered.Keys(s.Values) {
-		bytes += len(key) + len(s.Values[key])
-	}
-	return bytes
-}
+func (s kvSnapshot) Size() int { return ordered.Bytes(s.Values) }

@@ -28,3 +28,11 @@ func Sum[K comparable, V any, N int | int64](m map[K]V, amount func(V) N) (sum N
 	}
 	return sum
 }
+
+// Bytes returns the total length of the keys and values of m.
+func Bytes(m map[string]string) (bytes int) {
+	for key, value := range m {
+		bytes += len(key) + len(value)
+	}
+	return bytes
+}

@@ -150,12 +150,7 @@ func (r Prepared) Size() int { return r.Branch.Size() }
 func (r OnePhase) Size() int { return r.Branch.Size() }
 
 // Size returns the approximate size in bytes of the committed keys and values.
-func (s Snapshot) Size() (bytes int) {
-	for _, key := range ordered.Keys(s.Values) {
-		bytes += len(key) + len(s.Values[key])
-	}
-	return bytes + s.Restoring.Staged.Size()
-}
+func (s Snapshot) Size() int { return ordered.Bytes(s.Values) + s.Restoring.Staged.Size() }
 
 // reservationSize is how many transaction sequence numbers a coordinator reserves with one log
 // record.
