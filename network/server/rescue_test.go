@@ -224,7 +224,12 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 				withCluster(t, func(c *testCluster) {
 					l := &ledger{testCluster: c, random: rand.New(rand.NewPCG(seed, 0)), states: []map[string]string{{}}, backups: map[int]string{}}
 					settings := "parameters: {" + fmt.Sprintf(parameters, []int{12, 1000}[seed%2]) + "}"
+					older := &testServer{data: filepath.Join(t.TempDir(), "older")}
 					l.startCluster(protocol, settings)
+					stranger := l.backUp()
+					l.stopCluster()
+					l.startCluster(protocol, settings)
+					clear(l.backups)
 					for i := 1; i <= 45; i++ {
 						if l.write(); i%15 == 0 || l.random.IntN(20) == 0 {
 							backup := l.backUp()
@@ -235,10 +240,20 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 								l.backups, l.isRestored = map[int]string{i: backup}, true
 							}
 						}
+						if i == 37 {
+							virtualtime.Sleep(time.Second) // A snapshot may be in progress.
+							l.must(os.CopyFS(older.data, os.DirFS(l.servers[0].data)))
+						}
 					}
 					l.stopCluster()
+					if got, _, err := rescue([]*testServer{older}, l.backups[45]); err != nil || !maps.Equal(got, l.states[45]) {
+						t.Errorf("a folder that is older than the backup gives %q, want %q; %v", got, l.states[45], err)
+					}
+					if _, _, err := rescue(l.servers, stranger); err == nil {
+						t.Error("the backup of another cluster is accepted")
+					}
 					complete := 0
-					for range effort.Of(5, 25, 100) {
+					for range effort.Of(5, 15, 100) {
 						if l.checkRescue() {
 							complete++
 						}

@@ -76,11 +76,12 @@ func combine(states []State, guess func(uint64) string) (State, error) {
 		backup = &ancestor
 	}
 	isSharded := slices.ContainsFunc(current, func(s State) bool { return s.folder != nil && s.folder.Protocol.Sharded })
+	hasFlawedFolder := slices.ContainsFunc(current, func(s State) bool { return s.folder != nil && s.copy.IsFlawed() })
 	var folders, backups []State
 	for _, s := range current {
 		if s.folder != nil {
 			folders = append(folders, s)
-		} else if isSharded || !s.Header.Local {
+		} else if h := &s.Header; isSharded || !h.Local || hasFlawedFolder && !h.Unranked && !isIncomplete(h) {
 			backups = append(backups, s)
 		}
 	}
@@ -89,7 +90,11 @@ func combine(states []State, guess func(uint64) string) (State, error) {
 	}
 	if len(backups) > 0 {
 		backup = new(slices.MaxFunc(backups, func(a, b State) int {
-			return cmp.Or(cmp.Compare(a.Header.Revision, b.Header.Revision), a.Header.Time.Compare(b.Header.Time))
+			x, y := &a.Header, &b.Header
+			if (x.Local || y.Local) && x.Epoch != y.Epoch { // A deposed leader's may have writes that were never committed.
+				return cmp.Compare(x.Epoch, y.Epoch)
+			}
+			return cmp.Or(cmp.Compare(x.Revision, y.Revision), x.Time.Compare(y.Time))
 		}))
 	}
 	switch {

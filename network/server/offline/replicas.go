@@ -61,13 +61,14 @@ func (s State) withBackup(backup State) State {
 	case isAncestor:
 		s.Doubts = append(s.Doubts, doubtsAbout(differingKeys(backup, s), DiffersFromBackup)...)
 		return s
+	case h.Local && h.Epoch < own.Epoch: // It may have a deposed leader's writes.
 	case !own.Unranked && h.Epoch > own.Epoch, h.Revision > own.Revision+uint64(own.Missing) && !own.Time.After(h.Time):
 		backup.Header.Damaged = own.Damaged
 		return backup
 	case own.Missing > 0 && h.Revision > s.withCopy(s.copy.BeforeGap()).Header.Revision:
 		return s.rebasedAtGap(backup)
 	}
-	if own.Unverified {
+	if own.Unverified || h.Local && h.Epoch < own.Epoch && isIncomplete(own) {
 		s.Doubts = append(s.Doubts, doubtsAbout(differingKeys(backup, s), DiffersFromBackup)...)
 	}
 	return s
