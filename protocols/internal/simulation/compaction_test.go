@@ -38,3 +38,16 @@ until: 17s
 		})
 	}
 }
+
+func TestLogThatIsSmallerThanTheSnapshotIsNoLeak(t *testing.T) {
+	play(t, "raft", `parameters: {snapshot: 20, retain: 0}
+cluster: {nodes: 3, tick: 100ms}
+clients: [{at: n1, timeout: 5s}]
+workload:
+  random:
+    - {from: 4s, until: 10s, rate: 10/s, keys: 10000, size: 60000, mix: {write: 1}}
+    - {from: 11s, rate: 5/s, keys: 3, mix: {write: 1}}
+until: 200s
+expect: {all: {bounded-cost: holds}}
+`, 1)
+}
