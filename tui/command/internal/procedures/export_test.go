@@ -113,7 +113,7 @@ func (r *run) takeOver(f fault) {
 		}
 	})
 	if f == shortPause || f == longPause || f == crash {
-		r.sleep(r.upTo(time.Second))
+		r.sleep(r.upTo(200 * time.Millisecond))
 		r.strike(f, pick(r.random, nodeIDs...), nil)
 	}
 	r.awaitReady()

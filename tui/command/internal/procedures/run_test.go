@@ -3,6 +3,7 @@
 package procedures
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -234,7 +235,9 @@ type lines struct {
 func (l *lines) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.all = append(l.all, string(line))
+	if !bytes.Contains(line, []byte("the server dropped a client")) { // These would crowd out all others.
+		l.all = append(l.all, string(line))
+	}
 	return len(line), nil
 }
 
