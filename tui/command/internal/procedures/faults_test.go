@@ -39,6 +39,8 @@ func (r *run) disturb(planned fault, duration time.Duration, command func(contex
 		r.network.withhold(1 + r.random.IntN(3))
 		defer r.network.withhold(0)
 		duration = 0
+	} else if r.kind.isEmbedded { // A call needs no upload and no probes.
+		duration /= 3
 	}
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()
