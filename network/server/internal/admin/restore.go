@@ -240,12 +240,18 @@ func restoreFloor(r *request, header adminapi.BackupHeader) (int64, error) {
 // LoadPart submits a part of ZooKeeper's data until it has an answer or ctx is canceled. It may be called again with a part
 // that has been staged.
 func (s *Service) LoadPart(ctx context.Context, part restore.Part) error {
-	answer := s.node.SubmitIdempotent(ctx, part)
-	for answerError(answer) != nil {
-		if !tcp.Sleep(ctx, realnode.MaxBackoff) {
+	// A part that is lost on its way to the leader gets no answer. The timeout grows, because the link may only be slow.
+	var answer tcp.Response
+	for timeout := 5 * time.Second; ; {
+		attempt, cancel := context.WithTimeout(ctx, timeout)
+		if answer = s.node.SubmitIdempotent(attempt, part); attempt.Err() != nil {
+			timeout *= 2
+		}
+		if cancel(); answerError(answer) == nil {
+			break
+		} else if !tcp.Sleep(ctx, realnode.MaxBackoff) {
 			return ctx.Err()
 		}
-		answer = s.node.SubmitIdempotent(ctx, part)
 	}
 	switch result, _ := answer.Result.(restore.Result); result.Refusal {
 	case "", restore.Completed:

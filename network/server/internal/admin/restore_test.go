@@ -236,3 +236,13 @@ func TestRepeatedRequestLearnsOfItsOwnRestore(t *testing.T) {
 		f.send("GET /v1/status", "").want(200, `"keys":1`)
 	})
 }
+
+// A follower that loses its link may rejoin the same leader, and then no new epoch makes it repeat a request.
+func TestTakeoverRepeatsAPartThatIsLost(t *testing.T) {
+	withFixture(t, admin.TreeStore, func(f *fixture) {
+		f.play(ignore, ignore, apply)
+		if err := f.LoadPart(f.t.Context(), restore.Part{ID: "copy", Number: 1}); err != nil || len(f.requests) != 3 {
+			f.t.Errorf("after %d requests: %v", len(f.requests), err)
+		}
+	})
+}
