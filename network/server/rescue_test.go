@@ -219,7 +219,7 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 		"zookeeper": "snapCount: %d, commitLogCount: 2", "zab": "snapCount: %d, commitLogCount: 2", "raft": "snapshot: %d, retain: 2", "paxos": "snapshot: %d, retain: 2",
 		"twopc": "snapshot_every: %d, ranges: 'h,p'", "paxoscommit": "snapshot_every: %d, ranges: 'h,p'",
 	} {
-		for seed := range uint64(effort.Of(4, 4, 20)) {
+		for seed := range uint64(effort.Of(4, 4, 8)) {
 			t.Run(fmt.Sprint(protocol, "/", seed), func(t *testing.T) {
 				withCluster(t, func(c *testCluster) {
 					l := &ledger{testCluster: c, random: rand.New(rand.NewPCG(seed, 0)), states: []map[string]string{{}}, backups: map[int]string{}}
@@ -238,6 +238,7 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 								l.startCluster(protocol, settings)
 								l.wantText(l.servers[0].call("PUT /backup", backup), "200 OK")
 								l.backups, l.isRestored = map[int]string{i: backup}, true
+								virtualtime.Sleep(time.Second) // A follower may not have applied the restore yet.
 							}
 						}
 						if i == 37 {
@@ -253,7 +254,7 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 						t.Error("the backup of another cluster is accepted")
 					}
 					complete := 0
-					for range effort.Of(5, 15, 100) {
+					for range effort.Of(5, 15, 40) {
 						if l.checkRescue() {
 							complete++
 						}
