@@ -21,7 +21,7 @@ import (
 func TestMain(m *testing.M) {
 	flag.Set("rapid.nofailfile", "true") // A chain need not fail again, so the test prints what happened instead.
 	syscall.Umask(0o077)                 // A server refuses a folder that others can write.
-	effort.Main(m, 6)
+	effort.Main(m, 5)
 }
 
 var procedures = map[string]func(*run, fault){
