@@ -142,8 +142,7 @@ func (s *StagedGraft) judge(path string, former, present node) (wanted node, cha
 	case s.isSame(path, former, present) || isBuiltin(path):
 		add("acl", !former.ACL.isWithin(present.ACL))
 	default:
-		isPlaceholder := present.Data == "" && present.Version == 0 // Clients create missing parents like this.
-		add("data", present.Data != former.Data && !isPlaceholder || s.isQueueEntry(path))
+		add("data", present.Data != former.Data || s.isQueueEntry(path))
 		if present.Data == former.Data {
 			wanted.NoData = present.NoData
 		}

@@ -38,9 +38,10 @@ func MayBeRenumbered(path string) bool {
 }
 
 // isQueueEntry reports whether the staged znode at a path has a sequence number that its parent can have given it.
+// A client may also have chosen such a name. The operator says so by a choice for that very path.
 func (s *StagedGraft) isQueueEntry(path string) bool {
 	_, number := splitSequence(path)
-	if number < 0 || isWithin(path, "/zookeeper") {
+	if number < 0 || isWithin(path, "/zookeeper") || slices.Contains(s.Choices.Overwrite, path) || slices.Contains(s.Choices.Keep, path) {
 		return false
 	}
 	queue, _, _ := splitPath(path)

@@ -213,21 +213,25 @@ func TestUndoLosesNoWrite(t *testing.T) {
 func TestUndoJudgesWhatIsInTheWay(t *testing.T) {
 	ann := []ACL{{All, Identity{"sasl", "ann"}}}
 	backup := []Znode{{Path: "/a", Data: "old", ACL: ann, Czxid: 1 << 50, Creates: 1}, {Path: "/a/1700000000", Czxid: 1 << 50}}
-	empty := Operation{Op: CreateContainer, Path: "/a", ACL: everybody}
+	equal := Operation{Op: CreateContainer, Path: "/a", Data: "old", ACL: everybody}
+	withACL := func(permissions Permissions, user string) Operation {
+		return Operation{Op: Create, Path: "/a", Data: "old", ACL: []ACL{{permissions, Identity{"sasl", user}}}}
+	}
 	for name, c := range map[string]struct {
 		newer   Operation
 		choices Choices
 		want    string
 	}{
-		"placeholder":           {empty, Choices{}, "revert /a [data acl kind];create /a/1700000000 [];"},
+		"equal":                 {equal, Choices{}, "revert /a [acl kind];create /a/1700000000 [];"},
+		"empty":                 {Operation{Op: Create, Path: "/a", ACL: everybody}, Choices{}, "conflict /a [data];"},
 		"data":                  {create("/a", 0), Choices{}, "conflict /a [data];"},
-		"other user":            {createWithACL("/a", All, "sasl", "bob"), Choices{}, "conflict /a [acl];"},
-		"stricter":              {createWithACL("/a", Read, "sasl", "ann"), Choices{}, "revert /a [data];create /a/1700000000 [];"},
+		"other user":            {withACL(All, "bob"), Choices{}, "conflict /a [acl];"},
+		"stricter":              {withACL(Read, "ann"), Choices{}, "create /a/1700000000 [];"},
 		"kept":                  {create("/a", 0), Choices{Overwrite: []string{"/"}, Keep: []string{"/a"}}, "keep /a [data];create /a/1700000000 [];"},
 		"overwritten":           {create("/a", 0), Choices{Overwrite: []string{"/a"}}, "revert /a [data acl];create /a/1700000000 [];"},
 		"ephemeral":             {create("/a", Ephemeral), Choices{Overwrite: []string{"/a"}}, "conflict /a [ephemeral];"},
 		"kept ephemeral":        {create("/a", Ephemeral), Choices{Keep: []string{"/a"}}, "keep /a [ephemeral];"},
-		"not a sequence number": {multi(empty, create("/a/1700000000", 0)), Choices{}, "conflict /a/1700000000 [data];"},
+		"not a sequence number": {multi(equal, create("/a/1700000000", 0)), Choices{}, "conflict /a/1700000000 [data];"},
 	} {
 		tree, got := New(), ""
 		openSession(tree).do(c.newer)
@@ -238,6 +242,18 @@ func TestUndoJudgesWhatIsInTheWay(t *testing.T) {
 		}
 		if z, _ := tree.Znode("/a/1700000000"); got != c.want || z.Czxid > tree.Zxid {
 			t.Errorf("%s: got %s at the zxid %d, want %s", name, got, tree.Zxid, c.want)
+		}
+	}
+}
+
+func TestOnlyAChoiceForItsOwnPathKeepsANumberedNameFromBeingRenumbered(t *testing.T) {
+	backup := []Znode{{Path: "/a", Czxid: 1 << 50, Creates: 2}, {Path: "/a/0000000000", Czxid: 1 << 50}, {Path: "/a/0000000001", Czxid: 1 << 50}}
+	for path, want := range map[string]GraftResult{"/a": {Created: 2, Renumbered: 2}, "/a/0000000001": {Created: 1, Changed: 1}} {
+		tree := New()
+		openSession(tree).do(multi(Operation{Op: Create, Path: "/a", ACL: everybody}, create("/a/0000000001", 0)))
+		tree.Apply(StageGraft{ID: 1, Root: "/a", Part: 1, Last: true, Nodes: backup, SparesNewer: true, Choices: Choices{Overwrite: []string{path}}})
+		if _, changes := tree.AdvanceGraft(AdvanceGraft{}); tree.Staged.Result != want {
+			t.Errorf("with --overwrite %s: %+v", path, changes)
 		}
 	}
 }

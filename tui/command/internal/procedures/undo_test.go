@@ -112,7 +112,7 @@ func (u undo) decision(name string) string {
 
 // hasOthersData reports whether a newer znode of the same name holds somebody's write.
 func (u undo) hasOthersData(name string) bool {
-	return u.identities[name] != u.formerIdentities[name] && u.current[name] != u.before[name] && u.current[name] != describeData("")
+	return u.identities[name] != u.formerIdentities[name] && u.current[name] != u.before[name]
 }
 
 func (u undo) wouldExpose(name string) bool {

@@ -18,7 +18,7 @@ import (
 const undoHelp = "With --subtree the cluster may be in use. Missing znodes return with their former data, ACLs and versions, and\n" +
 	"those that still exist get their former data and ACL. So do the subtree's quotas. None is deleted, and watchers\n" +
 	"are notified. The changes are listed first. A newer znode that has only the name of an old one keeps its data:\n" +
-	"a queue's old entries return under free numbers, and a parent that is empty or equal takes the old children.\n" +
+	"a queue's old entries return under free numbers, and a parent with equal data takes the old children.\n" +
 	"Any other is a conflict, and so is an ACL that would grant more than it does now. The command then changes\n" +
 	"nothing until --overwrite or --keep decides each. A large subtree takes several steps, between which clients\n" +
 	"see a part of it. If this command is interrupted, the cluster completes it or changes nothing. The admin address\n" +
