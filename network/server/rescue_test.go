@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -19,6 +20,7 @@ import (
 	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/offline"
+	"quorumlab/network/wal"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -143,7 +145,9 @@ func rescue(servers []*testServer, backup string) (values map[string]string, res
 	var states []offline.State
 	for _, s := range servers {
 		state, err := offline.ReadStopped(s.data, "", catalog.All().Lookup)
-		if err != nil {
+		if errors.Is(err, wal.ErrNoData) && len(states) > 0 {
+			continue
+		} else if err != nil {
 			return nil, result, err
 		}
 		states = append(states, state)
@@ -265,5 +269,37 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestRescueTakesTheRestoredBackupBesideANodeThatMissedTheRestore(t *testing.T) {
+	for protocol, parameters := range map[string]string{"raft": "snapshot: 5, retain: 0", "paxos": "snapshot: 5, retain: 0", "zab": "snapCount: 5, commitLogCount: 1"} {
+		t.Run(protocol, func(t *testing.T) {
+			withCluster(t, func(c *testCluster) {
+				l := &ledger{testCluster: c, random: rand.New(rand.NewPCG(1, 0)), states: []map[string]string{{}}, backups: map[int]string{}}
+				l.startCluster(protocol, "parameters: {"+parameters+"}")
+				l.write()
+				backup := l.backUp()
+				l.stopCluster()
+				l.startCluster(protocol, "parameters: {"+parameters+"}")
+				damaged, absent := l.servers[0], l.servers[2]
+				l.must(absent.stop())
+				virtualtime.Sleep(10 * time.Second)
+				l.wantText(damaged.call("PUT /backup", backup), "200 OK")
+				for range 30 {
+					l.wantText(damaged.call("POST /v1/command", `{"op":"put","key":"later","value":"1"}`), "200 OK")
+				}
+				l.servers = l.servers[:2]
+				l.stopCluster()
+				snapshots, _ := filepath.Glob(damaged.data + "/snapshot-*")
+				for _, name := range snapshots {
+					l.must(os.Remove(name))
+				}
+				got, _, err := rescue([]*testServer{damaged, absent}, backup)
+				if key := l.written[0]; err != nil || len(snapshots) == 0 || got[key] != l.states[1][key] {
+					t.Errorf("without %q, the rescue has %q; %v", snapshots, got, err)
+				}
+			})
+		})
 	}
 }

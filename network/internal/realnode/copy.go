@@ -277,6 +277,10 @@ func merge(copies []Copy) (best Copy, index int) {
 	best = Capture(copies[index].log)
 	best.log, best.IsUnverified = copies[index].log, copies[index].IsUnverified
 	best.LacksSnapshot = copies[index].LacksSnapshot && (len(best.records) == 0 || best.records[0] == nil)
+	if best.LacksSnapshot && len(best.records) == 0 {
+		best.records = []protocols.Record{nil}
+		best.listCommands(best.log)
+	}
 	for _, c := range copies { // Each may have lost the only vote in a slot.
 		best.damagedSlot = max(best.damagedSlot, c.damagedSlot)
 		best.isEndUnknown = best.isEndUnknown || c.isEndUnknown || c.IsDamaged && c.damagedSlot == 0

@@ -122,7 +122,7 @@ func splitByDescent(states []State) (current, ancestors []State, err error) {
 				current = append(current, s)
 			}
 		}
-		isAncestryLost := len(ancestors) > 0 && (len(h.Ancestors) == 0 || h.Unverified) && !slices.ContainsFunc(current, func(s State) bool { return !s.mayHideRestore() })
+		isAncestryLost := len(ancestors) > 0 && (len(h.Ancestors) == 0 || h.Unverified) && mayHideRestore(current)
 		stranger := slices.IndexFunc(ancestors, func(s State) bool {
 			mayBeAncestor := isAncestryLost && s.IsBackup && s.Header.Cluster == h.Cluster && !s.Header.DescendsFrom(h.Identity)
 			return (s.Tree == nil) != (latest.Tree == nil) || !h.DescendsFrom(s.Header.Identity) && !mayBeAncestor
@@ -134,6 +134,15 @@ func splitByDescent(states []State) (current, ancestors []State, err error) {
 		}
 	}
 	return nil, nil, err
+}
+
+// mayHideRestore reports whether damage may hide a restore from all states of a cluster. An empty replica may have missed it,
+// but no shard can.
+func mayHideRestore(states []State) bool {
+	showsNoRestore := func(s State) bool {
+		return !s.mayHideRestore() && (s.folder == nil || s.folder.Protocol.Sharded || !s.isEmpty())
+	}
+	return slices.ContainsFunc(states, State.mayHideRestore) && !slices.ContainsFunc(states, showsNoRestore)
 }
 
 // mayHideRestore reports whether the state is from a folder whose damage may have hit a restore, and so the record of its ancestors.

@@ -28,7 +28,7 @@ func combineReplicas(folders []State, backup *State) (State, error) {
 	}
 	for _, s := range folders { // One that ends before the best log begins is as good as a backup.
 		isLater := backup == nil || isOfAncestor(&s.Header, &backup.Header) || s.Header.Revision > backup.Header.Revision
-		if best.LacksSnapshot && !s.copy.LacksSnapshot && isLater {
+		if best.LacksSnapshot && !s.copy.LacksSnapshot && isLater && (backup == nil || !s.isEmpty()) {
 			if s = s.withCopy(s.copy); s.Tree != nil {
 				s.Tree.PrepareBackup()
 			}
