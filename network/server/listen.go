@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"io"
@@ -192,6 +193,9 @@ func (s *server) hasAdminLogin() bool {
 // It need not be durable, because it ends with the process.
 func (s *server) saveOwnerLogin() {
 	name := filepath.Join(s.config.Data, adminapi.OwnerFileName)
+	if content, _ := os.ReadFile(name); bytes.Equal(content, s.ownerLogin.FileContent()) { // The node has restarted in the same process.
+		return
+	}
 	os.Remove(name) // A new file has the right mode, and no other link.
 	if s.ownerLogin == "" {
 		return

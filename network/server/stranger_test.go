@@ -10,7 +10,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/protocols/zookeeper"
@@ -114,6 +116,15 @@ func TestOwnerOfTheDataFolderHasALogin(t *testing.T) {
 		s.want("GET /commands/dump", secret)
 		c.must(s.stop())
 		s.start().want("GET /backup", "401")
+	})
+}
+
+// A command gives up at a wrong login, but must go on to the other servers.
+func TestServerWhoseLoginIsNotWrittenYetSaysThatItIsStarting(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "", 2, 3).launch()
+		virtualtime.Sleep(time.Second)
+		c.wantText(s.call("GET /backup", ""), "503", adminapi.Stopped)
 	})
 }
 

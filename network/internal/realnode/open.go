@@ -77,7 +77,7 @@ func Open(ctx context.Context, c Config) (*tcp.Driver, error) {
 	config.HasFixedNodes = !c.Protocol.SupportsLearners
 	config.Codec = c.Disk.Codec
 	config.Limits = config.Limits.WithTimeouts(c.Protocol.Timeouts.Durations(c.Parameters, c.Tick))
-	c.Disk.IsOnlyCopy = len(c.Voters) == 1 && c.Voters[0] == c.ID
+	c.Disk.IsOnlyCopy = len(config.Peers) == 0
 	config.Disk = wal.New(c.Dir, c.Disk)
 	if config.Clock == nil {
 		config.Clock = tcp.MachineClock

@@ -88,6 +88,9 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 		if !isOpen && login != "" && access.OwnsRoot != nil && rejection != nil && rejection.Kind == adminapi.Unauthorized {
 			loggedIn, rejection = s.checkCurrentRoot(r, access, login)
 		}
+		if rejection != nil && access.Owner != "" && s.node.Driver() == nil { // The login is not in its file yet.
+			rejection = toAPIError(stoppedError())
+		}
 		if path == "/healthz" && access.Owner != "" {
 			w.Header().Set(adminapi.OwnerFolderHeader, url.QueryEscape(access.OwnerFolder))
 		}

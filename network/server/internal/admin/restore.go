@@ -104,7 +104,7 @@ func (u *upload) add(header adminapi.BackupHeader, part adminapi.BackupPart) (er
 // check returns an error if a part is of another kind of cluster, or exceeds a limit.
 func (u *upload) check(part adminapi.BackupPart) error {
 	switch isTree := u.service.config.Store == TreeStore; {
-	case isTree && len(part.Puts) > 0:
+	case isTree && (len(part.Puts) > 0 || u.parts == 0 && len(part.Znodes) == 0): // Any tree has a root.
 		return wrongStoreError("keys", "znodes")
 	case !isTree && len(part.Znodes) > 0:
 		return wrongStoreError("znodes", "keys")

@@ -156,6 +156,17 @@ func TestRepeatedRestoreNoticesChangedZnodes(t *testing.T) {
 	}
 }
 
+func TestEmptyBackupOfKeysDoesNotUseUpATree(t *testing.T) {
+	withFixture(t, admin.TreeStore, func(f *fixture) {
+		var backup strings.Builder
+		if err := adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1}, kv.NewJournal()); err != nil {
+			t.Fatal(err)
+		}
+		f.send("PUT /backup", backup.String()).want(400, "the backup has keys")
+		f.send("PUT /backup", emptyTreeBackup(f.t, 5, time.Now())).want(200)
+	})
+}
+
 func TestRestoreReportsARejectedPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, admin.Config{Store: admin.TreeStore}, func(r protocols.Requested, out *protocols.Effects) {

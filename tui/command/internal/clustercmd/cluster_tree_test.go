@@ -101,7 +101,7 @@ func TestClusterBackupOfTree(t *testing.T) {
 	}
 	c.mustRun("cluster", "compare")
 	ann.create("/queue/late", tree.Persistent) // after the backup
-	if code, _, errText := c.run("cluster", "restore", file); code != cli.ExitViolated || !strings.Contains(errText, "not from this backup") {
+	if code, _, errText := c.run("cluster", "restore", file); code != cli.ExitViolated || !strings.Contains(errText, "clients have written") {
 		t.Errorf("into a cluster with znodes: code %d, %s", code, errText)
 	}
 
