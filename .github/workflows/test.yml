@@ -25,7 +25,7 @@ jobs:
           - torture foreign upgrade memory
           - browser tutorial outside templates assignments
           - etcdraft hashicorpraft schedulers
-          - baddays rehearsal
+          - baddays rehearsal procedures
           - server cross rename release bench fuzz
           - commitbench pgtransfer replicabench peers
     steps:
