@@ -1,7 +1,9 @@
 package protocols
 
+import "time"
+
 // Event is an input to a node: one of Recovered, Received, TimerFired, Requested, Persisted and
-// Disconnected. A FileSystemNode also gets SyncFailed.
+// Disconnected. A FileSystemNode also gets SyncFailed, and a protocol may ask for Receiving.
 type Event interface{ isEvent() }
 
 // Recovered is the first event after every start of a node, whether it is the first start or a
@@ -20,6 +22,16 @@ type Received struct {
 	From NodeID
 	// Message is the message, which the node must not modify.
 	Message Message
+}
+
+// Receiving reports that more bytes of a long message have arrived. Heartbeats wait behind such a message, so only
+// this event tells a busy link from a silent peer. It comes at intervals, and only if the protocol
+// sets Timeouts.CountsBytes. The message may still be lost, so safety must not depend on it. The model checker omits it.
+type Receiving struct {
+	// From is the sender.
+	From NodeID
+	// Elapsed is the time, at least, since the previous such event or the first byte of the message.
+	Elapsed time.Duration
 }
 
 // UnknownMessage is a placeholder for a message that only a newer version of the protocol sends.
@@ -77,6 +89,9 @@ func (Recovered) isEvent() {}
 
 // isEvent marks Received as an input to a node.
 func (Received) isEvent() {}
+
+// isEvent marks Receiving as an input to a node.
+func (Receiving) isEvent() {}
 
 // isEvent marks TimerFired as an input to a node.
 func (TimerFired) isEvent() {}

@@ -22,6 +22,18 @@ type Timeouts struct {
 	// this on slow links and disks. The field or its result is nil if the protocol gives no such
 	// guarantee. Each call returns a new map.
 	Latencies func(parameters map[string]string) map[string]int
+	// CountsBytes is true if the nodes measure silence on bytes, and so want the event Receiving.
+	CountsBytes bool
+}
+
+// ReceivingInterval returns the least time between two events Receiving from one peer, or 0 if the nodes get none. It is a
+// quarter of the failure timeout, because a node answers each, and the answers take room in a link that is full already.
+func (t Timeouts) ReceivingInterval(parameters map[string]string, tick time.Duration) time.Duration {
+	if !t.CountsBytes {
+		return 0
+	}
+	failure, _ := t.Durations(parameters, tick)
+	return max(failure/4, tick/2)
 }
 
 // joinRoundTrips is how many round trips a node needs to join its leader: one each for TCP, TLS,

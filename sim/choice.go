@@ -56,6 +56,9 @@ const (
 	Expire
 	// Lose drops the client request Choice.ID in transit, or the reply to it.
 	Lose
+	// Trickle tells Choice.Peer that more bytes of the packet Choice.ID from Choice.Node have arrived, within
+	// the last Choice.Keep milliseconds.
+	Trickle
 )
 
 // These flags describe what a simulated crash or failed fsync does to the disk. The event that
@@ -79,7 +82,7 @@ var kindNames = [...]string{
 	Deliver: "deliver", Drop: "drop", Duplicate: "duplicate", Corrupt: "corrupt", Break: "break",
 	Fire: "fire", Sync: "sync", FailSync: "fail-sync", Crash: "crash", Restart: "restart",
 	Pause: "pause", Resume: "resume", Invoke: "invoke", Arrive: "arrive", Expire: "expire",
-	Lose: "lose",
+	Lose: "lose", Trickle: "trickle",
 }
 
 // String returns the name under which this kind of simulated event appears in trace files.

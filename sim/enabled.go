@@ -10,7 +10,7 @@ import (
 // and client requests. The breaking of a connection is listed with the lower node ID first.
 //
 // The list includes every possible fault, so it is long if many packets are in flight or many
-// writes are unsynced. The caller decides which faults to allow.
+// writes are unsynced. The caller decides which faults to allow. Trickle is left out, because only time gives it a meaning.
 func (w *World) Choices() []Choice {
 	var choices []Choice
 	for i := range w.Network.Links {

@@ -162,8 +162,8 @@ func (w *walk) check() {
 	for range 12 {
 		c := hostile(w.T, listed)
 		e, ok := essence(c)
-		if want := ok && set[e]; want {
-			continue // checked above
+		if want := ok && set[e]; want || c.Kind == sim.Trickle {
+			continue // checked above, or never listed
 		}
 		clone.Apply(c, &step)
 		if step.Done {

@@ -213,7 +213,7 @@ func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) 
 func (w *World) Valid(c Choice) bool {
 	nodes, clients := protocols.NodeID(len(w.Nodes)), protocols.ClientID(len(w.Clients))
 	switch c.Kind {
-	case Deliver, Drop, Duplicate, Corrupt, Break:
+	case Deliver, Trickle, Drop, Duplicate, Corrupt, Break:
 		return c.Node >= 1 && c.Node <= nodes && c.Peer >= 1 && c.Peer <= nodes && c.Node != c.Peer
 	case Fire, Sync, FailSync, Crash, Restart, Pause, Resume:
 		return c.Node >= 1 && c.Node <= nodes
@@ -241,6 +241,8 @@ func (w *World) apply(step *Step) {
 	switch c := &step.Choice; c.Kind {
 	case Deliver:
 		w.deliver(c, step)
+	case Trickle:
+		w.trickle(c, step)
 	case Drop, Duplicate, Corrupt, Break:
 		w.applyNetworkFault(*c, step)
 	case Fire:

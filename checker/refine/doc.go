@@ -81,8 +81,9 @@
 // Zab.tla has no damaged or replaced disks, and no election. These rules cover them:
 //
 //   - A server with unreadable records has the history before the first of them (recovery.go). It
-//     may truncate the rest only when peers have supplied the missing records, or a leader's history
-//     replaces them. Until then it must not lead, and must report how long its log was.
+//     may truncate the rest only when peers have supplied the missing records or a committed state that
+//     includes them, or a leader's history replaces them. Until then it must not lead, and must
+//     report how long its log was.
 //   - A server names its disk when it joins a leader, and counts only with the disk that the
 //     configuration names. A new disk gets a vote only after it has acknowledged NEWLEADER.
 //   - A server or disk that votes only in a proposed configuration, and whose history ends before

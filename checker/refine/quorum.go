@@ -141,6 +141,10 @@ func (x *stepChecker) checkMembershipChange(note *protocols.Note) {
 			committed = max(committed, m.Configuration.Version)
 		case zab.SnapPart: // The leader may know of a change that it has not delivered.
 			committed = version
+		case zab.RepairReply:
+			if x.repairedUpTo != 0 {
+				committed = version
+			}
 		}
 	}
 	switch {

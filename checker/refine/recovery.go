@@ -31,8 +31,12 @@ type Damage struct {
 	// After is the zxid of the transaction before Tail.
 	After zab.Zxid
 	// SnapshotLost is true if the snapshot is unreadable. It then counts as the first record of
-	// Tail, and peers cannot supply it.
+	// Tail, until a peer has sent its state.
 	SnapshotLost bool
+	// End is the index after the last record on disk.
+	End uint64
+	// Prefix is the last transaction of a peer's state that replaces the history before Tail. Its zxid is 0 if there is none.
+	Prefix Txn
 }
 
 // onRestart performs the Zab.tla action Restart: it loads the modelled server's epochs and history
@@ -59,6 +63,9 @@ func (x *stepChecker) onRestart(disk *protocols.Disk) {
 		x.loadHistory(x.skipCompacted(log))
 	}
 	d := &x.Damage
+	if d.Tail != nil {
+		d.End = disk.NextIndex()
+	}
 	switch d.LastZxid = meta.LastZxidBeforeDamage; {
 	case d.Tail != nil && d.LastZxid == 0:
 		d.LastZxid = d.formerEnd(x.AcceptedEpoch)
@@ -146,17 +153,18 @@ func (x *stepChecker) onRepairReply(m zab.RepairReply) {
 	switch {
 	case !x.Electing || x.Stalled:
 	case x.Damage.Tail != nil:
-		x.Damage.fillFirstGap(m, x.AcceptedEpoch)
+		x.Damage.fillFirstGap(m, x.AcceptedEpoch, x.lastZxid())
 	case x.Damage.LastZxid == 0 && x.isVoter():
 		x.extendHistory(m.Transactions)
 	}
 }
 
-// fillFirstGap replaces the first unreadable records by the transactions in m, if those are known to
-// be the missing ones. accepted is the server's acceptedEpoch.
-func (d *Damage) fillFirstGap(m zab.RepairReply, accepted zab.Epoch) {
+// fillFirstGap replaces the last of the first unreadable records by the transactions in m, or all of them by the state
+// that m completes, if those are known to be the missing ones. accepted is the server's acceptedEpoch, and last the
+// end of its history.
+func (d *Damage) fillFirstGap(m zab.RepairReply, accepted zab.Epoch, last zab.Zxid) {
 	from := slices.IndexFunc(d.Tail, isUnreadable)
-	if from < 0 || d.SnapshotLost {
+	if from < 0 {
 		return
 	}
 	to := from
@@ -167,10 +175,39 @@ func (d *Damage) fillFirstGap(m zab.RepairReply, accepted zab.Epoch) {
 	if to < len(d.Tail) {
 		next = d.Tail[to].Zxid
 	}
-	if m.Before == next && len(m.Transactions) == to-from {
+	unfilled := to - from - len(m.Transactions)
+	if d.SnapshotLost {
+		unfilled = 1
+	}
+	switch parts := m.Chunks; {
+	case m.Before != next || next == 0 || unfilled < 0:
+	case len(m.Transactions) > 0:
+		filled := make([]Txn, len(m.Transactions))
 		for i, record := range m.Transactions {
-			d.Tail[from+i], _ = txnOf(record)
+			filled[i], _ = txnOf(record)
 		}
+		d.Tail = slices.Concat(d.Tail[:from+unfilled], filled, d.Tail[to:])
+	case len(parts) > 0 && parts[len(parts)-1].Position == parts[0].Total:
+		d.replacePrefix(Txn{Zxid: m.Snap.Zxid, Nonce: m.Snap.Nonce}, to, next, last)
+	}
+}
+
+// replacePrefix drops the records that a peer's state includes, if the log has had its last transaction t. The
+// first gap ends before d.Tail[to], which has the zxid next. last is the end of the server's history.
+func (d *Damage) replacePrefix(t Txn, to int, next, last zab.Zxid) {
+	if t.Zxid < next && !isSuccessor(next, t.Zxid) {
+		return
+	}
+	if t.Zxid >= next {
+		at := slices.IndexFunc(d.Tail, func(later Txn) bool { return later.Zxid >= t.Zxid })
+		if at < 0 || d.Tail[at].Zxid.Epoch() != t.Zxid.Epoch() {
+			return
+		}
+		to = at + 1 - int(d.Tail[at].Zxid-t.Zxid)
+	}
+	d.Tail, d.After, d.SnapshotLost = d.Tail[to:], t.Zxid, false
+	if t.Zxid > last {
+		d.Prefix = t
 	}
 }
 
@@ -195,6 +232,13 @@ func (x *stepChecker) checkRepair() {
 		x.deviate(Restart, func() i18n.Message { return i18n.New("refine.did.repair") }, i18n.New("refine.why.records-missing"))
 		return
 	}
+	if d := &x.Damage; d.Prefix.Zxid != 0 {
+		x.History, x.PendingConfig, x.First = nil, Txn{}, d.End
+		x.Base, x.BaseNonce, x.LastCommitted = d.Prefix.Zxid, d.Prefix.Nonce, d.Prefix.Zxid
+		x.PendingOps = append(x.PendingOps, LogOp{Kind: OpInstallSnapshot, Zxid: x.Base})
+		x.repairedUpTo = x.Base
+		*d = Damage{LastZxid: d.LastZxid, MinWritten: d.MinWritten}
+	}
 	x.discardDamagedTail()
 	for _, t := range tail {
 		if t.Zxid > x.lastZxid() { // Earlier ones are in the snapshot.
@@ -207,15 +251,12 @@ func (x *stepChecker) checkRepair() {
 	}
 }
 
-// checkRepairReply checks the transactions that the node sends to a peer with a damaged log. Unless
-// there are none, they must be the requested ones.
+// checkRepairReply checks the transactions that the node sends to a peer with a damaged log. They must
+// be the last of the requested ones. A state that it sends instead must be committed.
 func (x *stepChecker) checkRepairReply(to protocols.NodeID, m zab.RepairReply) {
-	if len(m.Transactions) == 0 {
-		return
-	}
 	received, _ := x.event.(protocols.Received)
 	request, _ := received.Message.(zab.RepairRequest)
-	valid, next := m.Before == request.Before && len(m.Transactions) == request.Count, m.Before
+	valid, next := m.Before == request.Before && len(m.Transactions) <= request.Count && m.Snap.Zxid <= x.LastCommitted, m.Before
 	for _, record := range slices.Backward(m.Transactions) {
 		t, _ := txnOf(record)
 		successor := x.txnAfter(t.Zxid)

@@ -67,6 +67,8 @@ type stepChecker struct {
 	gotAck bool
 	// leftRole is true if the node stopped following or leading while it handled the current event.
 	leftRole bool
+	// repairedUpTo is the zxid of the peer's state that the current event has put in place of a damaged log, or 0.
+	repairedUpTo zab.Zxid
 }
 
 // Follow checks one step of a Zab node against the TLA+ specification Zab.tla, and updates the
@@ -147,7 +149,7 @@ func (x *stepChecker) onMessage(from protocols.NodeID, message protocols.Message
 		return
 	}
 	switch m := message.(type) {
-	case zab.Notification, zab.Ping, zab.Pong:
+	case zab.Notification, zab.Ping, zab.Pong, zab.StillReceiving:
 	case zab.FollowerInfo:
 		x.onCEpoch(at, m)
 	case zab.ObserverInfo:
@@ -284,14 +286,17 @@ func (x *stepChecker) checkDelivery(note *protocols.Note) {
 }
 
 // checkRestore checks a node's report that it has restored a snapshot up to zxid z. At a restart,
-// that must be the snapshot on disk. Otherwise it must be the leader's snapshot, which then
-// replaces the history.
+// that must be the snapshot on disk. Otherwise it must be the state that has repaired the log, or the leader's
+// snapshot, which then replaces the history.
 func (x *stepChecker) checkRestore(z zab.Zxid) {
 	did := func() i18n.Message { return i18n.New("refine.did.restore", "Zxid", z) }
 	if _, boots := x.event.(protocols.Recovered); boots {
 		if z != x.SnapshotZxid {
 			x.deviate(Restart, did, i18n.New("refine.why.different-snapshot", "Zxid", x.SnapshotZxid))
 		}
+		return
+	}
+	if z != 0 && z == x.repairedUpTo {
 		return
 	}
 	if x.Follower.Stage != LoadingSnapshot || z != x.Follower.SnapshotZxid {

@@ -40,7 +40,7 @@ type serverClock struct {
 	lastContact time.Duration
 	// renewed holds, at a leader, when it last learned that the client of each session was alive.
 	renewed map[int64]time.Duration
-	// lastForward is when the server last forwarded operations to its leader.
+	// lastForward is when the server last forwarded operations to its leader, or learned that a long message occupies their link.
 	lastForward time.Duration
 	// hasUndeliveredForward is true if the server has forwarded operations to its leader at
 	// undeliveredSince, and neither that message nor a later one of its kind has arrived.
@@ -145,6 +145,9 @@ func (s *server) isForwardOverdue() bool {
 // onMessageFromServer records a message that a server has received from another one.
 func (c *Checker) onMessageFromServer(s *server, from protocols.NodeID, message protocols.Message) {
 	s.lastContact = s.clock
+	if from == s.node.Leader && protocols.MessageType(message) == "StillReceiving" {
+		s.lastForward = s.clock
+	}
 	if _, isForward := message.(zookeeper.ForwardEntries); isForward {
 		c.servers[from-1].hasUndeliveredForward = false
 	}
@@ -168,6 +171,9 @@ func (c *Checker) onMessageFromServer(s *server, from protocols.NodeID, message 
 func (c *Checker) checkTiming(s *server, before int64) {
 	if s.isLeader() {
 		s.lastContact = s.clock
+	}
+	if partial, ok := c.step.Event.(protocols.Receiving); ok && partial.From == s.node.Leader {
+		s.lastForward = s.clock
 	}
 	if fired, ok := c.step.Event.(protocols.TimerFired); ok && fired.Timer.Name == tickTimer {
 		c.checkTick(s, before)

@@ -43,6 +43,8 @@ type Config struct {
 	NamedPeers func() map[protocols.NodeID]string
 	// Links says whether the protocol expects reliable, ordered streams or datagrams between nodes.
 	Links protocols.LinkKind
+	// ReceivingInterval is how often the node gets protocols.Receiving while a long message arrives, or 0 for never.
+	ReceivingInterval time.Duration
 	// Node is the consensus node that the function Start runs. It must not have received any event.
 	Node protocols.Node
 	// Codec encodes and decodes messages. It must know every type that can occur in one.
@@ -136,7 +138,7 @@ type Limits struct {
 	// KeepAlive is how often an empty frame is sent on an idle connection with a peer. The default
 	// is 1 s.
 	KeepAlive time.Duration
-	// SilenceTimeout is how long a peer may send nothing, or accept nothing, before its connection is
+	// SilenceTimeout is how long a peer may send nothing before its connection is
 	// broken. The default is 5 s.
 	SilenceTimeout time.Duration
 	// MinBackoff is the pause after the first failed dial. It doubles with every further failure. The

@@ -72,6 +72,7 @@
 // keeps a reading across a restart.
 //
 // The transport's timeouts follow those of the protocol ([Limits.WithTimeouts]) and measure the time
-// without progress, so a slow link or a short pause breaks no connection. Neither the event loop nor
-// a handshake waits for the disk.
+// in which no bytes arrive, so a slow link or a short pause breaks no connection. While a long message
+// arrives, the node is told so (protocols.Receiving). With TLS, bytes count in records of up to 16 KiB. Neither
+// the event loop nor a handshake waits for the disk.
 package tcp

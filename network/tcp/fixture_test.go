@@ -130,6 +130,8 @@ func (f *fixture) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 			*out = append(*out, effects...)
 			out.Reply(e.Client, e.Request, "done")
 		}
+	case protocols.Receiving:
+		f.events <- fmt.Sprintf("%d:...", e.From)
 	case protocols.Received:
 		f.events <- fmt.Sprintf("%d:%v", e.From, e.Message)
 		if e.Message == "slow" {

@@ -43,13 +43,17 @@ func TestKeepAlivesHoldAnIdleConnection(t *testing.T) {
 	})
 }
 
-func TestPeerThatSendsButDoesNotReadIsDisconnected(t *testing.T) {
+// On a thin link, the kernel may take no further bytes for a long time.
+func TestBlockedWriteEndsOnlyWhenThePeerIsSilent(t *testing.T) {
 	withConnection(t, func(f *fixture, p *peerEnd) {
 		f.send(1, "a")
 		f.send(1, "stale")
-		advance(f.config.Limits.SilenceTimeout - 1)
-		p.send()
-		advance(1)
+		for range 3 {
+			advance(f.config.Limits.SilenceTimeout - 1)
+			p.send()
+		}
+		f.expectEvents()
+		advance(f.config.Limits.SilenceTimeout)
 		f.expectEvents("1:-")
 		f.expectOpenConns(0)
 		f.send(1, "b")

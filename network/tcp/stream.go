@@ -34,8 +34,8 @@ type stream struct {
 	peerIdentity atomic.Uint64
 	// startTime is when the handshake was completed.
 	startTime time.Time
-	// lastFrameAge is the time from startTime to the arrival of the last frame, in nanoseconds.
-	lastFrameAge atomic.Int64
+	// lastBytesAge is the time from startTime to the arrival of the last bytes, in nanoseconds.
+	lastBytesAge atomic.Int64
 	// dialed is true if this node opened the connection, and so must end the handshake by sending
 	// an empty frame.
 	dialed bool
@@ -71,10 +71,10 @@ func newStream(p *peer, conn net.Conn, peerProcessID uint64, dialed bool) *strea
 	return s
 }
 
-// isAlive reports whether the peer has sent a frame recently. An idle peer sends one at least every
+// isAlive reports whether the peer has sent bytes recently. An idle peer sends a frame at least every
 // two keep-alive intervals.
 func (s *stream) isAlive() bool {
-	quiet := time.Since(s.startTime) - time.Duration(s.lastFrameAge.Load())
+	quiet := time.Since(s.startTime) - time.Duration(s.lastBytesAge.Load())
 	return quiet < 3*s.peer.driver.config.Limits.KeepAlive
 }
 
@@ -123,12 +123,16 @@ func (s *stream) recordWritten(frames [][]byte) {
 }
 
 // writeLoop writes the queued frames until the stream ends. While nothing is queued it writes an
-// empty frame as a keep-alive.
+// empty frame as a keep-alive. A write has no deadline: the kernel takes further bytes only when much of its buffer is
+// free, which is late on a thin link. A dead peer is silent, and one that does not read fills its bounded queue.
 func (s *stream) writeLoop() error {
 	limits := s.peer.driver.config.Limits
 	idle := time.NewTicker(limits.KeepAlive)
 	defer idle.Stop()
-	conn := progressConn{conn: s.conn, timeout: limits.SilenceTimeout}
+	conn := s.conn
+	if err := conn.SetWriteDeadline(time.Time{}); err != nil { // The handshake has set one.
+		return err
+	}
 	if s.dialed {
 		if err := writeHandshake(conn, nil); err != nil { // This confirms the handshake.
 			return err
@@ -146,8 +150,10 @@ func (s *stream) writeLoop() error {
 		case <-idle.C:
 			unwritten, frames = s.beginWriting(frames, true)
 		}
-		if _, err := conn.Write(unwritten); err != nil {
-			return err
+		if len(unwritten) > 0 {
+			if _, err := conn.Write(unwritten); err != nil {
+				return err
+			}
 		}
 		for _, frame := range frames {
 			network.SealFrame(frame)
@@ -192,12 +198,13 @@ func (s *stream) readLoop() error {
 		return err
 	}
 	limits := config.Limits
-	reader := bufio.NewReaderSize(progressConn{conn: s.conn, timeout: limits.SilenceTimeout}, fullFrameBytes)
+	source := &progressReader{stream: s}
+	reader := bufio.NewReaderSize(source, fullFrameBytes)
 	var buffers bufferpool.Pool
 	var messages []protocols.Message
 	for {
-		s.lastFrameAge.Store(int64(time.Since(s.startTime)))
-		frame, err := readFrame(reader, &buffers, limits.MaxFrameBytes)
+		frame, err := readFrame(reader, &buffers, limits.MaxFrameBytes, source.beginInterval)
+		source.reportAt = time.Time{}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("the peer is silent: %w", err)
 		} else if err != nil {
@@ -217,11 +224,12 @@ func (s *stream) readLoop() error {
 }
 
 // readFrame returns the payload of the next frame, in a buffer from the pool. It takes the buffer
-// only when the frame has begun to arrive, so that a connection holds none while it waits.
-func readFrame(reader *bufio.Reader, buffers *bufferpool.Pool, maxBytes int) ([]byte, error) {
+// only when the frame has begun to arrive, so that a connection holds none while it waits. It then calls onBegin.
+func readFrame(reader *bufio.Reader, buffers *bufferpool.Pool, maxBytes int, onBegin func()) ([]byte, error) {
 	if _, err := reader.Peek(1); err != nil {
 		return nil, err
 	}
+	onBegin()
 	return network.ReadFrame(reader, buffers.Get(), uint32(maxBytes))
 }
 

@@ -41,7 +41,7 @@ func largeMessageTransfer(tb testing.TB) func() {
 		network.SealFrame(frames[0])
 		wire.Write(frames[0])
 		out.recycle(frames)
-		frame, err := readFrame(reader, &buffers, out.maxFrameBytes)
+		frame, err := readFrame(reader, &buffers, out.maxFrameBytes, func() {})
 		if err != nil {
 			tb.Fatal(err)
 		}

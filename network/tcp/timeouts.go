@@ -5,6 +5,8 @@ import (
 	"iter"
 	"net"
 	"time"
+
+	"quorumlab/protocols"
 )
 
 // WithTimeouts returns l with its timeouts raised where necessary, so that the transport never
@@ -120,35 +122,32 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return Dial(ctx, "tcp", address)
 }
 
-// progressConn wraps a connection so that a read or write fails only if no bytes move for the
-// timeout. A deadline for a complete frame would break a slow link whenever a message is large.
-type progressConn struct {
-	conn    net.Conn
-	timeout time.Duration
+// progressReader reads from a peer's connection, and fails only if no bytes arrive for the silence timeout. A deadline
+// for a complete frame would break a slow link whenever a message is large.
+type progressReader struct {
+	stream *stream
+	// reportAt is when the node is next told that the current frame is still arriving. It is zero between frames.
+	reportAt time.Time
 }
 
 // Read implements io.Reader.
-func (c progressConn) Read(b []byte) (int, error) {
-	if err := c.conn.SetReadDeadline(time.Now().Add(c.timeout)); err != nil {
+func (r *progressReader) Read(b []byte) (int, error) {
+	s, now := r.stream, time.Now() // The previous call has just returned bytes.
+	d := s.peer.driver
+	s.lastBytesAge.Store(int64(now.Sub(s.startTime)))
+	if !r.reportAt.IsZero() && !now.Before(r.reportAt) {
+		r.beginInterval()
+		d.mailbox.post(mailboxEntry{event: protocols.Receiving{From: s.peer.id, Elapsed: d.config.ReceivingInterval}})
+	}
+	if err := s.conn.SetReadDeadline(now.Add(d.config.Limits.SilenceTimeout)); err != nil {
 		return 0, err
 	}
-	return c.conn.Read(b)
+	return s.conn.Read(b)
 }
 
-// maxWriteBytes is how many bytes are written to a peer's socket before the write deadline is
-// renewed. It is large enough that an ordinary batch of messages is written under a single
-// deadline.
-const maxWriteBytes = 2 * fullFrameBytes
-
-// Write writes b to the connection in pieces, and renews the write deadline before each piece. A
-// large message on a slow link therefore does not time out.
-func (c progressConn) Write(b []byte) (written int, err error) {
-	for written < len(b) && err == nil {
-		if err = c.conn.SetWriteDeadline(time.Now().Add(c.timeout)); err == nil {
-			var n int
-			n, err = c.conn.Write(b[written:min(len(b), written+maxWriteBytes)])
-			written += n
-		}
+// beginInterval sets the time of the next report, if the protocol wants any.
+func (r *progressReader) beginInterval() {
+	if interval := r.stream.peer.driver.config.ReceivingInterval; interval > 0 {
+		r.reportAt = time.Now().Add(interval)
 	}
-	return written, err
 }

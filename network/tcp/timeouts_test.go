@@ -2,15 +2,13 @@ package tcp
 
 import (
 	"context"
-	"errors"
-	"io"
 	"net"
-	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network"
 	"quorumlab/protocols"
 )
 
@@ -23,30 +21,32 @@ func TestTransportOutwaitsTheProtocol(t *testing.T) {
 	}
 }
 
-func TestTimeoutsCountTheTimeWithoutProgress(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const pieces = 10
-		near, far := net.Pipe()
-		defer near.Close()
-		conn, frame := progressConn{conn: near, timeout: 5 * time.Second}, make([]byte, pieces*maxWriteBytes)
-		go func() {
-			for _, transfer := range []func([]byte) (int, error){far.Read, far.Write} {
-				for range pieces {
-					<-time.After(4 * time.Second)
-					transfer(make([]byte, maxWriteBytes))
+// The bytes of a frame hold the connection, and the node hears of them. It hears of no keep-alive, which a
+// peer sends even if its event loop hangs.
+func TestSilenceIsMeasuredOnBytes(t *testing.T) {
+	for _, interval := range []time.Duration{0, time.Second} {
+		withFixture(t, func(f *fixture) {
+			f.config.ReceivingInterval = interval
+			f.start()
+			p := f.connect(1)
+			pause := f.config.Limits.SilenceTimeout - 1
+			frame := network.AppendFrame(nil, f.encode("a"))
+			p.Write(frame[:1])
+			for i := 1; i < len(frame); i++ {
+				advance(pause)
+				p.Write(frame[i : i+1])
+				if i == len(frame)-1 {
+					f.expectEvents("1:a")
+				} else if interval > 0 {
+					f.expectEvents("1:...")
 				}
 			}
-		}()
-		if _, err := conn.Write(frame); err != nil {
-			t.Errorf("a slow write failed: %v", err)
-		}
-		if _, err := io.ReadFull(conn, frame); err != nil {
-			t.Errorf("a slow read failed: %v", err)
-		}
-		if _, err := conn.Read(frame); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("a read from a silent peer ended with %v", err)
-		}
-	})
+			advance(pause)
+			p.send()
+			p.expectClosedAfter(f.config.Limits.SilenceTimeout)
+			f.expectEvents("1:-")
+		})
+	}
 }
 
 // TestDialOutlastsLostPacketsAndSlowLinks checks that a dial connects soon after a partition has

@@ -181,6 +181,9 @@ func (n *Node) Unwrap() protocols.Node {
 // which completes it. It implements steprule.Filter.
 func (n *Node) Withholds(event protocols.Event) bool {
 	e, isMessage := event.(protocols.Received)
+	if partial, ok := event.(protocols.Receiving); ok {
+		e.From, isMessage = partial.From, true
+	}
 	_, isHello := e.Message.(Hello)
 	isOpen := slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.ID == e.From && (p.IsOpen || n.mayOpen(&p)) })
 	return n.Phase != Running || isHello || isMessage && !n.isClient(e.From) && !isOpen
@@ -209,6 +212,10 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		n.onRecovered(now, e.Disk, out)
 	case protocols.Received:
 		n.onReceived(now, event, out)
+	case protocols.Receiving:
+		if !n.Withholds(event) {
+			n.stepInner(now, event, out)
+		}
 	case protocols.Disconnected:
 		n.onDisconnected(now, e, out)
 	case protocols.TimerFired:

@@ -95,6 +95,7 @@ func contractTypes() protocols.Types {
 		"protocols.Effects":            protocols.Effects{},
 		"protocols.Recovered":          protocols.Recovered{},
 		"protocols.Received":           protocols.Received{},
+		"protocols.Receiving":          protocols.Receiving{},
 		"protocols.TimerFired":         protocols.TimerFired{},
 		"protocols.Requested":          protocols.Requested{},
 		"protocols.Persisted":          protocols.Persisted{},

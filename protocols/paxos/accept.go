@@ -108,7 +108,6 @@ func (n *Node) sendAccept(now time.Duration, values []protocols.Record, out *pro
 // ballot. The reply, an Accepted message, is sent once the accepted values are on disk.
 func (m Accept) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.rejectIfStale(from, m.Ballot, out) {
-		n.Grace.Observe(catchup.Bytes(slices.Values(m.Values)))
 		return
 	}
 	n.follow(from, m.Ballot, out)

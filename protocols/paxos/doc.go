@@ -33,7 +33,7 @@
 //     is established as leader. Votes that do not fit into one message are sent in parts
 //     (promise_parts.go).
 //   - Phase 2 (accept.go): Accept → Accepted. In steady state a batch of commands costs only
-//     these two message delays and one fsync per acceptor. Large commands get more time
+//     these two message delays and one fsync per acceptor. Silence is measured on bytes
 //     (large_values.go), and nothing is sent into a full link (flow_control.go).
 //   - Learning (learn.go): the leader announces how far the log is chosen. A node that
 //     voted in the leader's ballot knows the values. Other nodes request them, and nodes that

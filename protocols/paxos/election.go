@@ -164,10 +164,10 @@ func (n *Node) electionOnTick(now time.Duration, out *protocols.Effects) {
 	}
 	if proposer.Stage != 0 && proposer.Stage != Established {
 		proposer.Age++
-		if proposer.Age > n.stageTimeout() {
+		if proposer.Age > proposer.Timeout {
 			n.reportQuorumLoss(out)
 			n.stepDownWithoutQuorum("no quorum answered in time", out)
-			n.Silence = n.silenceTimeout()
+			n.Silence = n.Options.ElectionTimeout
 			n.FailedAttempts++
 		} else {
 			n.repeatAttempt(out)
@@ -176,8 +176,8 @@ func (n *Node) electionOnTick(now time.Duration, out *protocols.Effects) {
 	if proposer.Stage != 0 {
 		return
 	}
-	n.Silence = min(n.Silence+1, n.silenceTimeout())
-	if n.Silence < n.silenceTimeout() {
+	n.Silence = min(n.Silence+1, n.Options.ElectionTimeout)
+	if n.Silence < n.Options.ElectionTimeout {
 		return
 	}
 	n.Leader = 0
@@ -275,7 +275,7 @@ func (m PreVote) handle(n *Node, _ time.Duration, from int, out *protocols.Effec
 	n.observeBallot(m.Ballot)
 	out.Send(n.Nodes[from], PreVoteReply{
 		Ballot: m.Ballot, Disk: n.Incarnation.Disk, Promised: n.Promised, Chosen: n.Chosen,
-		Granted: m.Ballot > n.Promised && n.Proposer.Stage < Preparing && n.Silence >= n.silenceTimeout(),
+		Granted: m.Ballot > n.Promised && n.Proposer.Stage < Preparing && n.Silence >= n.Options.ElectionTimeout,
 	})
 }
 

@@ -58,7 +58,7 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	if proposer.Stage < Preparing {
 		return
 	}
-	timeout := grayfailure.CommitTimeout(n.Options.electionTimeout()) + n.Options.duration(n.Grace.Intervals)
+	timeout := grayfailure.CommitTimeout(n.Options.electionTimeout())
 	isWaiting := proposer.Stage == Preparing || len(proposer.Open) > 0
 	if proposer.Progress.Check(now, isWaiting, timeout) && proposer.Stage != Preparing {
 		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.initialBackoff(), out)

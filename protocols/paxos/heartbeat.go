@@ -89,11 +89,10 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	c := n.configurationAt(n.Chosen + 1)
-	timeout := proposer.Timeout + n.Grace.Intervals
 	heard := 0
 	for p := range n.Nodes {
 		proposer.Silence[p]++
-		if p == n.Position || proposer.Silence[p] <= timeout && (proposer.AckedRound[p] == 0 || c.hasAcceptor(n.Nodes[p], proposer.AckedDisk[p])) {
+		if p == n.Position || proposer.Silence[p] <= proposer.Timeout && (proposer.AckedRound[p] == 0 || c.hasAcceptor(n.Nodes[p], proposer.AckedDisk[p])) {
 			heard += int(c.Voters >> uint(p) & 1)
 		}
 	}

@@ -164,3 +164,6 @@ func (n *Node) ReportStatus() display.Status {
 	s.AddWait(n.Writes.Len()+len(n.AppliedChanges) > 0, display.AwaitsCommit)
 	return s
 }
+
+// IsRoutine makes diagrams hide the message, which only stands in for a heartbeat.
+func (StillReceiving) IsRoutine() bool { return true }

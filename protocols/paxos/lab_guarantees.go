@@ -76,6 +76,7 @@ func messages() []protocols.Message {
 		SnapshotPart{},
 		Probe{},
 		ProbeReply{},
+		StillReceiving{},
 		ReadIndex{},
 		ReadIndexReply{},
 	}

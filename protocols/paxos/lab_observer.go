@@ -184,7 +184,7 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Position", "Options",
 	// These are volatile.
-	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Receivers", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Grace", "Proposer", "Lease", "Writes", "Reads", "AppliedChanges",
+	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Receivers", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Proposer", "Lease", "Writes", "Reads", "AppliedChanges",
 	"LargeReplies", "IsSuccessor",
 	// These describe the health of one process.
 	"DivergedFrom", "QuorumLossReported", "DiskHealth", "Candidacy",

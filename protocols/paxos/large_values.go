@@ -1,36 +1,54 @@
 package paxos
 
 import (
+	"cmp"
+	"time"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/catchup"
+	"quorumlab/protocols/support/grayfailure"
 )
 
-// A few large commands can keep links and disks busy for seconds. So few are in progress at a time,
-// and an attempt to lead is given the time it needs.
+// A few large commands can keep links and disks busy for seconds. So few are in progress at a time. Heartbeats
+// wait behind such a command, so its bytes count as heartbeats, and its receiver answers them.
 
 // maxOpenBytes limits the total size of the values that are proposed but not yet applied. At this size the leader stops proposing.
 const maxOpenBytes = 16 << 20
 
-// stageTimeout returns how many heartbeat intervals a candidate may spend on one stage of becoming
-// the leader (pre-vote, phase 1, or finishing earlier leaders' slots).
-func (n *Node) stageTimeout() uint64 { return n.Proposer.Timeout + n.Grace.Intervals }
-
-// extendGrace lengthens the timeouts for a new ballot, if it has to transmit large values.
-func (n *Node) extendGrace() {
-	n.Grace.Observe(catchup.Bytes(n.Log.valuesBetween(n.Chosen, n.Log.nextSlot()-1)))
-	n.Grace.Extend(n.Options.ElectionTimeout, n.Options.duration(1))
+// onReceiving handles the arrival of some bytes of a long message from n.Nodes[from]. A candidate sends no
+// heartbeats yet, so it tells all nodes that its attempt goes on.
+func (n *Node) onReceiving(from int, out *protocols.Effects) {
+	receivers := bit(from)
+	if n.Proposer.Stage == Preparing {
+		receivers = allNodes
+	}
+	n.broadcast(receivers, StillReceiving{}, out)
+	n.onBytes(from, out)
 }
 
-// graceOnTick shortens the grace period while the node is the established leader, or hears a leader.
-func (n *Node) graceOnTick() {
-	hearsLeader := n.Leader != 0 && n.Leader != n.Self && n.Silence == 0
-	if hearsLeader || n.isLeader() {
-		n.Grace.Shorten()
+// handle records that n.Nodes[from] is receiving a long message.
+func (StillReceiving) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+	n.onBytes(from, out)
+}
+
+// onBytes records that a long message is crossing a link of n.Nodes[peer], which is therefore not silent.
+func (n *Node) onBytes(peer int, out *protocols.Effects) {
+	if r := n.receiverAt(peer); r != nil {
+		r.OnBytes()
+	}
+	switch proposer := &n.Proposer; {
+	case proposer.Stage >= Preparing:
+		proposer.Silence[peer] = 0
+		n.Writes.OnBytes()
+		if n.openSlotVoters()&bit(peer) != 0 {
+			proposer.Age = 0
+			proposer.Progress = grayfailure.Watchdog{}
+		}
+	case proposer.Stage == 0 && n.Nodes[peer] == cmp.Or(n.Leader, n.Promised.Leader()) && !n.IsSuccessor:
+		n.resetElectionTimer(out)
+		n.Writes.OnBytes()
 	}
 }
-
-// silenceTimeout returns the number of heartbeat intervals after which a silent leader is presumed dead.
-func (n *Node) silenceTimeout() uint64 { return n.Options.ElectionTimeout + n.Grace.Intervals }
 
 // onValueApplied updates the leader's bookkeeping after a value has been applied. It subtracts the
 // value's size from the count of bytes that are proposed but not yet applied.

@@ -276,6 +276,9 @@ type Probe struct {
 // ProbeReply echoes a Probe.
 type ProbeReply Probe
 
+// StillReceiving answers the bytes of a long message, in place of the heartbeats that wait behind it.
+type StillReceiving struct{}
+
 // ReadIndex asks the leader which slot the sender must apply before it answers its pending reads.
 type ReadIndex struct {
 	// Incarnation identifies the sender's current process lifetime, from one restart to the next.

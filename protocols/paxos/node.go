@@ -46,6 +46,10 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.shouldHandle(e) && !n.DiskHealth.Stalled && n.isWellFormed(e.Message) {
 			m.handle(n, now, position, out)
 		}
+	case protocols.Receiving:
+		if position, known := n.positionOf(e.From); known && !n.DiskHealth.Stalled {
+			n.onReceiving(position, out)
+		}
 	case protocols.Persisted:
 		n.onPersisted(now, e.Mark, out)
 	case protocols.Requested:
@@ -110,7 +114,6 @@ func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	if n.DiskHealth.Stalled {
 		return
 	}
-	n.graceOnTick()
 	n.leaderOnTick(now, out)
 	n.electionOnTick(now, out)
 }

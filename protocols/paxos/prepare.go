@@ -38,7 +38,6 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	protocols.Assert(ballot > n.Promised, "a node never starts a ballot twice")
-	n.extendGrace()
 	n.Proposer = n.newProposer(now, ballot)
 	n.Leader = 0
 	n.raisePromise(ballot)
@@ -74,7 +73,6 @@ func (n *Node) tryPromise(now time.Duration, from int, ballot Ballot, out *proto
 	}
 	if ballot > n.Promised {
 		n.stepDown("promised a higher ballot", out)
-		n.extendGrace()
 		n.Leader = 0
 		n.raisePromise(ballot)
 	}
@@ -96,7 +94,6 @@ func (n *Node) newPromise(m Prepare, maxBytes int) Promise {
 // handle processes an acceptor's promise at the candidate n. It keeps the highest-ballot vote
 // reported for each slot, and counts the promise toward a quorum. The sender is n.Nodes[from].
 func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	n.Grace.Observe(sizeOfVotes(m.Accepted))
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.stepDownIfBehind(m.Chosen, out) || n.followsGap(from, &m) {
 		return

@@ -142,7 +142,7 @@ func TestArrivingPartsExtendTheAttempt(t *testing.T) {
 		s.sync(1)
 	}
 	for part := range uint64(5) {
-		for range s.nodes[1].stageTimeout() - 1 {
+		for range s.nodes[1].Proposer.Timeout - 1 {
 			s.tick()
 		}
 		s.step(1, protocols.Received{From: 2, Message: Promise{Ballot: ballot, First: part + 1, Next: part + 2}})
@@ -150,7 +150,7 @@ func TestArrivingPartsExtendTheAttempt(t *testing.T) {
 	if proposer := s.nodes[1].Proposer; proposer.Ballot != ballot {
 		t.Errorf("ballot %v was given up for %v", ballot, proposer.Ballot)
 	}
-	for range s.nodes[1].stageTimeout() + 1 {
+	for range s.nodes[1].Proposer.Timeout + 1 {
 		s.tick()
 	}
 	if proposer := s.nodes[1].Proposer; proposer.Ballot == ballot {

@@ -27,7 +27,7 @@ func Protocol() protocols.Protocol {
 		New:                 newNode,
 		SupportsLearners:    true,
 		SupportsReconfigure: true,
-		Timeouts:            protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
+		Timeouts:            protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies, CountsBytes: true},
 		// Phase 1 waits for two fsyncs in a row, and a real one can take half a second.
 		ServerDefaults: protocols.ParseSettings("electionTimeout=10"),
 		Lab: protocols.Lab{
@@ -273,6 +273,7 @@ func types() protocols.Types {
 		"paxos.Forward":         Forward{},
 		"paxos.Heartbeat":       Heartbeat{},
 		"paxos.HeartbeatReply":  HeartbeatReply{},
+		"paxos.StillReceiving":  StillReceiving{},
 		"paxos.ReadIndex":       ReadIndex{},
 		"paxos.ReadIndexReply":  ReadIndexReply{},
 		"paxos.LearnRequest":    LearnRequest{},

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/pending"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/display"
@@ -85,7 +84,7 @@ type Node struct {
 	// Leader is the current leader, which may be this node, or 0 if the node knows of none.
 	Leader protocols.NodeID
 	// Silence counts the half ticks (heartbeat intervals) since a leader or candidate was heard, up
-	// to silenceTimeout.
+	// to Options.ElectionTimeout.
 	Silence uint64
 	// ElectionTimerSet is true while the election timer runs.
 	ElectionTimerSet bool
@@ -113,9 +112,6 @@ type Node struct {
 	AppliedChanges []AppliedChange
 	// Reads holds the clients' reads that wait at this node.
 	Reads pending.Reads
-
-	// Grace lengthens the timeouts while ballots fail over large values.
-	Grace flow.Grace
 }
 
 // CurrentLeader returns the leader, which may be this node, or 0 if this node knows of none.

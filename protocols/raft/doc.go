@@ -39,7 +39,7 @@
 //   - read.go: linearizable reads by read index or by lease (section 6.4).
 //   - recovery.go: restarts, lost disks and damaged records.
 //   - gray_failure.go: stalled disks, and leaders that are heard but cannot replicate.
-//   - large_entries.go: entries that need more than an election timeout to cross a link.
+//   - large_entries.go: silence is measured on bytes, so an entry may need any time to cross a link.
 //
 // # How it fits into the lab
 //

@@ -36,7 +36,6 @@ func (n *Node) sendHeartbeat(now time.Duration, p *Progress, receipt pending.Rec
 func (n *Node) observeLink(now time.Duration, m *AppendEntries, out *protocols.Effects) {
 	n.Writes.Starvation.OnHeartbeat(m.Padding)
 	n.Writes.OnReceipt(now, m.Receipt)
-	n.shortenGrace()
 	if isWriting := n.Storage.DurableMark < n.Storage.IssuedMark; m.WantsArrival && isWriting {
 		out.Send(n.Leader, Arrival{Term: m.Term, Last: n.Log.last()})
 	}

@@ -32,7 +32,7 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 		}
 		n.becomeRole(Follower, out)
 	}
-	if n.Role == Leader && n.Leadership.CommitWatchdog.Check(now, n.CommitIndex < n.Log.last().Index, grayfailure.CommitTimeout(n.Options.electionTimeout())+n.gracePeriod()) {
+	if n.Role == Leader && n.Leadership.CommitWatchdog.Check(now, n.CommitIndex < n.Log.last().Index, grayfailure.CommitTimeout(n.Options.electionTimeout())) {
 		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: grayfailure.CannotCommit})
 		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.initialBackoff(), out)
 		n.becomeRole(Follower, out)

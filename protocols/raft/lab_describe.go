@@ -135,3 +135,6 @@ func (n *Node) ReportStatus() display.Status {
 
 // IsRoutine makes diagrams hide the message, which only concerns flow control.
 func (Arrival) IsRoutine() bool { return true }
+
+// IsRoutine makes diagrams hide the message, which only stands in for a heartbeat.
+func (StillReceiving) IsRoutine() bool { return true }

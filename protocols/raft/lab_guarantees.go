@@ -56,9 +56,11 @@ func messages() []protocols.Message {
 		SnapshotReply{},
 		StaleTerm{},
 		Forward{},
+		StillReceiving{},
 		ReadIndex{},
 		ReadIndexReply{},
 		RepairRequest{},
 		RepairReply{},
+		RepairChunk{},
 	}
 }

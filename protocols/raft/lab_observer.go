@@ -148,6 +148,9 @@ func (o *observer) checkStep(peers progressTotals) {
 			mayCommit = max(mayCommit, o.recordMessage(from, message))
 		}
 	}
+	if m, ok := message.(RepairChunk); ok && n.Log.Base == m.Last && !logHas(&b.log, m.Last) {
+		mayCommit, o.committedConfig = m.Last.Index, m.Configuration
+	}
 	oldConfig := o.config
 	isMetaChanged := n.Meta != b.meta
 	o.checkMonotonic(isMetaChanged)
@@ -255,7 +258,7 @@ var changedByRestart = []string{
 	// These are volatile.
 	"Role", "Leader", "LeaderLeaseEnd", "BlocksCandidate", "Peers", "Leadership", "Writes", "Reads", "RetryTimerSet", "Storage", "Compaction", "IncomingSnapshot",
 	// These describe the health of one process.
-	"QuorumLossReported", "DiskHealth", "Candidacy", "Grace",
+	"QuorumLossReported", "DiskHealth", "Candidacy",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
 	"Meta.Term", "Meta.VotedFor", "Meta.Incarnation", "Meta.LogTerm", "Meta.LastSnapshot", "Log", "CommitIndex", "Sessions", "Configurations",
 }
@@ -731,6 +734,8 @@ func (o *observer) checkSend(to protocols.NodeID, message protocols.Message) {
 	case TimeoutNow:
 		steprule.Require(s, steprule.LeaseGrant, n.Leadership.Lease == 0, "steprule.lease.transfer", m.Term+1, 0)
 	case InstallSnapshot:
+		o.checkSnapshot(m.Last, m.Configuration.Index)
+	case RepairChunk:
 		o.checkSnapshot(m.Last, m.Configuration.Index)
 	case ReadIndex:
 		meta, _ := s.Durable().Meta.(Meta)

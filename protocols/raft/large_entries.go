@@ -3,39 +3,27 @@ package raft
 import (
 	"time"
 
-	"quorumlab/protocols/kv"
+	"quorumlab/protocols"
 )
 
-// If an entry needs more than an election timeout to cross a link, its term is over when it arrives, so it is
-// discarded. The next leader sends it again. To end that, each such term lengthens the timeouts (flow.Grace).
+// An entry may need more than an election timeout to cross a link, and heartbeats wait behind it. So its bytes count as
+// heartbeats, and its receiver answers them.
 
-// observeSizes records that the next leader may have to send the given entries. Their total size does
-// not matter, because batches adapt to the link.
-func (n *Node) observeSizes(entries []Entry) {
-	for i := range entries {
-		n.Grace.Observe(kv.SizeOf(entries[i].Value))
-	}
+// onReceiving handles the arrival of some bytes of a long message.
+func (n *Node) onReceiving(now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	out.Send(from, StillReceiving{Term: n.Meta.Term})
+	n.onBytes(now, from, out)
 }
 
-// extendGrace lengthens the timeouts for a new term, if its leader has to send a large entry. The node's own
-// entries count only if it is the candidate. As a follower it need not wait for them, and may be the only one
-// that can replace a leader who keeps failing.
-func (n *Node) extendGrace(candidate Server) {
-	if candidate == n.Self {
-		n.observeSizes(n.Log.entriesAfter(n.CommitIndex))
-	}
-	n.Grace.Extend(n.Options.ElectionTicks, n.Options.Tick)
-}
-
-// shortenGrace runs at each heartbeat, and shortens the timeouts once the leader has committed an entry.
-func (n *Node) shortenGrace() {
-	if n.Log.positionAt(n.CommitIndex).Term == n.Meta.Term {
-		n.Grace.Shorten()
+// onBytes records that a long message is crossing the link to or from a peer, which is therefore not silent.
+func (n *Node) onBytes(now time.Duration, peer protocols.NodeID, out *protocols.Effects) {
+	if p := n.progressOf(peer); n.Role == Leader && p != nil {
+		p.MissedHeartbeats = 0
+		p.CatchUp.OnBytes()
+		n.resetCommitWatchdog(p)
+		n.Writes.OnBytes()
+	} else if peer == n.Leader {
+		n.followLeader(now, peer, out)
+		n.Writes.OnBytes()
 	}
 }
-
-// gracePeriod returns the time that is added to the timeouts.
-func (n *Node) gracePeriod() time.Duration { return time.Duration(n.Grace.Intervals) * n.Options.Tick }
-
-// silenceTicks returns the number of ticks after which a leader presumes that a silent server is down.
-func (n *Node) silenceTicks() uint64 { return n.Options.ElectionTicks + n.Grace.Intervals }

@@ -125,6 +125,12 @@ type AppendReply struct {
 	Padding grayfailure.Padding
 }
 
+// StillReceiving answers the bytes of a long message, in place of the heartbeats that wait behind it.
+type StillReceiving struct {
+	// Term is the sender's current term.
+	Term uint64
+}
+
 // Arrival tells the leader which entries have left the link, although they are not on the sender's disk yet. It serves
 // flow control, and commits nothing.
 type Arrival struct {
@@ -193,6 +199,20 @@ type ReadIndexReply struct {
 type RepairRequest struct {
 	// At is the term and index of the damaged entry.
 	At Position
+	// Last names the receiver's state of which the sender has some chunks, if any.
+	Last Position
+	// Received is the number of those chunks.
+	Received uint32
+}
+
+// RepairChunk answers a RepairRequest for an entry that the sender has compacted, with a piece of its state.
+type RepairChunk struct {
+	// Last is the term and index of the last entry that the state includes.
+	Last Position
+	// Configuration is the cluster membership as of that entry.
+	Configuration Configuration
+	// Chunk is the piece.
+	Chunk kv.Chunk
 }
 
 // RepairReply answers a RepairRequest. A node that lacks the entry sends no reply.
@@ -206,6 +226,8 @@ type RepairReply struct {
 type termMessage interface{ term() uint64 }
 
 func (m Arrival) term() uint64 { return m.Term }
+
+func (m StillReceiving) term() uint64 { return m.Term }
 
 // term returns the Raft term that the message carries, which the receiver compares with its own.
 func (m PreVote) term() uint64 { return m.Term }

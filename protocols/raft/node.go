@@ -36,6 +36,10 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		if !n.DiskHealth.Stalled && isWellFormed(e.Message) {
 			n.receive(now, e.From, e.Message, out)
 		}
+	case protocols.Receiving:
+		if !n.DiskHealth.Stalled {
+			n.onReceiving(now, e.From, out)
+		}
 	case protocols.Persisted:
 		n.onPersisted(now, e.Mark, out)
 	case protocols.Requested:
@@ -106,6 +110,8 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 		n.onAppendReply(now, from, m, out)
 	case Arrival:
 		n.onArrival(now, from, m)
+	case StillReceiving:
+		n.onBytes(now, from, out)
 	case InstallSnapshot:
 		n.followLeader(now, from, out)
 		n.onInstallSnapshot(m, out)
@@ -118,7 +124,9 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 	case ReadIndexReply:
 		n.onReadIndexReply(m)
 	case RepairRequest:
-		n.onRepairRequest(now, from, m.At, out)
+		n.onRepairRequest(now, from, m, out)
+	case RepairChunk:
+		n.onRepairChunk(from, m, out)
 	case RepairReply:
 		n.onRepairReply(m.Entry, out)
 	}
@@ -136,9 +144,6 @@ func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termMessage
 	}
 	if m.term() == n.Meta.Term {
 		return true
-	}
-	if late, ok := m.(AppendEntries); ok {
-		n.observeSizes(late.Entries)
 	}
 	switch m.(type) {
 	case PreVote, RequestVote, AppendEntries:

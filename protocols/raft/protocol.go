@@ -44,12 +44,14 @@ func Protocol() protocols.Protocol {
 			"raft.InstallSnapshot": InstallSnapshot{},
 			"raft.SnapshotReply":   SnapshotReply{},
 			"raft.Forward":         Forward{},
+			"raft.StillReceiving":  StillReceiving{},
 			"raft.ReadIndex":       ReadIndex{},
 			"raft.ReadIndexReply":  ReadIndexReply{},
 			"raft.RepairRequest":   RepairRequest{},
+			"raft.RepairChunk":     RepairChunk{},
 			"raft.RepairReply":     RepairReply{},
 		}),
-		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
+		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies, CountsBytes: true},
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
 		ServerDefaults: protocols.ParseSettings("electionTimeout=10"),
 		Lab: protocols.Lab{

@@ -22,7 +22,8 @@ import (
 // is no candidate, and votes as if it still had those entries. A leader repairs the log by ordinary
 // replication. Without a leader the node fetches the missing entries from any node, so that damage
 // on several disks does no harm as long as each entry is intact somewhere (Alagappan et al.,
-// "Protocol-aware recovery for consensus-based storage", FAST 2018).
+// "Protocol-aware recovery for consensus-based storage", FAST 2018). A node that has compacted the
+// entry sends its state instead, which replaces the damaged log up to there.
 
 // onRecovered initializes the node at startup. It restores the metadata, snapshot and log from
 // disk, and makes the node a follower.
@@ -87,6 +88,7 @@ func (n *Node) loadLog(disk protocols.Disk) {
 	m := &n.Meta
 	if s.Damaged {
 		m.LastBeforeDamage = maxPosition(m.LastBeforeDamage, end)
+		s.DamagedEnd = disk.NextIndex()
 	}
 	// This changes something only if the metadata was lost.
 	m.Term = max(m.Term, end.Term, n.Log.Base.Term)
@@ -130,29 +132,67 @@ func (n *Node) repairLog(out *protocols.Effects) {
 	if !n.isDamaged() {
 		return
 	}
-	var entries []Entry
-	at := n.Meta.LastBeforeDamage
-	last := n.Log.last()
-	for at.Index > last.Index {
-		e, ok := n.Storage.Salvaged[at]
-		if !ok {
-			out.SendOthers(n.Self.Node, n.Nodes, RepairRequest{At: at})
-			return
+	switch entries, at := n.salvagedSuffix(); {
+	case at.Index > n.Log.last().Index:
+		for id := range n.otherNodes {
+			n.requestRepair(id, at, out)
 		}
-		entries = append(entries, e)
-		at = e.previous()
-	}
-	if at == last {
-		slices.Reverse(entries)
-		n.appendEntries(entries, out)
-		out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: n.Meta.LastBeforeDamage.Index, Text: syncedByRepair})
+	case at == n.Log.last():
+		n.finishRepair(entries, out)
 	}
 }
 
-// SentRepair is a large entry that this node has sent to a peer with a damaged log.
+// salvagedSuffix returns the salvaged entries that lead up to the log's former end without a gap, and the position before them.
+func (n *Node) salvagedSuffix() (entries []Entry, before Position) {
+	before = n.Meta.LastBeforeDamage
+	for before.Index > n.Log.last().Index {
+		e, ok := n.Storage.Salvaged[before]
+		if !ok {
+			break
+		}
+		entries = append(entries, e)
+		before = e.previous()
+	}
+	slices.Reverse(entries)
+	return entries, before
+}
+
+// finishRepair appends the entries with which the log reaches its former end. The repair began at an election
+// timeout, so the node does not wait for another.
+func (n *Node) finishRepair(entries []Entry, out *protocols.Effects) {
+	if len(entries) > 0 {
+		n.appendEntries(entries, out)
+	}
+	out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: n.Meta.LastBeforeDamage.Index, Text: syncedByRepair})
+	out.SetTimer(electionTimer, n.Options.Tick, n.Options.electionTimeout()/2+n.Options.Tick)
+}
+
+// requestRepair asks a peer for the entry at the given position, or else for the next chunk of its state.
+func (n *Node) requestRepair(peer protocols.NodeID, at Position, out *protocols.Effects) {
+	source := n.Storage.Repair.Sources[peer]
+	out.Send(peer, RepairRequest{At: at, Last: source.Last, Received: source.Parts.Next() - 1})
+}
+
+// Repair holds the states that nodes without a leader send each other in place of compacted entries.
+type Repair struct {
+	// Offer is this node's state. It has no chunks until a peer needs it.
+	Offer SnapshotTransfer
+	// Sources holds what has arrived of each peer's state.
+	Sources map[protocols.NodeID]RepairSource
+}
+
+// RepairSource is the beginning of a peer's state.
+type RepairSource struct {
+	// Last is the last entry that the state includes.
+	Last Position
+	// Parts collects its chunks.
+	Parts kv.Assembly
+}
+
+// SentRepair is a large entry or chunk that this node has sent to a peer with a damaged log.
 type SentRepair struct {
-	// At is the entry's position.
-	At Position
+	// Request is what the peer has asked for.
+	Request RepairRequest
 	// SentAt is the time at which it was sent.
 	SentAt time.Duration
 }
@@ -160,28 +200,92 @@ type SentRepair struct {
 // repairTimeouts is the largest number of election timeouts for which a RepairReply is not repeated.
 const repairTimeouts = 32
 
-// onRepairRequest replies with the log entry at position, if this node has it, so that the sender
+// onRepairRequest replies with the requested entry, if this node has it, so that the sender
 // can repair its damaged log. It sends no copy while the last may be in the link, or votes would
 // wait behind ever more copies.
-func (n *Node) onRepairRequest(now time.Duration, from protocols.NodeID, position Position, out *protocols.Effects) {
+func (n *Node) onRepairRequest(now time.Duration, from protocols.NodeID, m RepairRequest, out *protocols.Effects) {
 	s := &n.Storage
-	e, isSalvaged := s.Salvaged[position]
-	if !isSalvaged {
-		if position.Index <= n.Log.Base.Index || !n.Log.matches(position) {
-			return
-		}
-		e = n.Log.entriesAfter(position.Index - 1)[0]
+	reply, bytes := n.newRepairReply(from, m)
+	if reply == nil {
+		return
 	}
-	if pause := min(flow.MaxTransmission(kv.SizeOf(e.Value)), repairTimeouts*n.Options.electionTimeout()); pause > 0 {
-		if last := s.SentRepairs[from]; last.At == position && (now-last.SentAt).Abs() < pause {
+	if pause := min(flow.MaxTransmission(bytes), repairTimeouts*n.Options.electionTimeout()); pause > 0 {
+		if last := s.SentRepairs[from]; last.Request == m && (now-last.SentAt).Abs() < pause {
 			return
 		}
 		if s.SentRepairs == nil {
 			s.SentRepairs = map[protocols.NodeID]SentRepair{}
 		}
-		s.SentRepairs[from] = SentRepair{At: position, SentAt: now}
+		s.SentRepairs[from] = SentRepair{Request: m, SentAt: now}
 	}
-	out.Send(from, RepairReply{Entry: e})
+	out.Send(from, reply)
+}
+
+// newRepairReply returns the answer to m and its size, or nil. The state is offered only if no other node leads, which would send it anyway.
+func (n *Node) newRepairReply(from protocols.NodeID, m RepairRequest) (reply protocols.Message, bytes int) {
+	e, isSalvaged := n.Storage.Salvaged[m.At]
+	switch isCompacted := m.At.Index <= n.Log.Base.Index; {
+	case isSalvaged:
+	case isCompacted && m.At.Index > 0 && (n.Leader == 0 || n.Leader == from):
+		offer := &n.Storage.Repair.Offer
+		if offer.Last != n.Log.positionAt(n.CommitIndex) {
+			*offer = n.newSnapshotTransfer()
+		}
+		chunk := offer.Chunks[0]
+		if m.Last == offer.Last && uint64(m.Received) < uint64(len(offer.Chunks)) {
+			chunk = offer.Chunks[m.Received]
+		}
+		chunk = chunk.Built()
+		return RepairChunk{Last: offer.Last, Configuration: offer.Configuration, Chunk: chunk}, chunk.EncodedSize()
+	case isCompacted || !n.Log.matches(m.At):
+		return nil, 0
+	default:
+		e = n.Log.entriesAfter(m.At.Index - 1)[0]
+	}
+	return RepairReply{Entry: e}, kv.SizeOf(e.Value)
+}
+
+// onRepairChunk collects a peer's state, if the damaged log has had its last entry. By log matching, the state is then
+// what the log up to there would give.
+func (n *Node) onRepairChunk(from protocols.NodeID, m RepairChunk, out *protocols.Effects) {
+	entries, missing := n.salvagedSuffix()
+	included := 1 + slices.IndexFunc(entries, func(e Entry) bool { return e.At == m.Last })
+	if !n.isDamaged() || n.Leader != 0 || m.Last.Index <= n.Log.last().Index || included == 0 && m.Last != missing {
+		return
+	}
+	repair := &n.Storage.Repair
+	source := repair.Sources[from]
+	if source.Last != m.Last {
+		source = RepairSource{Last: m.Last}
+	}
+	isNew := m.Chunk.Position == source.Parts.Next()
+	isComplete, err := source.Parts.Add(m.Chunk)
+	if err != nil {
+		delete(repair.Sources, from)
+	} else if !isComplete {
+		if repair.Sources == nil {
+			repair.Sources = map[protocols.NodeID]RepairSource{}
+		}
+		if repair.Sources[from] = source; isNew { // An answer to each duplicate would start another stream of them.
+			n.requestRepair(from, missing, out)
+		}
+	} else if sessions, err := n.Sessions.Join(source.Parts); err == nil {
+		n.replaceDamagedLog(Snapshot{Last: m.Last, Configuration: m.Configuration, Sessions: sessions}, out)
+		n.finishRepair(entries[included:], out)
+	}
+}
+
+// replaceDamagedLog is installSnapshot for a log whose later entries may be the last copies. They go with
+// the write of the snapshot, not before it, because that write may take long.
+func (n *Node) replaceDamagedLog(s Snapshot, out *protocols.Effects) {
+	storage := &n.Storage
+	end := storage.recordNumber(n.Log.last().Index + 1)
+	if storage.Damaged {
+		end = storage.DamagedEnd
+	}
+	storage.Damaged, storage.Salvaged, storage.Repair = false, nil, Repair{}
+	n.saveSnapshot(s, end, false, out)
+	n.restoreSnapshot(s, end, out)
 }
 
 // onRepairReply handles e, a peer's intact copy of an entry that is damaged in this node's log. It

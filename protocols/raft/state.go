@@ -79,8 +79,6 @@ type Node struct {
 	DiskHealth grayfailure.DiskHealth
 	// Candidacy records this node's failures as a leader, which lengthen its election timeout.
 	Candidacy grayfailure.Candidacy
-	// Grace lengthens the timeouts while terms fail over large entries.
-	Grace flow.Grace
 }
 
 // Server identifies a voter: a node together with its disk. A node with a replaced disk has

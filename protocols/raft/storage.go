@@ -27,10 +27,14 @@ type Storage struct {
 	Offset int64
 	// Damaged is true if the disk has damaged records, which lie beyond the log in memory.
 	Damaged bool
+	// DamagedEnd is the number after that of the last record on disk, as long as Damaged is true.
+	DamagedEnd uint64
 	// Salvaged holds entries with which a damaged log can be rebuilt: the intact ones beyond the
 	// first damaged record, and those fetched from peers (recovery.go).
 	Salvaged map[Position]Entry
-	// SentRepairs holds the last large entry that each peer was sent for its repair.
+	// Repair is emptied when a leader is known.
+	Repair Repair
+	// SentRepairs holds the last large reply that each peer was sent for its repair.
 	SentRepairs map[protocols.NodeID]SentRepair
 }
 

@@ -21,6 +21,8 @@ func isWellFormed(message protocols.Message) bool {
 		return last.Term <= m.Term
 	case InstallSnapshot:
 		return m.Last.Term <= m.Term && m.Configuration.Index <= m.Last.Index && m.Last.Index <= math.MaxInt64
+	case RepairChunk:
+		return m.Configuration.Index <= m.Last.Index
 	case RepairReply:
 		return m.Entry.isWellFormed()
 	}

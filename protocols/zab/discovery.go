@@ -117,6 +117,7 @@ func (n *Node) proposeEpoch(out *protocols.Effects) {
 func (n *Node) sendLeaderInfo(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	l.Stage = LeaderInfoSent
+	l.HeardTick = n.Leading.HalfTicks / 2
 	out.Send(n.Nodes[position], LeaderInfo{Attempt: l.Attempt, Epoch: n.Leading.Epoch})
 }
 
@@ -234,10 +235,8 @@ func (n *Node) admitLearner(position int, m FollowerInfo) {
 		n.Disks[position] = m.Disk
 		*l = Learner{}
 	}
-	tick := leading.HalfTicks / 2
 	*l = Learner{
 		Stage: FollowerInfoReceived, Attempt: m.Attempt, CatchUp: catchup.Begin(0, false),
-		Deadline:      tick + n.Options.InitLimit + n.Options.SyncLimit,
 		ReportedEpoch: l.ReportedEpoch, AckedEpoch: l.AckedEpoch, AckedNewLeader: l.AckedNewLeader,
 	}
 	// The learner has abandoned its reads. If it has restarted, it will use their numbers again.

@@ -41,8 +41,7 @@
 // # What production adds
 //
 //   - Flow control (flow_control.go): a node has only as many of its clients' writes in the links as
-//     those carry promptly. Others wait, and are refused as busy within syncLimit. No
-//     message is split, so a link must carry the largest write within half of syncLimit.
+//     those carry promptly. Others wait, and are refused as busy within syncLimit.
 //
 //   - Observers, the nodes that are not members, do everything that followers do but do
 //     not count: they are synchronized, receive what is committed (INFORM), answer reads
@@ -68,7 +67,8 @@
 //     of silent clients, by a transaction.
 //
 //   - A leader without recent contact to a quorum, and a follower without contact to its
-//     leader, start looking again (role.go).
+//     leader, start looking again (role.go). Silence is measured on bytes, so a large write only
+//     delays the others by its time on the link.
 //
 //   - Gray failures (gray_failure.go): a node whose disk has stalled stays out of elections, and
 //     a leader that keeps failing backs off, although either may have the longest log.
@@ -103,7 +103,8 @@
 //     rounds, and a node may join a leader whose followers it cannot reach (election.go). As in
 //     ZooKeeper, a node that cannot reach a working leader serves nobody.
 //   - A follower is dropped when it is silent, or makes no progress with committed transactions; not when its disk is slow.
-//   - A long initLimit applies to synchronization, but not to discovery (discoveryLimit).
+//   - A silent peer is given up after syncLimit in every phase. A long initLimit applies only to a
+//     synchronization that makes no progress, and not to discovery (discoveryLimit).
 //   - ACK and COMMIT are cumulative: one stands for all before it.
 //   - A follower logs every proposal of a DIFF, committed or not, before it acks
 //     NEWLEADER. Its log is then ahead of its currentEpoch for a while, which
@@ -126,13 +127,15 @@
 //     pings that it still leads, and the node that answers has applied everything that
 //     was committed when the read arrived (read.go). ZooKeeper's sync asks no quorum, so a
 //     read after it may be stale while a deposed leader still answers (ZOOKEEPER-1675).
-//   - The ring of committed proposals and the log on disk are one: what the node keeps in
-//     memory is what is on its disk. SNAP sends a snapshot and then
+//   - A running node never reads its log from disk. A follower that lacks more than the
+//     leader has in memory gets SNAP, which sends a snapshot and then
 //     continues as DIFF does.
 //   - TRUNC may cut across the start of an epoch, for the reason given in
 //     synchronization.go. A log never ends with the mere start of an epoch
 //     (counter 0): NEWLEADER leaves no trace in it.
 //   - A node that finds records of its log damaged asks the others for them (repair.go).
+//     A peer that has them only on its disk or in its snapshot sends its state instead, which also
+//     replaces a damaged snapshot.
 //     Until its log is repaired the node cannot lead, and it supports only a leader that has
 //     everything the log had. That leader's history replaces the damaged part. ZooKeeper
 //     refuses to start. With damaged metadata a node halts, because no other node can tell it

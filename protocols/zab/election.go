@@ -153,8 +153,8 @@ type Election struct {
 	Finalizing bool
 	// TimedOut is true once the node has had to resend its vote in this election.
 	TimedOut bool
-	// AskedForRepair lists the nodes that were sent a RepairRequest, and have neither replied nor voted since.
-	AskedForRepair []protocols.NodeID
+	// RepairOffer is the state that this node is sending to peers with damaged logs (repair.go).
+	RepairOffer RepairOffer
 }
 
 // agreesWith reports whether m and other support the same leader. The two votes must be identical,
@@ -239,7 +239,7 @@ func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	out.SendOthers(n.Self, n.Nodes, n.notification())
 	n.reportQuorumLoss(out)
 	n.setNotificationTimer(out)
-	n.requestRepair(out)
+	n.repairOnTick(out)
 }
 
 // handle processes an election vote from another node. A node that already has a leader replies
@@ -261,7 +261,6 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 		}
 		return
 	}
-	n.allowRepairRequest(position)
 	known := n.ActiveConfig.Configuration.Version
 	if m.Configuration.Version > known {
 		n.activateConfiguration(m.Configuration, out)

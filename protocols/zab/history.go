@@ -347,11 +347,16 @@ func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
 	protocols.Assert(s.Zxid > n.History.Last() || n.Diverged, "a snapshot replaces only a log that is shorter or has diverged")
 	n.discardDamagedTail()
 	n.Diverged = false
-	n.SavedSnapshot = s
 	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: s})
+	n.truncateDisk(n.Storage.FirstIndex)
+	n.adoptSnapshot(s, out)
+}
+
+// adoptSnapshot replaces the state and the log in memory with another node's snapshot, whose write has been queued.
+func (n *Node) adoptSnapshot(s Snapshot, out *protocols.Effects) {
+	n.SavedSnapshot = s
 	n.History.First = n.Storage.FirstIndex
 	n.History.Entries = nil
-	n.truncateDisk(n.History.First)
 	n.restoreSnapshot(out)
 	n.SavedSnapshot.State = nil
 	n.dropPendingAfter(0)

@@ -191,3 +191,6 @@ func (d DiskID) String() string {
 	}
 	return strconv.FormatUint(uint64(d), 10)
 }
+
+// IsRoutine makes diagrams hide the message, which only stands in for a heartbeat.
+func (StillReceiving) IsRoutine() bool { return true }

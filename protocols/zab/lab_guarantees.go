@@ -75,6 +75,7 @@ func messages() []protocols.Message {
 		Ping{},
 		Pong{},
 		Touch{},
+		StillReceiving{},
 		ReadIndex{},
 		ReadIndexReply{},
 	}

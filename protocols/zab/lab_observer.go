@@ -191,6 +191,7 @@ var changedByRestart = []string{
 	"Nodes", "Position", "Options",
 	// These are volatile.
 	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Reads", "TouchedClients",
+	"DamagedTail.Sources",
 	// These describe the health of one process.
 	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff",
 	// These come from the disk, but may lag or advance. checkRecovery says how.

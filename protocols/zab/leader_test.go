@@ -2,6 +2,7 @@ package zab
 
 import (
 	"testing"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/catchup"
@@ -252,5 +253,22 @@ func TestRequestsWhenLeaderIsLost(t *testing.T) {
 			p.step(protocols.Requested{Client: 3, Request: 1, Command: increment{}})
 			p.expectReply(protocols.Reply{Client: 3, Request: 1, Refusal: protocols.NoQuorum})
 		})
+	}
+}
+
+// Reports that were delayed in the link must not make a deposed leader believe that it still leads.
+func TestAnswersToBytesProveOnlyTheTimeThatTheyTook(t *testing.T) {
+	p := newLeader(t)
+	pingedAt := time.Minute
+	p.now = pingedAt
+	p.receive(1, Pong{Epoch: 1, Round: p.node.Leading.Round})
+	p.fireTick()
+	p.receive(1, Pong{Epoch: 1, Round: p.node.Leading.Round})
+	p.now += time.Minute
+	for range 4 {
+		p.receive(1, StillReceiving{Epoch: 1, Elapsed: p.node.Options.Tick / 2})
+	}
+	if proven := pingedAt + 2*p.node.Options.Tick; !p.node.HasLedSince(proven) || p.node.HasLedSince(proven+1) {
+		t.Errorf("the leader relies on %+v, want %v", p.node.Leading.Learners[0].Contact, proven)
 	}
 }

@@ -2,6 +2,7 @@ package zab
 
 import (
 	"strconv"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -273,7 +274,7 @@ type Ping struct {
 type Pong struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Round is that of the ping.
+	// Round is that of the ping, or 0 if the sender does not have the leader's history yet.
 	Round uint64
 	// Padding is that of the ping.
 	Padding grayfailure.Padding
@@ -281,6 +282,14 @@ type Pong struct {
 	Zxid Zxid
 	// Durable is the last zxid on the disk of a synchronized observer, which sends no ACKs. Otherwise it is 0.
 	Durable Zxid
+}
+
+// StillReceiving answers the bytes of a long message, in place of the pings that wait behind it.
+type StillReceiving struct {
+	// Epoch is the epoch in which the sender leads or follows.
+	Epoch Epoch
+	// Elapsed is that of the event protocols.Receiving.
+	Elapsed time.Duration
 }
 
 // Touch tells the leader which clients have recently read at the sending follower or observer, so

@@ -42,6 +42,8 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	switch e := event.(type) {
 	case protocols.Received:
 		n.receive(e.From, e.Message, out)
+	case protocols.Receiving:
+		n.onReceiving(e, out)
 	case protocols.Persisted:
 		n.onPersisted(e.Mark, out)
 	case protocols.Requested:
@@ -163,8 +165,6 @@ func (n *Node) expectsFromLeader(message leaderMessage) (ok bool, reason string)
 		return f.Stage >= PersistingHistory && m.Zxid <= last, "unexpected COMMIT"
 	case CommitAndActivate:
 		return n.expectsFromLeader(Commit(m))
-	case Ping:
-		return f.Stage >= PersistingHistory, "unexpected PING"
 	case ReadIndexReply:
 		return n.Phase == Broadcast && m.Zxid <= f.Committed, "unexpected read index"
 	case HandOver:
@@ -213,10 +213,7 @@ func (n *Node) checkFromLearner(position int, epoch Epoch) *Learner {
 	if l.Stage == 0 {
 		return nil
 	}
-	l.Deadline = n.Leading.HalfTicks/2 + n.Options.SyncLimit
-	if l.Stage < Serving {
-		l.Deadline += n.Options.InitLimit
-	}
+	l.HeardTick = n.Leading.HalfTicks / 2
 	return l
 }
 

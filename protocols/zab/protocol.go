@@ -26,10 +26,9 @@ func Protocol() protocols.Protocol {
 		Parameters:          parameters(),
 		Types:               stableTypes(),
 		New:                 newNode,
-		Timeouts:            protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies},
+		Timeouts:            protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies, CountsBytes: true},
 		// Half a second is too short for a real node that writes a snapshot or megabytes of log. The
-		// death of a leader's process is noticed at once, whatever the limit. A part of a snapshot
-		// must arrive within initLimit, so with either set of defaults a link needs about 20 KB/s.
+		// death of a leader's process is noticed at once, whatever the limit.
 		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40 snapChunk=65536"),
 		Lab: protocols.Lab{
 			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, LogRepaired, protocols.Diverged, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
@@ -138,6 +137,7 @@ func stableTypes() protocols.Types {
 		"zab.Ping":              Ping{},
 		"zab.Pong":              Pong{},
 		"zab.Touch":             Touch{},
+		"zab.StillReceiving":    StillReceiving{},
 		"zab.ReadIndex":         ReadIndex{},
 		"zab.ReadIndexReply":    ReadIndexReply{},
 	})

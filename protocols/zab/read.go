@@ -75,13 +75,18 @@ func (n *Node) ping(roundsBehind uint64, receipt pending.Receipt, out *protocols
 	var plain protocols.Message = Ping{Epoch: leading.Epoch, Round: leading.Round, Receipt: receipt}
 	for p := range leading.Learners {
 		l := &leading.Learners[p]
-		awaitsEpoch := l.Stage == FollowerInfoReceived && leading.Epoch != 0 // It waits for this node's disk, and does not answer.
 		switch {
-		case l.Stage < NewLeaderSent && !awaitsEpoch:
+		case l.Stage < NewLeaderSent: // Its answer would confirm no read.
+			if l.Stage != 0 && leading.Epoch != 0 && roundsBehind == anyRoundsBehind {
+				out.Send(n.Nodes[p], plain)
+			}
 		case l.PaddedRound < leading.Probe.Round:
 			l.PaddedRound = leading.Round
 			out.Send(n.Nodes[p], Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: padding, Receipt: receipt})
 		case leading.Round-l.AnsweredRound <= roundsBehind:
+			if roundsBehind == anyRoundsBehind {
+				l.Contact.onPing(n.Now, leading.Round)
+			}
 			out.Send(n.Nodes[p], plain)
 		}
 	}
@@ -90,6 +95,10 @@ func (n *Node) ping(roundsBehind uint64, receipt pending.Receipt, out *protocols
 
 // handleAtLearner answers the leader's ping.
 func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
+	if n.Following.Stage < PersistingHistory {
+		out.Send(n.Following.Leader, Pong{Epoch: m.Epoch})
+		return
+	}
 	n.Writes.Starvation.OnHeartbeat(m.Padding)
 	n.Writes.OnReceipt(n.Now, m.Receipt)
 	pong := Pong{Epoch: m.Epoch, Round: m.Round, Padding: m.Padding, Zxid: n.History.Last()}
@@ -104,6 +113,7 @@ func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	l.AnsweredRound = m.Round
+	l.Contact.onPong(m.Round)
 	n.recordDurable(l, max(l.Acked, m.Durable))
 	if l.Stage == Serving { // Until then it must make progress on its disk.
 		n.recordArrival(l, m.Zxid)

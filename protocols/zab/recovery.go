@@ -95,7 +95,7 @@ func isForeign[T any](record protocols.Record) bool {
 // caller must remove those before index keepFrom.
 func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, keepFrom uint64) {
 	if disk.SnapshotDamaged { // Without the snapshot, no record can be applied.
-		n.DamagedTail = DamagedTail{Records: append([]protocols.Record{nil}, disk.Log...), From: disk.First, SnapshotDamaged: true}
+		n.DamagedTail = DamagedTail{Records: append([]protocols.Record{nil}, disk.Log...), From: disk.First, End: disk.NextIndex(), SnapshotDamaged: true}
 		return nil, 0
 	}
 	records = disk.Log
@@ -128,7 +128,7 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 	if hole < 0 {
 		return records, keepFrom
 	}
-	n.DamagedTail = DamagedTail{Records: records[hole:], After: n.SavedSnapshot.Base}
+	n.DamagedTail = DamagedTail{Records: records[hole:], After: n.SavedSnapshot.Base, End: disk.NextIndex()}
 	if hole > 0 {
 		n.DamagedTail.After = zxidOfRecord(records[hole-1])
 	}

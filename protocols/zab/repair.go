@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/compaction"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/kv"
 )
 
@@ -13,7 +13,8 @@ import (
 // different one, every committed transaction still exists (Alagappan et al., "Protocol-aware
 // recovery for consensus-based storage", FAST 2018). A zxid identifies a transaction and the log
 // before it. So any node that has the transaction after a gap, or the transaction numbered just
-// before that, has exactly the missing ones.
+// before that, has exactly the missing ones. It sends those that it has in memory, the last ones first.
+// The earlier ones it has delivered, so it sends its state instead, which replaces the damaged log up to there.
 //
 // Until its gaps are filled the node cannot lead, and its disk keeps everything, because the
 // records after a gap may be the last copy of a committed transaction. But the node can tell how
@@ -33,10 +34,38 @@ type DamagedTail struct {
 	From uint64
 	// After is the zxid of the last transaction before Records.
 	After Zxid
-	// SnapshotDamaged is true if the snapshot is damaged. The records are then useful only to other
-	// nodes.
+	// End is the index after the last record on disk.
+	End uint64
+	// SnapshotDamaged is true if the snapshot on disk is damaged. Until a peer has sent one, Records begins with
+	// a nil that stands for any number of transactions.
 	SnapshotDamaged bool
+	// Snapshot is a peer's state, which will replace the log before Records. Its Zxid is 0 if there is none.
+	Snapshot Snapshot
+	// Sources holds the peers that have been asked.
+	Sources map[protocols.NodeID]RepairSource
 }
+
+// RepairSource is a peer that has been asked for the missing transactions.
+type RepairSource struct {
+	// WaitTicks is the number of ticks of silence after which the request is repeated. It is 0 once the peer has replied.
+	// The reply may be long, and further copies would keep the peer's votes waiting in the link.
+	WaitTicks uint64
+	// Zxid is the last transaction of the snapshot that the peer is sending.
+	Zxid Zxid
+	// Parts collects that snapshot.
+	Parts kv.Assembly
+}
+
+// RepairOffer is the state that a looking node is sending to peers with damaged logs.
+type RepairOffer struct {
+	// Snap describes the state.
+	Snap Snap
+	// Chunks holds it, or is nil if no peer has needed it.
+	Chunks []kv.Chunk `cost:"data"`
+}
+
+// maxRepairBytes is the size at which a RepairReply takes no more transactions or parts.
+const maxRepairBytes = 1 << 20
 
 // RepairRequest asks a peer for consecutive transactions that are missing from the sender's log.
 type RepairRequest struct {
@@ -44,6 +73,10 @@ type RepairRequest struct {
 	Before Zxid
 	// Count is the number of missing transactions.
 	Count int
+	// Zxid is that of the receiver's snapshot of which the sender has some parts, or 0.
+	Zxid Zxid
+	// Received is the number of those parts.
+	Received uint32
 }
 
 // RepairReply answers a RepairRequest, in which a node asks a peer for transactions that are
@@ -52,8 +85,12 @@ type RepairReply struct {
 	// Before is copied from the request. It is the zxid that directly follows the missing
 	// transactions.
 	Before Zxid
-	// Transactions holds the requested transactions. It is empty unless the sender has them all.
+	// Transactions holds the last of the requested transactions, or none.
 	Transactions []protocols.Record
+	// Snap describes the sender's state, if that includes them all and the sender has none in memory.
+	Snap Snap
+	// Chunks holds the next parts of that state.
+	Chunks []kv.Chunk
 }
 
 // firstGap locates the first sequence of consecutive damaged records in the log, which is
@@ -73,68 +110,112 @@ func (n *Node) firstGap() (from, to int, next Zxid) {
 		last = zxidOfRecord(records[from-1])
 	}
 	switch {
-	case n.DamagedTail.SnapshotDamaged: // Peers' log records cannot replace a snapshot.
 	case to < len(records):
 		next = zxidOfRecord(records[to])
-	case last.Epoch() == n.AcceptedEpoch: // The damaged records cannot belong to a later epoch.
+	case last.Epoch() == n.AcceptedEpoch && !n.DamagedTail.lacksSnapshot(): // The damaged records cannot belong to a later epoch.
 		next = last + Zxid(to-from) + 1
 	}
 	return from, to, next
 }
 
+// lacksSnapshot reports whether the first gap reaches back to the beginning of the history.
+func (d *DamagedTail) lacksSnapshot() bool {
+	return d.SnapshotDamaged && d.Snapshot.Zxid == 0 && len(d.Records) > 0 && d.Records[0] == nil
+}
+
 // requestRepair asks the other nodes for copies of the first group of consecutive damaged records
 // in this node's log. It does nothing if it cannot tell which transactions those records held.
 func (n *Node) requestRepair(out *protocols.Effects) {
+	d := &n.DamagedTail
 	from, to, before := n.firstGap()
 	if from == to || before == 0 {
 		return
 	}
-	e := &n.Election
+	count := to - from
+	if d.lacksSnapshot() {
+		count = math.MaxInt32
+	}
+	if d.Sources == nil {
+		d.Sources = map[protocols.NodeID]RepairSource{}
+	}
 	for _, id := range n.Nodes {
-		if id != n.Self && !slices.Contains(e.AskedForRepair, id) {
-			e.AskedForRepair = append(e.AskedForRepair, id)
-			out.Send(id, RepairRequest{Before: before, Count: to - from})
+		if source := d.Sources[id]; id != n.Self && source.WaitTicks == 0 {
+			source.WaitTicks = n.Options.SyncLimit
+			d.Sources[id] = source
+			out.Send(id, RepairRequest{Before: before, Count: count, Zxid: source.Zxid, Received: source.Parts.Next() - 1})
 		}
 	}
 }
 
-// allowRepairRequest records that n.Nodes[position] has been heard, and so may be asked again. A silent
-// peer may be sending a large reply, and further copies would keep its votes waiting in the link.
-func (n *Node) allowRepairRequest(position int) {
-	e := &n.Election
-	e.AskedForRepair = slices.DeleteFunc(e.AskedForRepair, func(id protocols.NodeID) bool { return id == n.Nodes[position] })
+// awaitRepair sets for how many more ticks of silence the node waits for the reply of a peer, if it has asked that peer.
+func (d *DamagedTail) awaitRepair(peer protocols.NodeID, ticks uint64) {
+	if source := d.Sources[peer]; source.WaitTicks > 0 {
+		source.WaitTicks = ticks
+		d.Sources[peer] = source
+	}
 }
 
-// handle answers a peer that is repairing its damaged log. The reply holds the requested
-// transactions, or none if this node lacks any of them.
+// repairOnTick repeats the requests that have been answered in vain, or not at all.
+func (n *Node) repairOnTick(out *protocols.Effects) {
+	d := &n.DamagedTail
+	for _, id := range n.Nodes {
+		d.awaitRepair(id, d.Sources[id].WaitTicks-1)
+	}
+	n.requestRepair(out)
+}
+
+// handle answers a peer that is repairing its damaged log. The state is offered only in an election that does not
+// end, because a leader would send it anyway.
 func (m RepairRequest) handle(n *Node, position int, out *protocols.Effects) {
-	out.Send(n.Nodes[position], RepairReply{Before: m.Before, Transactions: n.transactionsBefore(m.Before, m.Count)})
+	reply := RepairReply{Before: m.Before}
+	records, isDelivered := n.recordsBefore(m.Before)
+	count := 0
+	for bytes := 0; count < min(m.Count, len(records)) && records[len(records)-1-count] != nil && bytes < maxRepairBytes; {
+		count++
+		bytes += catchup.SizeOf(records[len(records)-count])
+	}
+	if count > 0 {
+		reply.Transactions = records[len(records)-count:]
+	} else if isDelivered && n.Election.TimedOut {
+		reply.Snap, reply.Chunks = n.nextRepairParts(m)
+	}
+	out.Send(n.Nodes[position], reply)
 }
 
-// transactionsBefore returns the transactions that directly precede the given zxid in the log, for
-// a peer that is repairing its damaged log. count says how many are wanted. The result is nil if
-// the node is not sure that it has them all, or if they are too large for one message.
-func (n *Node) transactionsBefore(next Zxid, count int) []protocols.Record {
-	var log []protocols.Record
-	for _, entry := range n.History.Entries {
-		log = append(log, entry.Transaction)
+// recordsBefore returns the records in memory that directly precede the transaction next, with nil for each damaged one.
+// isDelivered is true if there are none because this node's state includes all that may precede it.
+func (n *Node) recordsBefore(next Zxid) (records []protocols.Record, isDelivered bool) {
+	h, d := &n.History, &n.DamagedTail
+	if d.Snapshot.Zxid == 0 { // Otherwise the tail does not continue the entries.
+		records = slices.Collect(h.transactionsBetween(0, h.Last()))
 	}
-	log = append(log, n.DamagedTail.Records...)
-	end := slices.IndexFunc(log, func(record protocols.Record) bool { return zxidOfRecord(record) == next })
+	records = append(records, d.Records...)
+	end := slices.IndexFunc(records, func(record protocols.Record) bool { return zxidOfRecord(record) == next })
+	isFirst := end == 0 && len(h.Entries) > 0 && h.Entries[0].Zxid == next
 	if end < 0 && next.Counter() > 1 {
-		end = 1 + slices.IndexFunc(log, func(record protocols.Record) bool { return zxidOfRecord(record) == next-1 })
+		end = 1 + slices.IndexFunc(records, func(record protocols.Record) bool { return zxidOfRecord(record) == next-1 })
 	}
-	if count < 1 || count > end || slices.Contains(log[end-count:end], nil) {
-		return nil
+	return records[:max(end, 0)], isFirst || next <= h.Base+1
+}
+
+// nextRepairParts returns the parts of this node's state that the sender of m needs next.
+func (n *Node) nextRepairParts(m RepairRequest) (snap Snap, parts []kv.Chunk) {
+	offer := &n.Election.RepairOffer
+	if offer.Chunks == nil || offer.Snap.Zxid != n.History.Committed() {
+		s := n.takeSnapshot()
+		nonce, _ := n.History.findNonce(s.Zxid)
+		*offer = RepairOffer{Snap{Zxid: s.Zxid, Nonce: nonce, Configuration: s.Configuration}, n.Sessions.Split(s.State, n.Options.SnapChunk)}
 	}
-	bytes := 0
-	for _, record := range log[end-count : end] {
-		bytes += kv.SizeOf(record.(Transaction).Command)
+	next := 0
+	if m.Zxid == offer.Snap.Zxid && uint64(m.Received) < uint64(len(offer.Chunks)) {
+		next = int(m.Received)
 	}
-	if bytes > compaction.MaxRetainedBytes {
-		return nil
+	for bytes := 0; next < len(offer.Chunks) && bytes < maxRepairBytes; next++ {
+		part := offer.Chunks[next].Built()
+		parts = append(parts, part)
+		bytes += part.EncodedSize()
 	}
-	return log[end-count : end]
+	return offer.Snap, parts
 }
 
 // zxidOfRecord returns a record's zxid, or 0 if the record is unreadable.
@@ -143,19 +224,18 @@ func zxidOfRecord(record protocols.Record) Zxid {
 	return transaction.Zxid
 }
 
-// handle replaces the first consecutive range of damaged records by the transactions that a peer has sent.
+// handle fills the first gap in the log, or a part of it, with what a peer has sent.
 func (m RepairReply) handle(n *Node, position int, out *protocols.Effects) {
-	n.allowRepairRequest(position)
+	d := &n.DamagedTail
+	d.awaitRepair(n.Nodes[position], 0)
 	from, to, before := n.firstGap()
-	if from == to || before == 0 || m.Before != before || len(m.Transactions) != to-from || n.Role != Looking {
+	if from == to || before == 0 || m.Before != before || n.Role != Looking {
 		return
 	}
-	repaired := slices.Concat(n.DamagedTail.Records[:from], m.Transactions, n.DamagedTail.Records[to:])
-	if !n.continuesLog(repaired) {
+	if !n.fillGap(from, to, &m) && !n.collectRepairParts(n.Nodes[position], &m) {
 		return
 	}
-	n.DamagedTail.Records = repaired
-	if slices.Contains(n.DamagedTail.Records, nil) {
+	if slices.Contains(d.Records, nil) {
 		n.requestRepair(out)
 		return
 	}
@@ -163,15 +243,95 @@ func (m RepairReply) handle(n *Node, position int, out *protocols.Effects) {
 	n.startElectionRound(out)
 }
 
+// fillGap puts the transactions of m at the end of the gap n.DamagedTail.Records[from:to], and reports whether they fit there.
+func (n *Node) fillGap(from, to int, m *RepairReply) bool {
+	d := &n.DamagedTail
+	rest := to - from - len(m.Transactions)
+	if d.lacksSnapshot() {
+		rest = 1
+	}
+	if len(m.Transactions) == 0 || rest < 0 || !n.leadsUpTo(m.Transactions, m.Before) {
+		return false
+	}
+	repaired := slices.Concat(d.Records[:from+rest], m.Transactions, d.Records[to:])
+	if !n.continuesLog(repaired) {
+		return false
+	}
+	d.Records = repaired
+	return true
+}
+
+// collectRepairParts keeps the parts of a peer's state in m. After the last, that state replaces the
+// records that it includes. The result is false if m is of no use.
+func (n *Node) collectRepairParts(peer protocols.NodeID, m *RepairReply) bool {
+	d := &n.DamagedTail
+	source, wasAsked := d.Sources[peer]
+	included, isPrefix := d.countIncluded(m)
+	if len(m.Chunks) == 0 || !wasAsked || !isPrefix || !m.Snap.Configuration.isWellFormed() {
+		return false
+	}
+	if source.Zxid != m.Snap.Zxid {
+		source = RepairSource{Zxid: m.Snap.Zxid}
+	}
+	delete(d.Sources, peer) // After an error, the transfer begins anew.
+	isComplete, err := false, error(nil)
+	for _, chunk := range m.Chunks {
+		if isComplete, err = source.Parts.Add(chunk); err != nil {
+			return false
+		}
+	}
+	if !isComplete {
+		d.Sources[peer] = source
+		return true
+	}
+	state, err := n.Sessions.Join(source.Parts)
+	if err != nil {
+		return false
+	}
+	d.Records, d.After = d.Records[included:], m.Snap.Zxid
+	if m.Snap.Zxid > n.History.Last() {
+		d.Snapshot = Snapshot{Zxid: m.Snap.Zxid, Base: m.Snap.Zxid, BaseNonce: m.Snap.Nonce, Configuration: m.Snap.Configuration, State: state}
+	}
+	return true
+}
+
+// countIncluded returns how many of d.Records the state in m includes. isPrefix is false unless that state is
+// known to be a prefix of this log that covers the first gap. The zxids of an epoch have no gaps, so a log that
+// has a later transaction of the state's epoch has had its last one too.
+func (d *DamagedTail) countIncluded(m *RepairReply) (count int, isPrefix bool) {
+	last := m.Snap.Zxid
+	at := slices.IndexFunc(d.Records, func(record protocols.Record) bool { return zxidOfRecord(record) >= max(last, m.Before) })
+	if at < 0 { // Only a gap at the end of the log is left.
+		return len(d.Records), last+1 == m.Before
+	}
+	next := d.Records[at].(Transaction)
+	if last.Epoch() != next.Zxid.Epoch() {
+		return at, next.Zxid == m.Before && m.Before.Follows(last)
+	}
+	isSameEpoch := next.Nonce == m.Snap.Nonce || m.Snap.Nonce == 0
+	return at + 1 - int(next.Zxid-last), isSameEpoch && last+1 >= m.Before
+}
+
 // restoreRepairedTail runs when peers have supplied copies of all damaged log records. It rewrites
 // the log from the first damaged record on.
 func (n *Node) restoreRepairedTail(out *protocols.Effects) {
-	records := n.DamagedTail.Records
-	n.discardDamagedTail()
+	d := n.DamagedTail
 	// The repair is reported first, because it explains any change of members that the records cause.
-	last := max(n.History.Last(), records[len(records)-1].(Transaction).Zxid)
+	last := max(n.History.Last(), d.After)
+	if len(d.Records) > 0 {
+		last = max(last, zxidOfRecord(d.Records[len(d.Records)-1]))
+	}
 	out.Note(protocols.Note{Kind: LogRepaired, Slot: uint64(last)})
-	for _, record := range records {
+	if d.Snapshot.Zxid == 0 {
+		n.discardDamagedTail()
+	} else {
+		// The old log goes with this write, not before it: a crash during a long write must not lose the last copy of a record.
+		n.DamagedTail = DamagedTail{}
+		n.Storage.LogWrite = n.Storage.Queue(protocols.SaveSnapshot{Snapshot: d.Snapshot, Before: d.End})
+		n.Storage.FirstIndex = d.End
+		n.adoptSnapshot(d.Snapshot, out)
+	}
+	for _, record := range d.Records {
 		if transaction := record.(Transaction); transaction.Zxid > n.History.Last() { // Earlier ones are in the snapshot.
 			n.appendLog(&transaction, record, out)
 		}

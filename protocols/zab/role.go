@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // A change of role must leave nothing of the old one behind: both ends of every attempt
@@ -94,6 +95,7 @@ func (n *Node) lead(out *protocols.Effects) {
 // onDisconnected handles a broken connection to peer. A follower that has lost its leader starts an
 // election, and a leader drops the follower that it has lost.
 func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
+	n.DamagedTail.awaitRepair(peer, 0)
 	// A possibly lost vote is resent on timeout; resending at once would be a busy loop
 	// while the peer is away.
 	if position, ok := n.positionOf(peer); ok {
@@ -167,6 +169,42 @@ func (n *Node) stepDownUnlessQuorum(out *protocols.Effects) {
 // Loss of contact must be noticed: a leader that a quorum does not hear must make room for
 // another, and a follower must not wait for a dead leader. Both count ticks of their own
 // clock, which matters only for liveness.
+//
+// Silence is measured on bytes, and its limit is syncLimit in every phase. A leader that has an epoch pings all its
+// learners. Pings wait behind a long message, so its bytes count as pings, and its receiver answers them. initLimit
+// bounds something else: the time for which a node that is heard may make no progress.
+
+// onReceiving handles the arrival of some bytes of a long message.
+func (n *Node) onReceiving(e protocols.Receiving, out *protocols.Effects) {
+	n.DamagedTail.awaitRepair(e.From, n.Options.SyncLimit)
+	position, isKnown := n.positionOf(e.From)
+	if epoch := max(n.Leading.Epoch, n.Following.Epoch); isKnown && epoch != 0 && n.onBytes(position, epoch) {
+		out.Send(e.From, StillReceiving{Epoch: epoch, Elapsed: e.Elapsed})
+	}
+}
+
+// onBytes records that a long message is crossing the link to or from n.Nodes[position]. It reports whether that
+// node is the leader or a learner of this one, in the given epoch.
+func (n *Node) onBytes(position int, epoch Epoch) bool {
+	if n.checkFromLeader(n.Nodes[position], epoch) {
+		n.Writes.OnBytes()
+		return true
+	}
+	l := n.checkFromLearner(position, epoch)
+	if l == nil {
+		return false
+	}
+	l.CatchUp.OnBytes()
+	n.Writes.OnBytes()
+	if leading := &n.Leading; n.isVoter(position) {
+		leading.Progress = grayfailure.Watchdog{}
+		leading.PhaseStartTick = max(leading.PhaseStartTick, l.HeardTick)
+		if probe := &leading.Probe; probe.Round != 0 {
+			probe.Deadline = max(probe.Deadline, l.HeardTick+n.Options.SyncLimit)
+		}
+	}
+	return true
+}
 
 // discoveryLimit returns the number of ticks that a step of discovery may take. ZooKeeper allows initLimit, which operators
 // raise to minutes for the sake of large snapshots. Two healthy nodes may then wait that long for each other.
@@ -204,7 +242,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	inContact := func(p int) bool {
 		return p == n.Position || leading.Learners[p].Stage != 0 && !n.isSilent(&leading.Learners[p], tick)
 	}
-	if n.Phase == Broadcast && !n.hasQuorum(inContact) {
+	if n.Phase != Discovery && !n.hasQuorum(inContact) {
 		n.stepDownWithoutQuorum("no contact to a quorum within syncLimit", out)
 		return
 	}
@@ -224,20 +262,21 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	n.readmitReplacedDisks(out)
 }
 
-// isSilent reports whether the leader has waited too long for a message from l. A padded ping and its
-// echo may each occupy the link for up to syncLimit.
+// isSilent reports whether the leader has waited too long for bytes from l. A learner cannot answer while it
+// installs a snapshot, which is one step.
 func (n *Node) isSilent(l *Learner, tick uint64) bool {
-	if l.AnsweredRound < l.PaddedRound {
-		return tick > l.Deadline+n.Options.SyncLimit
+	limit := n.Options.SyncLimit
+	if l.Stage == NewLeaderSent && l.CatchUp.AwaitsSnapshot {
+		limit += uint64(l.CatchUp.Parts) / minPartsPerTick
 	}
-	return tick > l.Deadline
+	return tick > l.HeardTick+limit
 }
 
 // learnerTimedOut runs at each tick, and reports whether the leader should drop the follower or observer
 // n.Nodes[position], because that node has been silent or does not catch up.
 func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	l := &n.Leading.Learners[position]
-	return l.Stage != 0 && (n.Phase == Broadcast && n.isSilent(l, tick) || !n.trackCatchUp(l))
+	return l.Stage != 0 && (n.Phase != Discovery && n.isSilent(l, tick) || !n.trackCatchUp(l))
 }
 
 // followerOnTick runs at every tick of a follower or observer, and starts an election if the leader
@@ -246,10 +285,10 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 	f := &n.Following
 	limit := n.Options.SyncLimit
 	switch {
-	case f.Failure != "", f.Stage == ReceivingSnapshot, f.Stage == ReceivingHistory: // No pings arrive.
+	case f.Failure != "":
 		limit = n.Options.InitLimit
-	case n.Phase != Broadcast:
-		limit = n.Options.discoveryLimit(f.Epoch)
+	case f.Epoch == 0: // The leader may still wait for a quorum.
+		limit = n.Options.discoveryLimit(0)
 	}
 	n.Writes.Tick(n.Now, n.Options.Tick, n.isServing(), out)
 	n.Writes.WatchLargeWrites(f.Leader)

@@ -176,6 +176,7 @@ func TestSnapshotProgressExtendsTimeout(t *testing.T) {
 	tick := func() (closed bool) {
 		for range 2 {
 			p.receive(1, Pong{Epoch: 3, Round: p.node.Leading.Round})
+			p.receive(2, Pong{Epoch: 3})
 			p.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 			closed = closed || len(sent[Close](p)) > 0
 		}
@@ -197,6 +198,18 @@ func TestSnapshotProgressExtendsTimeout(t *testing.T) {
 		}
 	}
 	t.Fatal("a learner that asks for nothing is waited for")
+}
+
+func TestSilentLearnerIsDroppedDuringItsSnapshot(t *testing.T) {
+	p := leadWithSnapshot(t)
+	p.node.Options.InitLimit = 60000
+	for range 2 * (p.node.Options.SyncLimit + 1) {
+		p.receive(1, Pong{Epoch: 3, Round: p.node.Leading.Round})
+		p.fireTick()
+	}
+	if stage := p.node.Leading.Learners[1].Stage; stage != 0 || !p.node.isServing() {
+		t.Errorf("the learner is in stage %d, and the leader is %v", stage, p.node.Role)
+	}
 }
 
 // TestLargeSnapshotInCluster checks that a follower that is needed for the quorum can rejoin

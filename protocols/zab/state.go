@@ -253,7 +253,7 @@ type FollowerState struct {
 	Committed Zxid
 	// Acked is the last zxid acknowledged to the leader.
 	Acked Zxid
-	// SilentTicks counts the ticks since the last message from the leader.
+	// SilentTicks counts the ticks since the last bytes from the leader.
 	SilentTicks uint64
 	// Failure says why the node has closed the connection, if it now waits for initLimit before it looks
 	// for a leader again. Leader is 0 in that time.
@@ -378,8 +378,10 @@ type Learner struct {
 	// PaddedRound is the round of the last padded ping on this connection. A probe needs only one, because
 	// later pings cannot overtake it, and more would fill a thin link.
 	PaddedRound uint64
-	// Deadline is the tick by which the next message from the follower or observer must arrive.
-	Deadline uint64
+	// HeardTick is the tick at which the follower or observer was last heard, or else was sent LEADERINFO.
+	HeardTick uint64
+	// Contact says until when the learner is known to have followed this leader.
+	Contact Contact
 	// ReportedEpoch is true if this follower reported its accepted epoch (FOLLOWERINFO) before the
 	// leader chose the new one. It stays true after a disconnection, because the report counts for
 	// the whole epoch.

@@ -27,18 +27,31 @@ func (c Configuration) isWellFormed() bool {
 // continuesLog reports whether the records, up to the first damaged one, continue the log without a gap
 // and within the accepted epoch. Records that the snapshot includes are skipped.
 func (n *Node) continuesLog(records []protocols.Record) bool {
-	last := n.History.Last()
+	start := max(n.History.Last(), n.DamagedTail.Snapshot.Zxid)
+	last := start
 	for _, record := range records {
 		transaction, isTransaction := record.(Transaction)
 		switch {
 		case record == nil:
 			return true
-		case isTransaction && transaction.Zxid <= last && last == n.History.Last():
+		case isTransaction && transaction.Zxid <= last && last == start:
 		case canFollow(record, last, n.AcceptedEpoch):
 			last = transaction.Zxid
 		default:
 			return false
 		}
+	}
+	return true
+}
+
+// leadsUpTo reports whether the records are consecutive transactions that the zxid next can follow.
+func (n *Node) leadsUpTo(records []protocols.Record, next Zxid) bool {
+	for _, record := range slices.Backward(records) {
+		zxid := zxidOfRecord(record)
+		if zxid.Counter() == 0 || !next.Follows(zxid) || !canFollow(record, zxid-1, n.AcceptedEpoch) {
+			return false
+		}
+		next = zxid
 	}
 	return true
 }

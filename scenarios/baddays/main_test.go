@@ -9,7 +9,6 @@ package baddays
 
 import (
 	"flag"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -56,16 +55,13 @@ func TestTable(t *testing.T) {
 	comparePage(t, played, len(played) == len(cells))
 }
 
-// check plays the cell, and fails unless it misses exactly if it is known to.
+// check plays the cell, and fails if it misses.
 func (c cell) check(t *testing.T) result {
 	got := c.play(t)
 	t.Logf("%d writes, and the limit is %.0f; an outage of %.1f s, and the floor is %.1f s; the scenario for `quorumlab run --seed %d`:\n%s",
 		got.writes, c.limit(), got.outage, c.floor(), seed, c.scenario())
-	switch isKnown := slices.Contains(knownMisses(), c.name()); {
-	case got.misses() && !isKnown:
+	if got.misses() {
 		t.Error("the cell has less than half the limit, or more than twice the floor")
-	case !got.misses() && isKnown:
-		t.Error("the cell no longer misses; remove it from knownMisses")
 	}
 	return got
 }
@@ -87,25 +83,4 @@ func comparePage(t *testing.T, played results, isWhole bool) {
 	if isWhole && string(stored) != played.page() {
 		t.Errorf("%s is out of date; rewrite it with -update", pageFile)
 	}
-}
-
-func TestKnownMissesAreCells(t *testing.T) {
-	names := knownMisses()
-	for _, c := range allCells() {
-		names = slices.DeleteFunc(names, func(name string) bool { return name == c.name() })
-	}
-	if len(names) > 0 {
-		t.Error("the table has no cells", names)
-	}
-}
-
-// knownMisses returns the names of the cells that may miss.
-func knownMisses() (names []string) {
-	for line := range strings.Lines(strings.TrimSpace(missesByRow)) {
-		words := strings.Fields(line)
-		for _, protocol := range words[1:] {
-			names = append(names, fmt.Sprint(words[0], "/", protocol))
-		}
-	}
-	return names
 }

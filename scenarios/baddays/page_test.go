@@ -26,10 +26,6 @@ forced write just miss an fsync. Slow fsyncs take a fraction of each column's ow
 An empty cell means that the situation does not apply: the protocol has no elected leader, or
 its timeout bounds a whole request that would take longer. The simulator charges nothing for processor time, and an fsync takes
 the same time whatever its size.
-
-**One situation is not met.** A write that occupies a link for several timeouts (large-writes-thin-links) silences the leader, and fails.
-The nodes elect a leader again and serve other writes. To meet it, every protocol would have to split its messages. Set a timeout
-that is at least twice the time that the largest write needs.
 `
 
 func (played results) page() string {

@@ -1,5 +1,7 @@
 package baddays
 
+import "strings"
+
 // row is a situation. Times are in seconds, sizes in bytes, and n1 leads unless the row says otherwise.
 type row struct {
 	name, about string
@@ -41,6 +43,8 @@ type row struct {
 	cluster string
 	// needsN2 stops n3 if the protocol can do without it.
 	needsN2 bool
+	// stalledDisk is a node that is not needed, and whose fsyncs take ten timeouts.
+	stalledDisk string
 	// events are entries of the timeline. Their times count from the start of the measurement.
 	events []event
 	// others are clients that are not measured.
@@ -65,6 +69,16 @@ const (
 	kB = 1e3
 	mB = 1e6
 )
+
+var (
+	largeWrite         = "write: large, value: " + strings.Repeat("x", mB)
+	writesBeforeDamage = []load{{at: "n1", clients: 4, from: -10, generator: "rate: 50/s, keys: 500, mix: {write: 1}"}}
+)
+
+// restartWithDamage returns the events with which n1 loses the given part of its disk. Its last proposals reach no other node.
+func restartWithDamage(part string) []event {
+	return []event{{-0.3, "partition: {cut: [n1 -> n2]}, for: 1s"}, {0, "crash: n1, keep: all"}, {0.1, "disk: n1, rot: " + part}, {1, "restart: n1"}}
+}
 
 var rows = []row{
 	{
@@ -158,6 +172,16 @@ var rows = []row{
 		families: patient, bandwidth: 100 * kB, clients: 1, rate: 0.2, size: 5e5,
 	},
 	{
+		name: "one-large-write", about: "Another client writes 1 MB once, over links that need 5 s for it, while a follower is down.",
+		families: elected, bandwidth: 200 * kB, needsN2: true, lacks: mB, isNeeded: true, clients: 4,
+		others: []load{{at: "n1", clients: 1, from: 1, operation: largeWrite}},
+	},
+	{
+		name: "one-large-write-at-follower", about: "The same, but that client writes at the follower, so its write crosses the link twice.",
+		families: elected, bandwidth: 200 * kB, needsN2: true, lacks: 2 * mB, isNeeded: true, clients: 4,
+		others: []load{{at: "n2", clients: 1, from: 1, operation: largeWrite}},
+	},
+	{
 		name: "large-state", about: "A follower returns that lacks 10 MB, with links of 500 kB/s. The other follower crashes.",
 		families: elected, lagging: "n3", lacks: 10 * mB, needsSnapshot: true, isNeeded: true, farNode: "n3", bandwidth: 500 * kB,
 		losesLeader: true, clients: 4,
@@ -168,6 +192,12 @@ var rows = []row{
 		families: elected, lagging: "n3", lacks: 10 * mB, needsSnapshot: true, isNeeded: true, farNode: "n3", bandwidth: 100 * mB, delay: 0.1,
 		losesLeader: true, clients: 4,
 		events: []event{{0, "restart: n3"}, {0, "crash: n2"}},
+	},
+	{
+		name: "leader-freezes-during-snapshot", about: "Like large-state, but instead of a crash, the leader freezes 4 s into the transfer. Its connections stay open.",
+		families: elected, lagging: "n3", lacks: 10 * mB, needsSnapshot: true, isNeeded: true, farNode: "n3", bandwidth: 500 * kB,
+		at: "n2", losesLeader: true, clients: 4,
+		events: []event{{0, "restart: n3"}, {4, "pause: n1"}},
 	},
 	{
 		name: "long-log", about: "Like large-state, but the leader still has the 10 MB in its log.",
@@ -187,6 +217,11 @@ var rows = []row{
 		families: elected, cluster: "nodes: 4, members: 3", lagging: "n4", lacks: 10 * mB, farNode: "n4", bandwidth: 500 * kB,
 		clients: 4, length: 40,
 		events: []event{{-1, "crash: n3"}, {0, "restart: n4"}, {1, "reconfigure: {add: n4}"}},
+	},
+	{
+		name: "promotion-with-stalled-disk", about: "A node whose fsyncs have taken ten timeouts for four minutes is to become the fourth voter while another is down.",
+		families: elected, cluster: "nodes: 4, members: 3", stalledDisk: "n4", clients: 10, length: 270,
+		events: []event{{-1, "crash: n3"}, {240, "reconfigure: {add: n4}"}},
 	},
 	{
 		// Raft's paper lets the leader take no writes for one timeout (Ongaro 2014, section 3.10).
@@ -230,6 +265,16 @@ var rows = []row{
 		name: "restart", about: "A needed node is down for a second, while every fsync takes a twentieth of the timeout.",
 		families: all, slowDisks: "n1, n2, n3", fsync: 0.05, needsN2: true, down: 1, losesLeader: true, clients: 20,
 		events: []event{{2, "crash: n2, for: 1s"}},
+	},
+	{
+		name: "damaged-record", about: "The leader restarts with the longest log, in which one of 2,000 records is damaged. One follower is down.",
+		families: elected, needsN2: true, at: "n2", down: 1, losesLeader: true, clients: 4,
+		others: writesBeforeDamage, events: restartWithDamage("1"),
+	},
+	{
+		name: "damaged-snapshot", about: "The same, but the nodes compact their logs, and the leader's snapshot is damaged.",
+		families: elected, needsN2: true, needsSnapshot: true, at: "n2", down: 1, losesLeader: true, clients: 4,
+		others: writesBeforeDamage, events: restartWithDamage("snapshot"),
 	},
 	{
 		name: "clock-set-back", about: "The clients' node starts with a clock that is an hour ahead, and later again with the right time.",

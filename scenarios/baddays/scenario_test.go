@@ -153,6 +153,9 @@ func (c cell) timeline() (entries []string) {
 	if c.slowDisks != "" {
 		add(start, "disk: [%s], slow: %v", c.slowDisks, seconds(c.fsync*c.timeout))
 	}
+	if c.stalledDisk != "" {
+		add(start, "disk: %s, slow: %v", c.stalledDisk, seconds(10*c.timeout))
+	}
 	if c.delay > 0 || c.bandwidth > 0 {
 		var pairs []string
 		for i, from := range c.nodes() {

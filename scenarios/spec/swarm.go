@@ -19,7 +19,7 @@ type Swarm struct {
 	Faults []sim.FaultClass `yaml:"faults"`
 	// Patterns replaces independent faults by sequences in which each builds on the one before:
 	// disturbed-election, absence, unnoticed-transfer, interrupted-change, membership-churn, late-messages,
-	// lost-writes, rolling-replacement, late-request, early-request, crash-loop, overload, lasting-partition, stranded-transaction,
+	// lost-writes, rolling-replacement, damaged-log, late-request, early-request, crash-loop, overload, lasting-partition, stranded-transaction,
 	// interrupted-commit, dense, selective-rounds, isolated-commit, short-terms, unreliable-links, reelection, late-votes, split-election or
 	// late-after-restart.
 	// They use the kinds in `faults`, and take the longest fault in `last` for the time of an election. A seed that draws gray-node, catch-up, distant-node,

@@ -171,7 +171,7 @@ func (t *Tree) describeEvent(s *Scene) i18n.Message {
 		return i18n.New("display.step.receives", "Node", narrator.NodeName(step.Node), "From", narrator.NodeName(event.From), "Label", t.Row(s.Step).Label)
 	case protocols.TimerFired:
 		return i18n.New("narrate.event.timer", "Node", narrator.NodeName(step.Node), "Timer", TimerName(event.Timer))
-	case protocols.Persisted, protocols.Disconnected:
+	case protocols.Persisted, protocols.Receiving, protocols.Disconnected:
 		return narrator.Event(step)
 	}
 	return t.Row(s.Step).Label

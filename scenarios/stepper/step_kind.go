@@ -63,6 +63,7 @@ var stepKindOfChoice = map[sim.Kind]StepKind{
 	sim.Deliver: StepReceive, sim.Drop: StepLoss, sim.Duplicate: StepDuplicate, sim.Corrupt: StepCorrupt, sim.Break: StepDisconnect,
 	sim.Fire: StepTimer, sim.Sync: StepFsync, sim.FailSync: StepCrash, sim.Crash: StepCrash, sim.Restart: StepStart,
 	sim.Pause: StepPause, sim.Resume: StepResume, sim.Invoke: StepInvoke, sim.Arrive: StepRequest, sim.Expire: StepInvoke, sim.Lose: StepLoss,
+	sim.Trickle: StepReceive,
 }
 
 // Outline describes one step of a run as far as is possible without replaying it: its kind, the
@@ -99,6 +100,8 @@ func (b *Branch) Outline(step int) Outline {
 		if record.handledEvent { // A real node has noticed the broken connection.
 			o.From, o.Node = c.Peer, c.Node
 		}
+	case sim.Trickle:
+		o.Node = c.Peer
 	case sim.Invoke, sim.Expire:
 		o.Node = 0
 	case sim.Arrive, sim.Lose:
@@ -162,7 +165,7 @@ func (r *branchRecorder) recordRoutine(step *sim.Step) bool {
 		if !narrate.IsRoutine(event.Message) {
 			r.owesReply[network.Pair{From: step.Node, To: event.From}] = true
 		}
-	case protocols.TimerFired, protocols.Disconnected:
+	case protocols.TimerFired, protocols.Receiving, protocols.Disconnected:
 		routine = true
 	case nil:
 		kind := step.Choice.Kind

@@ -100,6 +100,8 @@ func (n *Narrator) Event(s *sim.Step) i18n.Message {
 		return i18n.New("narrate.event.starts-from-disk", "Node", node, "Disk", n.describeDisk(&e.Disk))
 	case protocols.Received:
 		return i18n.New("narrate.event.receives", "Node", node, "From", n.NodeName(e.From), "Content", n.Value(e.Message))
+	case protocols.Receiving:
+		return i18n.New("narrate.event.receiving", "Node", node, "From", n.NodeName(e.From))
 	case protocols.Requested:
 		return i18n.New("narrate.event.receives", "Node", node, "From", n.ClientName(e.Client), "Content", n.Value(e.Command))
 	case protocols.TimerFired:

@@ -95,6 +95,8 @@ func LiveChoice(step *sim.Step) sim.Choice {
 		return sim.Choice{Kind: sim.Restart, Node: step.Node}
 	case protocols.Received:
 		return sim.Choice{Kind: sim.Deliver, Node: e.From, Peer: step.Node}
+	case protocols.Receiving:
+		return sim.Choice{Kind: sim.Trickle, Node: e.From, Peer: step.Node}
 	case protocols.TimerFired:
 		return sim.Choice{Kind: sim.Fire, Node: step.Node}
 	case protocols.Requested:

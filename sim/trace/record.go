@@ -68,6 +68,8 @@ func appendEvent(b []byte, codec *codec.Codec, event protocols.Event) []byte {
 	case protocols.Received:
 		b = appendUint(b, `"received":`, uint64(e.From))
 		b = appendValue(b, `,"message":`, codec, e.Message)
+	case protocols.Receiving:
+		b = appendUint(b, `"receiving":`, uint64(e.From))
 	case protocols.TimerFired:
 		b = appendTimer(b, `"timer":`, codec, e.Timer)
 	case protocols.Requested:

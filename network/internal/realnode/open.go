@@ -74,6 +74,7 @@ func Open(ctx context.Context, c Config) (*tcp.Driver, error) {
 	config.Format = c.format()
 	config.Self = c.ID
 	config.Links = c.Protocol.Links
+	config.ReceivingInterval = c.Protocol.Timeouts.ReceivingInterval(c.Parameters, c.Tick)
 	config.HasFixedNodes = !c.Protocol.SupportsLearners
 	config.Codec = c.Disk.Codec
 	config.Limits = config.Limits.WithTimeouts(c.Protocol.Timeouts.Durations(c.Parameters, c.Tick))

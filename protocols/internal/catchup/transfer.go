@@ -44,3 +44,12 @@ func (t *Transfer) Next(now time.Duration, parts []kv.Chunk) iter.Seq[kv.Chunk] 
 		}
 	}
 }
+
+// OnBytes records that a long message is crossing the node's link. That is progress, unless the node falls behind meanwhile.
+func (p *Progress) OnBytes() {
+	if p.AwaitsSnapshot {
+		p.StalledTicks = 0
+	} else {
+		p.HasAdvanced = p.IsHeld
+	}
+}

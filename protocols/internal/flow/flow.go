@@ -66,8 +66,8 @@ func (w *Window) Capacity() int { return max(w.Limit, minLimit) }
 // IsFull reports whether the sender must wait. A window that is not full takes a message of any size.
 func (w *Window) IsFull() bool { return w.Bytes >= w.Capacity() }
 
-// BatchBytes returns the size at which a message should take no more entries. The receiver hears
-// nothing while a message is being transmitted, so that must take much less than the timeout.
+// BatchBytes returns the size at which a message should take no more entries. The receiver can
+// acknowledge a message only when it is complete, so the window must hold more than one.
 func (w *Window) BatchBytes() int { return min(w.Capacity()/2, MaxBatchBytes) }
 
 // Add records that a message has been sent.

@@ -93,26 +93,6 @@ func TestFullWindowAdmitsOneWriteAtGrowingIntervals(t *testing.T) {
 	}
 }
 
-func TestGraceGrowsOnlyAsFarAsTheValuesNeed(t *testing.T) {
-	for bytes, want := range map[int]uint64{minLimit - 1: 0, minLimit: 16, 1 << 20: 5 * maxGraceTimeouts} {
-		var g Grace
-		for range 10 {
-			g.Observe(bytes)
-			g.Extend(5, timeout/5)
-		}
-		g.Extend(5, timeout/5)
-		if g.Intervals != want {
-			t.Errorf("%d bytes get %d intervals, want %d", bytes, g.Intervals, want)
-		}
-		for range want + 1 {
-			g.Shorten()
-		}
-		if g != (Grace{}) {
-			t.Errorf("under a working leader %+v is left", g)
-		}
-	}
-}
-
 func TestAckOnlyKeepsTheOvertakenMessages(t *testing.T) {
 	var w Window
 	for id := range uint64(3) {

@@ -70,6 +70,8 @@ type Writes struct {
 	Overload flow.Overload
 	// Starvation notices when large writes never reach the leader.
 	Starvation grayfailure.Starvation
+	// BytesSeen is the next result of TakeBytesSeen.
+	BytesSeen bool
 }
 
 // Submitter is a node that holds Writes. A service on top of it, such as a ZooKeeper server, may forward writes
@@ -324,4 +326,25 @@ func (q *Writes) WatchLargeWrites(leader protocols.NodeID) {
 		}
 	}
 	q.Starvation.OnTick(leader, largest)
+}
+
+// LargeWriteBytes is the size from which a needless copy of a write delays the others more than a lost one does.
+const LargeWriteBytes = 16 << 10
+
+// OnBytes records that a long message is crossing a link that this node's writes need. A large write may be that message, or
+// wait behind it, so it is not taken for lost yet.
+func (q *Writes) OnBytes() {
+	q.BytesSeen = true
+	q.Starvation.Ticks = 0
+	for i := range q.Sent {
+		if w := &q.Sent[i]; w.size() >= LargeWriteBytes {
+			w.Age, w.SinceSent = 0, 0
+		}
+	}
+}
+
+// TakeBytesSeen reports whether OnBytes has been called since the last time. It is for a service that repeats its own writes.
+func (q *Writes) TakeBytesSeen() (seen bool) {
+	seen, q.BytesSeen = q.BytesSeen, false
+	return seen
 }

@@ -79,7 +79,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	if pattern := specialties[d.ownFaults].pattern; pattern != "" {
 		before.Swarm.Patterns = []string{pattern}
 		before.Swarm.From = 0
-		if d.ownFaults == dense {
+		if d.ownFaults == dense || d.ownFaults == damagedLog {
 			before.Swarm.Length.Max, before.Swarm.MaxDown = 3*d.timeout, len(d.config.Nodes) // A pattern takes its times from this length.
 		}
 	} else if d.hasOwnFaults() {

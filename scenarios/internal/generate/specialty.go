@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/sim"
 )
@@ -40,6 +41,8 @@ const (
 	distantNode
 	// dense is short, and has a few nodes and many faults in quick succession.
 	dense
+	// damagedLog damages the log or the snapshot of a needed node, again and again.
+	damagedLog
 )
 
 // specialtyRuns is the number of runs to which specialtyRules.runs refers.
@@ -64,7 +67,7 @@ type specialtyRules struct {
 }
 
 // These are the lengths of some specialties' periods of faults, in failure timeouts.
-const grayNodeTimeouts, catchUpTimeouts, rollbackTimeouts, denseTimeouts = 10, 24, 32, 14
+const grayNodeTimeouts, catchUpTimeouts, rollbackTimeouts, denseTimeouts, damagedLogTimeouts = 10, 24, 32, 14, 20
 
 // One run in denseRuns is dense. They are cheap, and reach other bugs than the usual ones. Applications would need longer to start.
 const denseRuns = 3
@@ -94,6 +97,7 @@ var specialties = [...]specialtyRules{
 	rollout:      {runs: 10, allows: func(d *draft) bool { return d.oneIn(2) }, timeouts: rolloutTimeouts},
 	distantNode:  {runs: 1, suits: (*draft).hasShortLogs, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, pattern: swarm.DistantNode},
 	dense:        {allows: (*draft).mayBeDense, timeouts: denseTimeouts, pattern: swarm.Dense}, // See denseRuns.
+	damagedLog:   {runs: 8, allows: (*draft).mayDamageLog, timeouts: damagedLogTimeouts, pattern: swarm.DamagedLog},
 }
 
 // drawSpecialty draws the specialty of the run.
@@ -140,6 +144,10 @@ func (d *draft) noticesDivergence() bool {
 func (d *draft) toleratesGrayFailures() bool { return d.guarantees.ToleratesGrayFailures }
 
 func (d *draft) mayLoseLeader() bool { return d.protocol.HasLeader() && d.mayLoseOneNode() }
+
+func (d *draft) mayDamageLog() bool {
+	return d.can.DiskRepair && d.can.Emits(protocols.VotesLost) && d.mayLoseLeader()
+}
 
 func (d *draft) mayCatchUp() bool { return d.can.Sessions && d.mayLoseLeader() }
 

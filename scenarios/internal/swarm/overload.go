@@ -42,6 +42,11 @@ func (s *swarm) drawOverload(at time.Duration) time.Duration {
 	if !hasLargeValues && s.run.Links.Default.Bandwidth == 0 && !s.oneIn(4) {
 		size = overloadValueBytes
 		s.run.Links.Default.Bandwidth = uint64(valuesPerTick * overloadValueBytes * time.Second / tick)
+		if s.protocol.Timeouts.CountsBytes && s.oneIn(2) { // One write alone fills a link, and heartbeats wait behind it.
+			length := s.between(timeout/2, 3*timeout)
+			s.addWrites(clients[0], "crowd1", at, timeout, timeout/2, int(valuesPerTick*overloadValueBytes*length/tick))
+			return at + 4*length
+		}
 	}
 	for i, client := range clients {
 		if !s.protocol.Sharded {

@@ -67,6 +67,10 @@ var patterns = []pattern{
 	{name: "late-messages", kinds: []sim.FaultClass{sim.FaultHold}, votersMin: 2, weight: 2, draw: (*swarm).drawLateMessages},
 	{name: "lost-writes", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash, sim.FaultPartition}, votersMin: 3, weight: 2, draw: (*swarm).drawLostWrites},
 	{name: "rolling-replacement", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash}, needsRepair: true, votersMin: 3, weight: 2, draw: (*swarm).drawRollingReplacement},
+	{
+		name: DamagedLog, kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash, sim.FaultPartition}, needsRepair: true, votersMin: 3, weight: 3,
+		draw: (*swarm).drawDamagedLog,
+	},
 	{name: "late-request", kinds: []sim.FaultClass{sim.FaultMembership, sim.FaultHold}, votersMin: 2, weight: 3, draw: (*swarm).drawLateRequest},
 	{name: "early-request", kinds: []sim.FaultClass{sim.FaultMembership}, needsOutage: true, votersMin: 2, weight: 1, draw: (*swarm).drawEarlyRequest},
 	{name: "crash-loop", kinds: []sim.FaultClass{sim.FaultCrash}, isLeaderless: true, votersMin: 1, weight: 1, draw: (*swarm).drawCrashLoop},

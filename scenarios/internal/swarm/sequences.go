@@ -365,6 +365,36 @@ func (s *swarm) drawRollingReplacement(at time.Duration) time.Duration {
 	return at
 }
 
+// DamagedLog names the pattern of drawDamagedLog.
+const DamagedLog = "damaged-log"
+
+// drawDamagedLog damages the disk of a voter that is needed, because a minority is cut off. No leader can then bring it up to
+// date, so it must fetch what it has lost from its peers. Usually it has led and has the longest log, so no other node can lead.
+func (s *swarm) drawDamagedLog(at time.Duration) time.Duration {
+	timeout, initial := s.failureTimeout(), votersOf(s.run, s.protocol)
+	voters := spec.Targets(slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(initial, id) }))
+	node, minority := voters[0], voters[1:1+(len(voters)-1)/2]
+	cutAt := at + s.between(timeout/2, timeout)
+	crashAt := cutAt + s.between(timeout/8, timeout/2)
+	downtime, end := s.between(timeout/100, timeout/4), crashAt+s.between(timeout, 3*timeout)
+	if end >= s.until || !s.reserveDowntime(node.Node, crashAt, downtime) {
+		return end
+	}
+	s.addBurst(at, crashAt-at)
+	s.add(cutAt, spec.Partition{Cut: Isolate(minority...), For: end - cutAt})
+	if !s.oneIn(4) {
+		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: node}})
+		s.add(cutAt, spec.Partition{Cut: Isolate(node), For: crashAt - cutAt})
+	}
+	rot := spec.Rot{Records: 1 + s.below(3)}
+	if s.oneIn(4) {
+		rot = spec.Rot{Part: spec.RotSnapshot}
+	}
+	s.add(crashAt, spec.DiskFault{Node: node, Rot: rot, IfRecoverable: true})
+	s.add(crashAt, spec.Crash{Node: node, Keep: spec.KeepAll, For: downtime})
+	return end
+}
+
 // newLeaderEvent returns the earliest event that shows that a node has won an election. A node may report
 // protocols.Leading only once its term is durable, which a stalled disk prevents.
 func (s *swarm) newLeaderEvent() *spec.Event {

@@ -5,6 +5,7 @@ narrate.event.receives: "{{.Node}} receives from {{.From}}{{if .Content}}: {{.Co
 narrate.event.timer: "{{.Node}}'s timer fires: {{.Timer}}"
 narrate.event.persisted: "{{.Node}} has on its disk: write {{.Write}}"
 narrate.event.sync-failed: "{{.Node}} gets an error from the fsync of write {{.Write}}"
+narrate.event.receiving: "{{.Node}} receives a part of a long message from {{.From}}"
 narrate.event.disconnected: "{{.Node}}: disconnected from {{.Peer}}"
 narrate.event.messages-lost: "messages lost: {{.Count}}"
 narrate.label.timer: "timer: {{.Timer}}"

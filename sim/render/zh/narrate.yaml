@@ -5,6 +5,7 @@ narrate.event.receives: "{{.Node}} 收到 {{.From}} 的消息{{if .Content}}：{
 narrate.event.timer: "{{.Node}} 的定时器触发：{{.Timer}}"
 narrate.event.persisted: "{{.Node}} 的第 {{.Write}} 次写已落盘"
 narrate.event.sync-failed: "{{.Node}} 第 {{.Write}} 次写的 fsync 返回错误"
+narrate.event.receiving: "{{.Node}} 收到 {{.From}} 的长消息的一部分"
 narrate.event.disconnected: "{{.Node}} 与 {{.Peer}} 的连接断开"
 narrate.event.messages-lost: "丢失 {{.Count}} 条消息"
 narrate.label.timer: "定时器：{{.Timer}}"

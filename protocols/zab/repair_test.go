@@ -1,0 +1,122 @@
+package zab
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+)
+
+// repairHistory has two epochs. The damaged node has had all of it.
+var repairHistory = []Transaction{txn(1, 1), txn(1, 2), txn(1, 3), txn(2, 1), txn(2, 2), txn(2, 3), txn(2, 4)}
+
+// compactedDisk returns a disk with a snapshot of the first `applied` transactions of repairHistory, and a log of those up to `logged`.
+func compactedDisk(applied, logged int) protocols.Disk {
+	disk := diskOf(2, 2, repairHistory[applied:logged]...)
+	disk.First = uint64(applied + 1)
+	if applied > 0 {
+		last := repairHistory[applied-1].Zxid
+		disk.Snapshot = Snapshot{Zxid: last, Base: last, State: kv.NewSessions(&counterMachine{Count: applied}).Snapshot()}
+	}
+	return disk
+}
+
+// repairFrom lets the node p ask the looking node q until it makes no more progress. It returns the number of replies.
+func repairFrom(p, q *nodeDriver) (replies int) {
+	requests := sent[RepairRequest](p)
+	p.finishWrite()
+	q.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerNotification}})
+	for ; requests != nil; requests = sent[RepairRequest](p) {
+		q.receive(1, requests[0])
+		p.receive(2, sent[RepairReply](q)[0])
+		replies++
+	}
+	return replies
+}
+
+// Any one record, or the snapshot, is damaged. The peer has what is missing in its log, in its snapshot, or in both.
+func TestRepairFromAPeerThatHasCompactedItsLog(t *testing.T) {
+	all := len(repairHistory)
+	for own := range all - 1 {
+		for damaged := own; damaged < all; damaged++ {
+			for applied := range all {
+				disk := compactedDisk(own, all)
+				if damaged > own {
+					disk.Damaged = []uint64{uint64(damaged)}
+				} else if own > 0 {
+					disk.Snapshot, disk.SnapshotDamaged = nil, true
+				} else {
+					continue
+				}
+				t.Run(fmt.Sprintf("snapshot %d, damage %d, peer's snapshot %d", own, damaged, applied), func(t *testing.T) {
+					checkRepair(t, disk, compactedDisk(applied, all-1))
+				})
+			}
+		}
+	}
+}
+
+// checkRepair checks that the damaged disk gets the whole history back, and that no crash on the way halts the node.
+func checkRepair(t *testing.T, damaged, intact protocols.Disk) {
+	p := newNodeDriver(t, 1, copyDisk(damaged), nil)
+	p.disk = copyDisk(damaged)
+	repairFrom(p, newNodeDriver(t, 2, intact, nil))
+	disk, last := p.disk, repairHistory[len(repairHistory)-1].Zxid
+	n := p.node
+	for _, write := range p.persist.Writes {
+		applyWrite(&disk, write)
+		n = newNodeDriver(t, 1, copyDisk(disk), nil).node
+		if n.Halted || max(n.History.Last(), n.LastZxidBeforeDamage) != last {
+			t.Fatalf("after %T the node cannot use its disk %+v", write, disk)
+		}
+	}
+	n.deliver(n.History.Last(), new(protocols.Effects))
+	if count := n.Sessions.Machine.(*counterMachine).Count; !n.Repaired() || int(count) != len(repairHistory) {
+		t.Errorf("the state has %d transactions, with the disk %+v", count, disk)
+	}
+}
+
+func TestRepairRefusesAStateOfAnotherHistory(t *testing.T) {
+	disk := diskOf(2, 1, txn(1, 1), txn(1, 2), txn(1, 3), txn(1, 4)) // The last of them was never committed.
+	disk.Damaged = []uint64{2}
+	p := newNodeDriver(t, 1, copyDisk(disk), nil)
+	repairFrom(p, newNodeDriver(t, 2, compactedDisk(5, 6), nil))
+	if n := p.node; n.Repaired() || n.History.Committed() != 0 {
+		t.Errorf("the node has delivered up to %v", n.History.Committed())
+	}
+}
+
+func TestLargeRepairComesInSeveralReplies(t *testing.T) {
+	const keys = 8
+	start := func(self protocols.NodeID, disk protocols.Disk) *nodeDriver {
+		config := newTestCluster(1, 3, nil).config
+		config.Self, config.Machine = self, kv.NewKV()
+		node, _ := newNode(config)
+		p := &nodeDriver{t: t, node: node.(*Node), disk: copyDisk(disk)}
+		p.step(protocols.Recovered{Disk: copyDisk(disk)})
+		return p
+	}
+	var history []Transaction
+	state := kv.NewSessions(kv.NewKV())
+	for i := range uint32(2*keys + 1) {
+		write := kv.Command{Op: kv.Put, Key: fmt.Sprint(i), Value: strings.Repeat("x", maxRepairBytes/2)}
+		history = append(history, Transaction{Zxid: makeZxid(1, i+1), Command: write})
+		if i < keys {
+			state.Apply(0, 0, write)
+		}
+	}
+	damaged, intact := diskOf(1, 1, history...), diskOf(1, 1, history[keys:2*keys]...)
+	intact.Snapshot = Snapshot{Zxid: makeZxid(1, keys), Base: makeZxid(1, keys), State: state.Snapshot()}
+	for i := range uint64(2 * keys) {
+		damaged.Damaged = append(damaged.Damaged, i+1)
+	}
+	p := start(1, damaged)
+	replies := repairFrom(p, start(2, intact))
+	isRestored := slices.Equal(slices.Collect(p.node.History.transactionsBetween(0, unknownZxid))[:keys], intact.Log)
+	if !p.node.Repaired() || !isRestored || p.node.History.Committed() != makeZxid(1, keys) || replies < keys {
+		t.Errorf("after %d replies the node has delivered %v of %v", replies, p.node.History.Committed(), p.node.History.Last())
+	}
+}
