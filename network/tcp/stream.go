@@ -198,13 +198,13 @@ func (s *stream) readLoop() error {
 		return err
 	}
 	limits := config.Limits
-	source := &progressReader{stream: s}
+	source := &progressReader{stream: s, heardAt: s.startTime}
 	reader := bufio.NewReaderSize(source, fullFrameBytes)
 	var buffers bufferpool.Pool
 	var messages []protocols.Message
 	for {
-		frame, err := readFrame(reader, &buffers, limits.MaxFrameBytes, source.beginInterval)
-		source.reportAt = time.Time{}
+		frame, err := readFrame(reader, &buffers, limits.MaxFrameBytes, func() { source.isInFrame = true })
+		source.isInFrame = false
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("the peer is silent: %w", err)
 		} else if err != nil {
@@ -216,6 +216,9 @@ func (s *stream) readLoop() error {
 		}
 		if len(messages) > 0 && !s.peer.driver.mailbox.deliver(s.ctx, s.peer.id, messages, size) {
 			return errStopping
+		}
+		if len(messages) > 0 {
+			source.heardAt = time.Now()
 		}
 		s.peer.onFrameReceived(len(messages), network.FrameHeader+len(frame))
 		clear(messages)

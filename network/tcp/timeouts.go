@@ -126,8 +126,11 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 // for a complete frame would break a slow link whenever a message is large.
 type progressReader struct {
 	stream *stream
-	// reportAt is when the node is next told that the current frame is still arriving. It is zero between frames.
-	reportAt time.Time
+	// isInFrame is true while a frame has begun to arrive.
+	isInFrame bool
+	// heardAt is when the node was last given something of the peer. The first bytes of a frame may come long after that,
+	// if the link delivers in bursts.
+	heardAt time.Time
 }
 
 // Read implements io.Reader.
@@ -135,19 +138,12 @@ func (r *progressReader) Read(b []byte) (int, error) {
 	s, now := r.stream, time.Now() // The previous call has just returned bytes.
 	d := s.peer.driver
 	s.lastBytesAge.Store(int64(now.Sub(s.startTime)))
-	if !r.reportAt.IsZero() && !now.Before(r.reportAt) {
-		r.beginInterval()
-		d.mailbox.post(mailboxEntry{event: protocols.Receiving{From: s.peer.id, Elapsed: d.config.ReceivingInterval}})
+	if interval := d.config.ReceivingInterval; r.isInFrame && interval > 0 && now.Sub(r.heardAt) >= interval {
+		r.heardAt = now
+		d.mailbox.post(mailboxEntry{event: protocols.Receiving{From: s.peer.id, Elapsed: interval}})
 	}
 	if err := s.conn.SetReadDeadline(now.Add(d.config.Limits.SilenceTimeout)); err != nil {
 		return 0, err
 	}
 	return s.conn.Read(b)
-}
-
-// beginInterval sets the time of the next report, if the protocol wants any.
-func (r *progressReader) beginInterval() {
-	if interval := r.stream.peer.driver.config.ReceivingInterval; interval > 0 {
-		r.reportAt = time.Now().Add(interval)
-	}
 }

@@ -31,8 +31,7 @@ func TestSilenceIsMeasuredOnBytes(t *testing.T) {
 			p := f.connect(1)
 			pause := f.config.Limits.SilenceTimeout - 1
 			frame := network.AppendFrame(nil, f.encode("a"))
-			p.Write(frame[:1])
-			for i := 1; i < len(frame); i++ {
+			for i := 0; i < len(frame); i++ {
 				advance(pause)
 				p.Write(frame[i : i+1])
 				if i == len(frame)-1 {

@@ -260,7 +260,7 @@ func (m *Mesh) readChunks(direction network.Pair, from net.Conn, chunks chan<- c
 	defer close(chunks)
 	buffer := make([]byte, 64<<10)
 	for {
-		n, err := from.Read(buffer)
+		n, err := from.Read(buffer[:m.chunkBytes(direction, len(buffer))])
 		transit := m.drawTransit(direction, n)
 		if transit.Corrupted {
 			buffer[n/2] ^= 0x10
@@ -269,6 +269,19 @@ func (m *Mesh) readChunks(direction network.Pair, from net.Conn, chunks chan<- c
 			return
 		}
 	}
+}
+
+// chunkBytes returns how much of a stream may travel in one piece, up to limit. A thin link delivers steadily, and large
+// pieces would look like silence in between.
+func (m *Mesh) chunkBytes(direction network.Pair, limit int) int {
+	const segmentBytes, chunksPerSecond = 1500, 50
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	conditions := &m.links[direction].conditions
+	if conditions.Bandwidth == 0 || conditions.MTU > 0 { // An MTU applies to whole pieces.
+		return limit
+	}
+	return int(min(max(conditions.Bandwidth/chunksPerSecond, segmentBytes), uint64(limit)))
 }
 
 // drawTransit decides at random whether a packet of the given size is lost, corrupted or duplicated
