@@ -30,7 +30,7 @@ type Received struct {
 type Receiving struct {
 	// From is the sender.
 	From NodeID
-	// Elapsed is the time, at least, since the previous such event or the first byte of the message.
+	// Elapsed is the time, at least, since the previous such event or message from that sender.
 	Elapsed time.Duration
 }
 

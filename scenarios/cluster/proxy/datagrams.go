@@ -33,6 +33,7 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 	defer delayed.Wait()
 	slots := make(chan struct{}, maxDelayedPackets)
 	reader := bufio.NewReaderSize(from, 64<<10)
+	writer := &frameWriter{conn: to}
 	var waiting []byte // The frames of bootstrap messages that a cut holds back.
 	for first := true; ; first = false {
 		payload, err := network.ReadFrame(reader, nil, math.MaxUint32)
@@ -48,12 +49,12 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 		}
 		isCut := m.currentCut(direction) != nil
 		if len(waiting) > 0 && !isCut {
-			to.Write(waiting) // If the receiver is gone, this frame and those below are discarded.
+			writer.write(waiting) // If the receiver is gone, this frame and those below are discarded.
 			waiting = waiting[:0]
 		}
 		frame := network.AppendFrame(nil, payload)
 		if !isPacket {
-			to.Write(frame)
+			writer.write(frame)
 			continue
 		}
 		if len(payload) == 0 || isCut {
@@ -61,19 +62,51 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 		}
 		for _, delay := range m.drawDelays(direction, len(frame)) {
 			if delay == 0 {
-				to.Write(frame)
+				writer.write(frame)
 				continue
 			}
 			select {
 			case slots <- struct{}{}:
 				delayed.Go(func() {
-					if tcp.Sleep(ctx, delay) && m.currentCut(direction) == nil {
-						to.Write(frame)
-					}
+					m.deliverPacket(ctx, direction, writer, frame, delay)
 					<-slots
 				})
 			default:
 			}
+		}
+	}
+}
+
+// frameWriter keeps the frames of several goroutines from being mixed.
+type frameWriter struct {
+	mu   sync.Mutex
+	conn net.Conn
+}
+
+func (w *frameWriter) write(frames []byte) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.conn.Write(frames)
+}
+
+// deliverPacket writes a frame so that it is complete after the given delay. On a thin link a long frame arrives in
+// pieces, because nodes measure silence on bytes. A cut that comes after its first piece only holds up the rest.
+func (m *Mesh) deliverPacket(ctx context.Context, direction network.Pair, w *frameWriter, frame []byte, delay time.Duration) {
+	m.mu.Lock()
+	conditions := m.links[direction].conditions
+	m.mu.Unlock()
+	end, size := time.Now().Add(delay), m.chunkBytes(direction, len(frame))
+	due := func(rest int) time.Time { return end.Add(-conditions.Transmission(uint64(max(rest, 0)))) }
+	if !tcp.Sleep(ctx, time.Until(due(len(frame)-size))) || m.currentCut(direction) != nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for len(frame) > 0 {
+		count := min(size, len(frame))
+		w.conn.Write(frame[:count])
+		if frame = frame[count:]; len(frame) > 0 && !m.awaitDelivery(ctx, direction, due(len(frame)-size)) {
+			return
 		}
 	}
 }
