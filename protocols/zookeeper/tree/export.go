@@ -58,15 +58,21 @@ func (t *Tree) export(e Export) ExportStatus {
 		return t.export(Export{Stage: NotExporting})
 	case e.Stage == NotExporting && t.ExportStage != NotExporting:
 		t.ExportStage = NotExporting
-		t.swapPasswords(func(id int64, s Session) (string, bool) {
-			return s.FormerPassword, s.FormerPassword != "" && s.FormerPassword != DerivedPassword(id)
+		t.changePasswords(func(s *Session, derived string) {
+			if s.FormerPassword != "" && s.FormerPassword != derived {
+				s.swapPasswords()
+			}
 		})
 	case e.Stage == Preparing && t.ExportStage == NotExporting:
 		t.ExportStage = Preparing
-		t.swapPasswords(func(id int64, s Session) (string, bool) {
-			// A request with the derived password may still be in flight from an earlier export; see updatePassword.
-			isPostponed := e.ChecksPaths && s.FormerPassword == DerivedPassword(id)
-			return DerivedPassword(id), s.Password != DerivedPassword(id) && !isPostponed
+		t.changePasswords(func(s *Session, derived string) {
+			if s.Password == derived {
+				return
+			}
+			// A request with the derived password may still be in flight from an earlier export, so updatePassword swaps them.
+			if s.FormerPassword = derived; !e.ChecksPaths {
+				s.swapPasswords()
+			}
 		})
 	case e.Stage == Frozen && t.ExportStage == Preparing && (e.Force || t.countUnprepared() == 0):
 		if e.ChecksPaths && t.CheckExportable() != nil {
@@ -77,14 +83,12 @@ func (t *Tree) export(e Export) ExportStatus {
 	return ExportStatus{Stage: t.ExportStage, Unprepared: t.countUnprepared(), Zxid: t.Zxid}
 }
 
-// swapPasswords gives each session for which next returns true that password, and keeps its present one valid.
-func (t *Tree) swapPasswords(next func(id int64, s Session) (string, bool)) {
+// changePasswords calls change for each session, with its DerivedPassword.
+func (t *Tree) changePasswords(change func(s *Session, derived string)) {
 	for _, id := range ordered.Keys(t.Sessions) {
 		s := t.Sessions[id]
-		if password, isChanged := next(id, s); isChanged {
-			s.Password, s.FormerPassword = password, s.Password
-			t.Sessions[id] = s
-		}
+		change(&s, DerivedPassword(id))
+		t.Sessions[id] = s
 	}
 }
 

@@ -51,6 +51,10 @@ func TestExportAwaitsPasswordsAndThenFreezes(t *testing.T) {
 	if tree.Sessions[ann.session].Accepts(derived) {
 		t.Error("the derived password stays valid after the export has been canceled")
 	}
+	expect(Export{Stage: Preparing, ChecksPaths: true}, Preparing, 1)
+	if reopen(derived); !tree.Sessions[ann.session].Accepts("fresh") {
+		t.Error("a request from two exports ago has ended the password that the client has")
+	}
 }
 
 func TestSessionLimitCanBeChanged(t *testing.T) {

@@ -29,6 +29,8 @@ func (s Session) Accepts(password string) bool {
 	return equals(s.Password) || s.FormerPassword != "" && equals(s.FormerPassword)
 }
 
+func (s *Session) swapPasswords() { s.Password, s.FormerPassword = s.FormerPassword, s.Password }
+
 // HasDerivedPassword reports whether a session is open, and can be reopened with its DerivedPassword.
 func (t *Tree) HasDerivedPassword(session int64) bool {
 	s, derived := t.Sessions[session], DerivedPassword(session)
@@ -44,7 +46,7 @@ func (c *txn) updatePassword(s *Session, o Operation) {
 		s.Password = o.Secret
 	case c.ExportStage != NotExporting && s.FormerPassword == DerivedPassword(o.Session):
 		// This export has not sent the derived password yet, so a request with it does not show what the client has.
-		s.Password, s.FormerPassword = s.FormerPassword, s.Password
+		s.swapPasswords()
 	case s.Password == o.Password:
 		s.FormerPassword = ""
 	}
