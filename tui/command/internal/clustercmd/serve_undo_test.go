@@ -74,7 +74,13 @@ func TestRecursiveDeleteIsUndone(t *testing.T) {
 	if next := k.create("/app/queue/item", tree.PersistentSequential); next != "/app/queue/item0000000001" {
 		t.Errorf("the next sequential znode is %s", next)
 	}
+	producer, _ := s.connect(zookeeper.ConnectRequest{})
+	k.create("/jobs", 0)
+	k.call(tree.Operation{Op: tree.Delete, Path: k.create("/jobs/old", 0), Version: -1})
+	k.call(tree.Operation{Op: tree.Delete, Path: producer.create("/jobs/new", 0), Version: -1})
 	s.check("", []shellCase{
+		{"quorumlab data list $(quorumlab data list .@before:/jobs 2>&1 | grep -o '[.]@before:0x.*:/jobs') /jobs", 0, "/jobs/new"},
+		{"quorumlab data list .@before:0x2:/jobs", cli.ExitViolated, "none of the deletions"},
 		{"quorumlab data diff " + before + " . | grep -c 'added  */later'", 0, "50"},
 		{"quorumlab data list . /app --largest 1", 0, " 4 "},
 		{"quorumlab data list .@0xffffff", cli.ExitUsage, "the history ends at"},

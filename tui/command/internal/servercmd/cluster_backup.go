@@ -137,7 +137,7 @@ func (a *App) saveBackup(from io.Reader, name string) (header adminapi.BackupHea
 		a.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
 	}
 	if warning := incompleteWarning(header); warning != "" {
-		return header, &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is written, but %s\n  hint: keep the folders of all nodes; give quorumlab data backup all of them, and the last backup", name, warning)}
+		return header, &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is written, but %s\n  hint: keep the folders of all nodes; quorumlab data backup saves most from all of them together with the last backup", name, warning)}
 	}
 	return header, nil
 }
@@ -224,7 +224,9 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 	add(b.LeftOut > 0, "it lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write"))
 	add(b.Unverified, "it may have wrong values, because a snapshot has no checksum or does not match it")
 	add(len(b.LostShards) > 0 && b.LostShardsTime.IsZero(), "it lacks keys of the nodes %s, and so may have half of a transaction", lost)
-	add(len(b.LostShards) > 0 && !b.LostShardsTime.IsZero(), "it has the keys of the nodes %s as of %s, and so may have half of a transaction", lost, b.LostShardsTime.Format(time.RFC3339))
+	add(len(b.LostShards) > 0 && !b.LostShardsTime.IsZero(),
+		"it has the keys of the nodes %s as of %s, so it lacks those created since, which cannot be listed, and may have half of a transaction",
+		lost, b.LostShardsTime.Format(time.RFC3339))
 	add(b.HasGuesses, "it rests on a guess of a transaction's outcome, which may be wrong")
 	return strings.Join(problems, "; ")
 }

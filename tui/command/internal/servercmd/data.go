@@ -27,8 +27,9 @@ import (
 const sourceHelp = "A SOURCE is a stopped server's data folder, a backup, or - for a backup on the standard input. A server for\n" +
 	"ZooKeeper's clients may be running, and its dataDir may be followed by a point in its history: @0x5a1 for a zxid,\n" +
 	"@2026-12-31T08:15:00Z for a time, or @before:0x5a1 for the moment before either. @before:/app has all that a client\n" +
-	"has removed when it last deleted /app with its children. A folder is one server's view: that server may lag,\n" +
-	"and its last writes may not have been committed, nor those before a gap in its history."
+	"has removed when it last deleted /app with its children, and @before:0x5a1:/app all of the deletion that began at\n" +
+	"that zxid. A folder is one server's view: that server may lag, and its last writes may not have been committed,\n" +
+	"nor those before a gap in its history."
 
 // gapWarning is shown where a folder's history is incomplete.
 const gapWarning = "the history has a gap or is damaged, and the last writes before it may never have been committed: prefer the folder of another server"
@@ -80,8 +81,8 @@ func (f *dataFlags) readState(ctx context.Context, source string) (offline.State
 		return offline.State{}, err
 	}
 	var state offline.State
-	if root, isPath := strings.CutPrefix(source, name+"@before:/"); isPath {
-		state, err = f.stateBeforeDeletion(ctx, folder, name, "/"+root)
+	if parts := deletionSuffix.FindStringSubmatch(source[len(name):]); parts != nil {
+		state, err = f.stateBeforeDeletion(ctx, folder, name, parts[1], parts[2])
 	} else {
 		state, err = folder.StateAt(point)
 		err = cli.WithFileName(name, err)
