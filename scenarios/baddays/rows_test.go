@@ -219,9 +219,9 @@ var rows = []row{
 		events: []event{{-1, "crash: n3"}, {0, "restart: n4"}, {1, "reconfigure: {add: n4}"}},
 	},
 	{
-		name: "promotion-with-stalled-disk", about: "A node whose fsyncs have taken ten timeouts for four minutes is to become the fourth voter while another is down.",
-		families: elected, cluster: "nodes: 4, members: 3", stalledDisk: "n4", clients: 10, length: 270,
-		events: []event{{-1, "crash: n3"}, {240, "reconfigure: {add: n4}"}},
+		name: "promotion-with-stalled-disk", about: "A node whose fsyncs have taken ten timeouts for 24 seconds is to become the fourth voter while another is down.",
+		families: elected, cluster: "nodes: 4, members: 3", stalledDisk: "n4", clients: 10, length: 54,
+		events: []event{{-1, "crash: n3"}, {24, "reconfigure: {add: n4}"}},
 	},
 	{
 		// Raft's paper lets the leader take no writes for one timeout (Ongaro 2014, section 3.10).

@@ -46,6 +46,13 @@ func (d *Durability) OnReport(now time.Duration, durable, committed uint64, time
 	}
 }
 
+// OnTick finds an overdue round without a report. A node may stop answering once it notices that its disk stalls.
+func (d *Durability) OnTick(now, timeout time.Duration) {
+	if d.Index < d.Target && (now-d.Start).Abs() > grayfailure.StallTimeout(timeout) {
+		d.LateAt = now
+	}
+}
+
 // IsCaughtUp reports whether the node's disk keeps up, and the committed bytes that have yet to reach the node are within
 // the Tolerance of its link. The caller must have heard from the node lately.
 func (d *Durability) IsCaughtUp(unreceivedBytes int, link *flow.Window) bool {
