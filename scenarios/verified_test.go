@@ -115,6 +115,9 @@ func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol,
 			t.Fatal(err)
 		}
 		scenario := drawn.Scenario
+		if scenario.Runs[0].Liveness > 0 {
+			swept = append(swept, "liveness")
+		}
 		for name, expected := range scenario.Runs[0].Expect.Properties {
 			if expected == "holds" && (len(scenario.Runs[0].Applications) == 0 || protocol.Lab.SweepApplications != nil) {
 				swept = append(swept, name)
