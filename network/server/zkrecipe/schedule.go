@@ -27,7 +27,7 @@ func ParseSchedule(at string) (recipes.Schedule, error) {
 	// DSTSkip leaves the changes of the clocks to fixedTimes. The library would run 02:30 at 03:30, and twice in autumn.
 	const options = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor |
 		cron.DowOrDom | cron.StepWildcard | cron.LenientSteps | cron.DowStepToSaturday | cron.EveryRoundUp | cron.DSTSkip
-	times, err := cron.NewParser(options).WithMaxSearchYears(searchYears).Parse(strings.Join(fields, " "))
+	times, err := cron.MustNewParser(options).WithMaxSearchYears(searchYears).Parse(strings.Join(fields, " "))
 	if err != nil {
 		return nil, err
 	}
