@@ -222,7 +222,7 @@ func TestBackupsAreConsistentUnderFaults(t *testing.T) {
 func TestInconsistentBackupsAreFound(t *testing.T) {
 	for bug, plant := range map[string]func(*twopc.Node){
 		"writers ignore the lock on all keys": func(n *twopc.Node) { delete(n.Store.Locks, "\x00all") },
-		"copies have equal names":             func(n *twopc.Node) { n.Store.CopyCount = 0 },
+		"copies have equal names":             func(n *twopc.Node) { n.Store.CopyCount, n.Store.LogEnd = 0, 0 },
 	} {
 		for seed := uint64(0); runWithFaults(t, "twopc", seed, plant).violation == nil; seed++ {
 			if seed == 50 {
