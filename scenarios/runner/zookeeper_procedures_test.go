@@ -36,8 +36,10 @@ var damages = map[string]func(*zookeeper.Server, *tree.Tree){
 	},
 	"password-lost": func(_ *zookeeper.Server, t *tree.Tree) {
 		for id, session := range t.Sessions {
-			session.FormerPassword = ""
-			t.Sessions[id] = session
+			if t.HasDerivedPassword(id) { // An export replaces the password before the client knows of it.
+				session.Password, session.FormerPassword = tree.DerivedPassword(id), ""
+				t.Sessions[id] = session
+			}
 		}
 	},
 }
