@@ -303,3 +303,43 @@ func TestRescueTakesTheRestoredBackupBesideANodeThatMissedTheRestore(t *testing.
 		})
 	}
 }
+
+func TestRescueTakesAnAncestorIfTheRecordOfTheRestoreIsDamaged(t *testing.T) {
+	for _, protocol := range []string{"raft", "paxos", "zab"} {
+		t.Run(protocol, func(t *testing.T) {
+			withCluster(t, func(c *testCluster) {
+				l := &ledger{testCluster: c, random: rand.New(rand.NewPCG(1, 0)), states: []map[string]string{{}}, backups: map[int]string{}}
+				put := func(key string) {
+					l.wantText(l.servers[0].call("POST /v1/command", `{"op":"put","key":"`+key+`","value":"`+key+`-value"}`), "200 OK")
+				}
+				var backups []string
+				l.startCluster(protocol, "")
+				for _, key := range []string{"first", "second"} {
+					put(key)
+					backups = append(backups, l.backUp())
+					l.stopCluster()
+					l.startCluster(protocol, "")
+					l.wantText(l.servers[0].call("PUT /backup", backups[len(backups)-1]), "200 OK")
+				}
+				for range 10 {
+					put("later")
+				}
+				l.stopCluster()
+				name := l.servers[0].data + "/log-0000000000000001"
+				content, err := os.ReadFile(name)
+				l.must(err)
+				l.must(os.WriteFile(name, bytes.Replace(content, []byte("first-value"), []byte("firsT-value"), 1), 0o600))
+
+				want := map[string]string{"first": "first-value", "second": "second-value", "later": "later-value"}
+				if got, _, err := rescue(l.servers[:1], backups[1]); err != nil || !maps.Equal(got, want) {
+					t.Errorf("the restored backup gives %q, %v", got, err)
+				}
+				got, result, err := rescue(l.servers[:1], backups[0])
+				isNamed := slices.ContainsFunc(result.Doubts, func(d offline.Doubt) bool { return d.Key == "second" })
+				if err != nil || got["first"] != want["first"] || got["later"] != want["later"] || result.Header.Missing == 0 || !isNamed {
+					t.Errorf("an earlier backup gives %q, %v; %+v %v", got, err, result.Header, result.Doubts)
+				}
+			})
+		})
+	}
+}

@@ -158,7 +158,8 @@ func (s State) mayHideRestore() bool {
 		return s.copy.IsUnverified
 	}
 	suspected, isDecoded := s.withSuspects()
-	return !isDecoded || slices.ContainsFunc(suspected.copy.Uncommitted, func(entry protocols.CommandCarrier) bool {
+	isApplied := len(suspected.Header.Ancestors) > 0 // Paxos applies what its log shows to be chosen.
+	return !isDecoded || isApplied || slices.ContainsFunc(suspected.copy.Uncommitted, func(entry protocols.CommandCarrier) bool {
 		if entry == nil {
 			return true
 		}
