@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols/support/restore"
 )
 
-// Logs and snapshots of format 7 hold restores and takeovers that filled the tree part by part. This file reads them.
-// No server submits these commands.
+// Logs and snapshots of format 7 hold restores and takeovers that filled the tree part by part, and undos that reverted
+// whatever had the name of an old znode. This file reads them. No server submits these commands.
 
 // applyFormat7 is Apply for those commands.
 func (t *Tree) applyFormat7(command protocols.Command) protocols.Result {
@@ -291,4 +291,103 @@ func (r *replay) endLoad() {
 	for z := range r.Znodes() {
 		r.Zxid = max(r.Zxid, z.Czxid, z.Mzxid, z.Pzxid)
 	}
+}
+
+// Graft executes a Graft, and returns its changes for the watchers.
+func (t *Tree) Graft(g Graft) (Outcome, GraftResult) {
+	if t.LoadStatus.InProgress() || t.IsFrozen() {
+		return Outcome{}, GraftResult{IsRefused: true}
+	}
+	var result GraftResult
+	outcome, changes := t.graft(g)
+	result.count(changes)
+	return outcome, result
+}
+
+func (t *Tree) graft(g Graft) (outcome Outcome, changes []GraftChange) {
+	t.Zxid++
+	c := txn{Tree: t}
+	for i := range g.Nodes {
+		if action, fields := c.graftZnode(&g, &g.Nodes[i]); action != "" {
+			changes = append(changes, GraftChange{Path: g.Nodes[i].Path, Action: action, Fields: fields})
+		}
+	}
+	c.commit()
+	return Outcome{Zxid: t.Zxid, Changes: slices.Clip(c.changes), Work: c.work}, changes
+}
+
+// graftZnode restores one znode, and returns the fields of its GraftChange. action is "" if there is none.
+func (c *txn) graftZnode(g *Graft, z *Znode) (action string, fields []string) {
+	if !z.isValid() {
+		return GraftSkips, nil
+	}
+	n, exists := c.node(z.Path)
+	isQuota := isWithin(z.Path, quotaRoot)
+	switch {
+	case isWithin(z.Path, "/zookeeper") && !isQuota:
+	case exists && !IsRestoredWith(z.Path, g.Root):
+		if !n.isEphemeral() && n.Creates < z.Creates { // Its next sequential child might have the name of a restored one.
+			n.Creates = z.Creates
+			c.put(z.Path, n)
+		}
+	case n.isEphemeral():
+		return GraftSkips, nil
+	case exists && isQuotaStats(z.Path): // The usage is that of today.
+		c.recountUsage(countedPath(z.Path))
+	case exists:
+		fields = c.revert(g, z, n)
+		if fields != nil {
+			return GraftReverts, fields
+		}
+	case c.recreate(z, g.Time):
+		return GraftCreates, nil
+	default:
+		return GraftSkips, nil
+	}
+	return "", nil
+}
+
+// graftStep is AdvanceGraft for a graft without SparesNewer.
+func (t *Tree) graftStep(now int64) (Outcome, []GraftChange) {
+	s := &t.Staged
+	nodes, next := t.nextStagedZnodes()
+	outcome, changes := t.graft(Graft{Root: s.Root, Nodes: nodes, Time: now, RestoresKinds: true})
+	s.record(changes)
+	s.Next = next
+	if next == "" {
+		s.finish()
+	}
+	return outcome, changes
+}
+
+// nextStagedZnodes returns the znodes of the next step, and the key after them or "". They include the ancestors that
+// the tree lacks: an empty container may have been deleted since an earlier step restored it.
+func (t *Tree) nextStagedZnodes() (nodes []Znode, next string) {
+	s, bytes := &t.Staged, 0
+	isPresent := map[string]bool{"": true}
+	add := func(path, packed string) {
+		n := unpack(packed)
+		nodes = append(nodes, n.export(path))
+		bytes += len(path) + len(packed)
+		isPresent[path] = true
+	}
+	for key, packed := range s.Nodes.From(s.Next) {
+		if len(nodes) >= GraftZnodesMax || bytes >= GraftBytesMax {
+			return nodes, key
+		}
+		path, first := pathOf(key), len(nodes)
+		if !IsRestoredWith(path, s.Root) && !IsInSubtree(s.Root, path) {
+			continue
+		}
+		add(path, packed)
+		for above, _, _ := splitPath(path); !isPresent[above]; above, _, _ = splitPath(above) {
+			_, exists := t.metadata(above)
+			if ancestor, isStaged := s.Nodes.Get(nodeKey(above)); isStaged && !exists {
+				add(above, ancestor)
+			}
+			isPresent[above] = true
+		}
+		slices.Reverse(nodes[first:])
+	}
+	return nodes, ""
 }

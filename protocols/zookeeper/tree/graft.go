@@ -1,7 +1,6 @@
 package tree
 
 import (
-	"slices"
 	"strings"
 )
 
@@ -90,60 +89,6 @@ func (r *GraftResult) count(changes []GraftChange) {
 			r.Conflicts++
 		}
 	}
-}
-
-// Graft executes a Graft, and returns its changes for the watchers.
-func (t *Tree) Graft(g Graft) (Outcome, GraftResult) {
-	if t.LoadStatus.InProgress() || t.IsFrozen() {
-		return Outcome{}, GraftResult{IsRefused: true}
-	}
-	var result GraftResult
-	outcome, changes := t.graft(g)
-	result.count(changes)
-	return outcome, result
-}
-
-func (t *Tree) graft(g Graft) (outcome Outcome, changes []GraftChange) {
-	t.Zxid++
-	c := txn{Tree: t}
-	for i := range g.Nodes {
-		if action, fields := c.graftZnode(&g, &g.Nodes[i]); action != "" {
-			changes = append(changes, GraftChange{Path: g.Nodes[i].Path, Action: action, Fields: fields})
-		}
-	}
-	c.commit()
-	return Outcome{Zxid: t.Zxid, Changes: slices.Clip(c.changes), Work: c.work}, changes
-}
-
-// graftZnode restores one znode, and returns the fields of its GraftChange. action is "" if there is none.
-func (c *txn) graftZnode(g *Graft, z *Znode) (action string, fields []string) {
-	if !z.isValid() {
-		return GraftSkips, nil
-	}
-	n, exists := c.node(z.Path)
-	isQuota := isWithin(z.Path, quotaRoot)
-	switch {
-	case isWithin(z.Path, "/zookeeper") && !isQuota:
-	case exists && !IsRestoredWith(z.Path, g.Root):
-		if !n.isEphemeral() && n.Creates < z.Creates { // Its next sequential child might have the name of a restored one.
-			n.Creates = z.Creates
-			c.put(z.Path, n)
-		}
-	case n.isEphemeral():
-		return GraftSkips, nil
-	case exists && isQuotaStats(z.Path): // The usage is that of today.
-		c.recountUsage(z.Path[len(quotaRoot) : len(z.Path)-len(statsNode)])
-	case exists:
-		fields = c.revert(g, z, n)
-		if fields != nil {
-			return GraftReverts, fields
-		}
-	case c.recreate(z, g.Time):
-		return GraftCreates, nil
-	default:
-		return GraftSkips, nil
-	}
-	return "", nil
 }
 
 // IsRestoredWith reports whether a graft of the subtree at root restores the znode at a path: that is in the subtree

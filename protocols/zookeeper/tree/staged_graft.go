@@ -179,49 +179,10 @@ func (t *Tree) AdvanceGraft(command AdvanceGraft) (Outcome, []GraftChange) {
 	if s.Phase != GraftApplying {
 		return Outcome{}, nil
 	}
-	if s.SparesNewer {
-		return t.undoStep(command.Time)
+	if !s.SparesNewer {
+		return t.graftStep(command.Time)
 	}
-	nodes, next := t.nextStagedZnodes()
-	outcome, changes := t.graft(Graft{Root: s.Root, Nodes: nodes, Time: command.Time, RestoresKinds: true})
-	s.record(changes)
-	s.Next = next
-	if next == "" {
-		s.finish()
-	}
-	return outcome, changes
-}
-
-// nextStagedZnodes returns the znodes of the next step in a log of format 7, and the key after them or "". They include the ancestors that
-// the tree lacks: an empty container may have been deleted since an earlier step restored it.
-func (t *Tree) nextStagedZnodes() (nodes []Znode, next string) {
-	s, bytes := &t.Staged, 0
-	isPresent := map[string]bool{"": true}
-	add := func(path, packed string) {
-		n := unpack(packed)
-		nodes = append(nodes, n.export(path))
-		bytes += len(path) + len(packed)
-		isPresent[path] = true
-	}
-	for key, packed := range s.Nodes.From(s.Next) {
-		if len(nodes) >= GraftZnodesMax || bytes >= GraftBytesMax {
-			return nodes, key
-		}
-		path, first := pathOf(key), len(nodes)
-		if !IsRestoredWith(path, s.Root) && !IsInSubtree(s.Root, path) {
-			continue
-		}
-		add(path, packed)
-		for above, _, _ := splitPath(path); !isPresent[above]; above, _, _ = splitPath(above) {
-			_, exists := t.metadata(above)
-			if ancestor, isStaged := s.Nodes.Get(nodeKey(above)); isStaged && !exists {
-				add(above, ancestor)
-			}
-			isPresent[above] = true
-		}
-		slices.Reverse(nodes[first:])
-	}
-	return nodes, ""
+	return t.undoStep(command.Time)
 }
 
 func (s *StagedGraft) clone() StagedGraft {

@@ -172,6 +172,9 @@ func isQuotaStats(path string) bool {
 	return isWithin(path, quotaRoot) && strings.HasSuffix(path, statsNode)
 }
 
+// countedPath returns the root of the subtree whose usage the znode at a path holds.
+func countedPath(stats string) string { return stats[len(quotaRoot) : len(stats)-len(statsNode)] }
+
 // isWithin reports whether the ACL grants nothing that other does not.
 func (p PackedACL) isWithin(other PackedACL) bool {
 	if p == other || other.Length == 0 {
@@ -247,12 +250,17 @@ func (u *undoTxn) restore(path string, former node) bool {
 		}
 	}
 	present, exists := u.node(path)
-	if !exists || isQuotaStats(path) {
-		u.graft.Root = s.Root
-		z := former.export(path)
-		if action, _ := u.graftZnode(&u.graft, &z); action != "" {
-			u.listed = append(u.listed, GraftChange{Path: path, Action: action})
+	switch {
+	case !exists && (!isWithin(path, "/zookeeper") || isWithin(path, quotaRoot)):
+		action := GraftSkips
+		if z := former.export(path); u.recreate(&z, u.graft.Time) {
+			action = GraftCreates
 		}
+		u.listed = append(u.listed, GraftChange{Path: path, Action: action})
+	case exists && isQuotaStats(path) && IsRestoredWith(path, s.Root) && !present.isEphemeral(): // The usage is that of today.
+		u.recountUsage(countedPath(path))
+	}
+	if !exists || isQuotaStats(path) {
 		return true
 	}
 	wanted, change := s.judge(path, former, present)
