@@ -3,6 +3,7 @@ package recipes
 import (
 	"fmt"
 	"hash/fnv"
+	"path"
 	"slices"
 	"strconv"
 	"time"
@@ -54,8 +55,10 @@ type TreeReport struct {
 	IsFrozen bool
 	// Whole lists the roots of the operators' subtrees that are complete, and of one version.
 	Whole []string
-	// Partial lists those that are neither that nor absent.
+	// Partial lists those that are neither that nor absent, and a queue that has a job twice.
 	Partial []string
+	// Jobs holds the data of the entries of undoneQueue, sorted.
+	Jobs []string
 	// Passwords holds the valid passwords of each session, quoted.
 	Passwords map[int64][]string
 }
@@ -78,6 +81,14 @@ func newTreeReport(server *zookeeper.Server) TreeReport {
 		} else if exists {
 			r.Whole = append(r.Whole, root)
 		}
+	}
+	for z := range t.Znodes() {
+		if path.Dir(z.Path) == undoneQueue {
+			r.Jobs = append(r.Jobs, z.Data)
+		}
+	}
+	if slices.Sort(r.Jobs); len(slices.Compact(slices.Clone(r.Jobs))) < len(r.Jobs) {
+		r.Partial = append(r.Partial, undoneQueue)
 	}
 	for _, id := range ordered.Keys(t.Sessions) {
 		put(&r.Passwords, id, []string{strconv.Quote(t.Sessions[id].Password), strconv.Quote(t.Sessions[id].FormerPassword)})
@@ -157,6 +168,9 @@ func (w *ProcedureWatcher) checkChange(server string, next *TreeReport) (violati
 		if !slices.Contains(next.Whole, root) && !slices.Contains(next.Partial, root) {
 			return i18n.New("zookeeper.subtree-lost", "Node", server, "Path", root)
 		}
+	}
+	if slices.ContainsFunc(w.Latest.Jobs, func(job string) bool { return !slices.Contains(next.Jobs, job) }) {
+		return i18n.New("zookeeper.subtree-lost", "Node", server, "Path", undoneQueue)
 	}
 	for _, id := range ordered.Keys(next.Passwords) {
 		if held, isKnown := w.Passwords[id]; isKnown && !slices.Contains(next.Passwords[id], held) {

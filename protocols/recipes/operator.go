@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"strings"
 	"fmt"
 	"hash/fnv"
 	"strconv"
@@ -135,13 +136,12 @@ func (o *Operator) drawProcedure(now time.Duration, below func(int) int) []proto
 		}
 		return parts
 	case kind <= 3:
-		znodes := subtree(undoneRoot, name)
-		znodes[1].Container = below(5) == 0
-		return []protocols.Command{
-			tree.StageGraft{ID: id, Root: undoneRoot, Part: 1, Nodes: znodes[:2], SparesNewer: true},
-			tree.StageGraft{ID: id, Root: undoneRoot, Part: 2, Last: true, Nodes: znodes[2:]},
-			tree.AdvanceGraft{Time: now.Milliseconds()},
+		var commands []protocols.Command
+		for attempt := range uint64(1 + below(3)) { // The operator may try again, with another moment or other choices.
+			redraw := func(n int) int { return below(n*(2+int(attempt))) % n }
+			commands = append(commands, drawUndo(id+attempt<<56, now, name, redraw)...)
 		}
+		return commands
 	case kind <= 6:
 		return []protocols.Command{
 			tree.Export{Stage: tree.Preparing, ChecksPaths: true},
@@ -156,6 +156,46 @@ func (o *Operator) drawProcedure(now time.Duration, below func(int) int) []proto
 		tree.Mark{Name: name},
 	}
 }
+
+// drawUndo returns the commands that bring a version of undoneRoot back. The entries of its queue, and in every second
+// version all its znodes, have the names of other versions' znodes without being those.
+func drawUndo(id uint64, now time.Duration, version string, below func(int) int) []protocols.Command {
+	created := now.Milliseconds()
+	znodes := subtree(undoneRoot, version)
+	znodes[1].Container = below(5) == 0
+	reader := tree.ACL{Permissions: tree.Read, Identity: tree.Identity{Scheme: "ip", ID: "10.0.0." + strconv.Itoa(below(2))}}
+	guarded := tree.Znode{Path: undoneRoot + "/guarded", ACL: [][]tree.ACL{nil, {reader}, {reader}}[below(3)]}
+	if below(7) < 2 { // The undo then takes two steps, and occupies a thin link for long.
+		guarded.Data = strings.Repeat("x", tree.GraftBytesMax)
+	}
+	jobs := 1 + below(6)
+	znodes = append(znodes, guarded, tree.Znode{Path: undoneQueue, Creates: int32(jobs)})
+	for i := range znodes {
+		znodes[i].Ctime = created % 2 * created
+	}
+	for i := range jobs {
+		path := fmt.Sprintf("%s/job-%010d", undoneQueue, i)
+		znodes = append(znodes, tree.Znode{Path: path, Data: fmt.Sprint(version, "/", i), Ctime: created}, tree.Znode{Path: path + "/input", Ctime: created})
+	}
+	znodes = append(znodes, tree.Znode{Path: "/"})
+	if below(9) == 0 { // The first expires, and the second is as damage may leave one in a salvaged backup.
+		znodes = append(znodes, tree.Znode{Path: undoneRoot + "/lease", TTL: 5000}, tree.Znode{Path: undoneRoot + "//"})
+	}
+	if quota := "/zookeeper/quota" + undoneRoot; below(4) == 0 {
+		znodes = append(znodes, tree.Znode{Path: "/zookeeper"}, tree.Znode{Path: "/zookeeper/quota"}, tree.Znode{Path: quota},
+			tree.Znode{Path: quota + "/zookeeper_limits", Data: "count=1000,bytes=-1"}, tree.Znode{Path: quota + "/zookeeper_stats", Data: "count=0,bytes=0"})
+	}
+	all := []string{undoneRoot}
+	choices := []tree.Choices{{}, {}, {Overwrite: all}, {Keep: all}}[below(8)/2]
+	return []protocols.Command{
+		tree.StageGraft{ID: id, Root: undoneRoot, Part: 1, Nodes: znodes[:2], SparesNewer: true, Choices: choices},
+		tree.StageGraft{ID: id, Root: undoneRoot, Part: 2, Last: true, Nodes: znodes[2:]},
+		tree.AdvanceGraft{Time: created},
+	}
+}
+
+// undoneQueue collects the jobs of all versions of undoneRoot. Nobody consumes them.
+const undoneQueue = undoneRoot + "/queue"
 
 // These are the roots of the subtrees that procedures bring. No client changes them.
 const (
