@@ -1,10 +1,10 @@
 package recipes
 
 import (
-	"strings"
 	"fmt"
 	"hash/fnv"
 	"strconv"
+	"strings"
 	"time"
 
 	"quorumlab/protocols"
