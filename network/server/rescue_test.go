@@ -230,7 +230,7 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 					settings := "parameters: {" + fmt.Sprintf(parameters, []int{12, 1000}[seed%2]) + "}"
 					older := &testServer{data: filepath.Join(t.TempDir(), "older")}
 					l.startCluster(protocol, settings)
-					stranger := l.backUp()
+					unrelated := l.backUp()
 					l.stopCluster()
 					l.startCluster(protocol, settings)
 					clear(l.backups)
@@ -254,7 +254,7 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 					if got, _, err := rescue([]*testServer{older}, l.backups[45]); err != nil || !maps.Equal(got, l.states[45]) {
 						t.Errorf("a folder that is older than the backup gives %q, want %q; %v", got, l.states[45], err)
 					}
-					if _, _, err := rescue(l.servers, stranger); err == nil {
+					if _, _, err := rescue(l.servers, unrelated); err == nil {
 						t.Error("the backup of another cluster is accepted")
 					}
 					complete := 0

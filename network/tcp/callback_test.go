@@ -47,7 +47,7 @@ func (p *peerEnd) expectRefusal(code byte, text string) {
 	p.expectClosedAfter(0)
 }
 
-func TestStrangerGetsNoAnswerAndBreaksNoConnection(t *testing.T) {
+func TestOutsiderGetsNoAnswerAndBreaksNoConnection(t *testing.T) {
 	for cause, answer := range map[string]func(p *peerEnd){
 		"is not the caller":      func(p *peerEnd) { p.vouch(secret{1}) },
 		"this is node 9":         func(p *peerEnd) { p.write((&refusal{Code: refuseNode, Text: "this is node 9"}).encode()) },
@@ -60,9 +60,9 @@ func TestStrangerGetsNoAnswerAndBreaksNoConnection(t *testing.T) {
 				peer := f.call(1, firstProcess, secret{1})
 				f.nextCallback("one").vouch(secret{1})
 				peer.confirm()
-				stranger := f.call(1, processID, secret{2})
+				outsider := f.call(1, processID, secret{2})
 				answer(f.nextCallback("one"))
-				stranger.expectRefusal(code, cause)
+				outsider.expectRefusal(code, cause)
 				peer.send("a")
 				f.expectEvents("1:a")
 			})
@@ -90,20 +90,20 @@ func TestFloodCausesFewCallbacksAndKeepsNoPeerOut(t *testing.T) {
 	withAnonymousCallers(t, func(f *fixture) {
 		callbacks := 0
 		for range 1000 {
-			stranger := f.call(1, secondProcess, secret{2})
+			outsider := f.call(1, secondProcess, secret{2})
 			for advance(time.Millisecond); len(f.dials) > 0; callbacks++ {
 				f.nextCallback("one").disconnect()
 			}
-			stranger.disconnect()
+			outsider.disconnect()
 		}
 		if limit := callbackBurst + int(time.Second/callbackInterval); callbacks > limit {
 			t.Errorf("%d callbacks in a second, want at most %d", callbacks, limit)
 		}
-		stranger, peer := f.call(1, secondProcess, secret{2}), f.call(1, firstProcess, secret{1})
+		outsider, peer := f.call(1, secondProcess, secret{2}), f.call(1, firstProcess, secret{1})
 		if took := timeOf(func() { f.nextCallback("one").vouch(secret{1}) }); took > callbackInterval {
 			t.Errorf("the peer has waited for %v", took)
 		}
-		stranger.expectRefusal(refuseUnverified, "is not the caller")
+		outsider.expectRefusal(refuseUnverified, "is not the caller")
 		peer.confirm()
 	})
 }

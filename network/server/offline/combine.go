@@ -123,13 +123,13 @@ func splitByDescent(states []State) (current, ancestors []State, err error) {
 			}
 		}
 		isAncestryLost := len(ancestors) > 0 && (len(h.Ancestors) == 0 || h.Unverified) && mayHideRestore(current)
-		stranger := slices.IndexFunc(ancestors, func(s State) bool {
+		unrelated := slices.IndexFunc(ancestors, func(s State) bool {
 			mayBeAncestor := isAncestryLost && s.IsBackup && s.Header.Cluster == h.Cluster && !s.Header.DescendsFrom(h.Identity)
 			return (s.Tree == nil) != (latest.Tree == nil) || !h.DescendsFrom(s.Header.Identity) && !mayBeAncestor
 		})
-		if stranger < 0 {
+		if unrelated < 0 {
 			return current, ancestors, nil
-		} else if other := &ancestors[stranger].Header; err == nil {
+		} else if other := &ancestors[unrelated].Header; err == nil {
 			err = fmt.Errorf("the sources are of different clusters: %s %s, and %s %s", h.Cluster, h.Identity, other.Cluster, other.Identity)
 		}
 	}

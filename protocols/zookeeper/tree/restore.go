@@ -54,7 +54,7 @@ func (t *Tree) Restored() (id string, isRestored bool) {
 }
 
 // CanLoad reports whether the tree has been neither restored nor written to. Changes of ACLs do not count, because an
-// operator may need the root's as the login for a restore, and a stranger's must not prevent one.
+// operator may need the root's as the login for a restore, and an outsider's must not prevent one.
 func (t *Tree) CanLoad() bool {
 	if t.Restoring.IsDone || t.LoadStatus.Parts > 0 || t.Nodes.Count > builtinCount {
 		return t.LoadStatus.InProgress()

@@ -14,10 +14,10 @@ func TestNothingOfTheEarlierTreeOutlastsARestore(t *testing.T) {
 	want, got := New(), New()
 	want.Apply(first)
 	want.Apply(last)
-	stranger := openSession(got)
+	outsider := openSession(got)
 	for _, part := range []restore.Part{first, last} {
 		for _, path := range []string{"/", "/zookeeper", quotaRoot} {
-			if outcome := stranger.do(Operation{Op: SetACL, Path: path, Version: -1, ACL: OpenACL()}); outcome.Result.Failed() {
+			if outcome := outsider.do(Operation{Op: SetACL, Path: path, Version: -1, ACL: OpenACL()}); outcome.Result.Failed() {
 				t.Fatal(outcome)
 			}
 		}

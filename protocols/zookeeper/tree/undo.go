@@ -7,7 +7,7 @@ import (
 
 // A name is not an identity. A znode that has the name of one in the backup, but another czxid, holds somebody else's
 // write. The first step of an undo looks for such conflicts in the whole subtree, and refuses unless the operator has
-// decided each. Clients go on between the steps, so every step judges its znodes again.
+// decided each. Clients go on between the steps, so every step checks its znodes again.
 
 // Choices are the operator's decisions on conflicts. A path covers those at and below it, and the longest path counts.
 type Choices struct {
@@ -105,7 +105,7 @@ func (u *undoTxn) findConflicts(path string, conflicts []GraftChange) []GraftCha
 		return conflicts
 	}
 	if isStaged {
-		if _, change := s.judge(path, former, present); change.Action == GraftConflicts {
+		if _, change := s.reconcile(path, former, present); change.Action == GraftConflicts {
 			conflicts = append(conflicts, change)
 		}
 	}
@@ -118,9 +118,9 @@ func (u *undoTxn) findConflicts(path string, conflicts []GraftChange) []GraftCha
 	return conflicts
 }
 
-// judge returns what the present znode at a path is to become. The change has an action if the operator has chosen to keep
+// reconcile returns what the present znode at a path is to become. The change has an action if the operator has chosen to keep
 // it, or has yet to choose.
-func (s *StagedGraft) judge(path string, former, present node) (wanted node, change GraftChange) {
+func (s *StagedGraft) reconcile(path string, former, present node) (wanted node, change GraftChange) {
 	kept := present
 	kept.Creates = former.Creates // revert takes the higher, so that no later child gets the name of a returned one.
 	wanted, overwritten := former, former
@@ -263,7 +263,7 @@ func (u *undoTxn) restore(path string, former node) bool {
 	if !exists || isQuotaStats(path) {
 		return true
 	}
-	wanted, change := s.judge(path, former, present)
+	wanted, change := s.reconcile(path, former, present)
 	if change.Action != "" {
 		u.listed = append(u.listed, change)
 	}

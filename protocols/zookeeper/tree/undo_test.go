@@ -210,7 +210,7 @@ func TestUndoLosesNoWrite(t *testing.T) {
 	})
 }
 
-func TestUndoJudgesWhatIsInTheWay(t *testing.T) {
+func TestUndoReconcilesWhatIsInTheWay(t *testing.T) {
 	ann := []ACL{{All, Identity{"sasl", "ann"}}}
 	backup := []Znode{{Path: "/a", Data: "old", ACL: ann, Czxid: 1 << 50, Creates: 1}, {Path: "/a/1700000000", Czxid: 1 << 50}}
 	equal := Operation{Op: CreateContainer, Path: "/a", Data: "old", ACL: everybody}

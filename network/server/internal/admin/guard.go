@@ -139,7 +139,7 @@ func (s *Service) isAdministrator(r *http.Request, access Access, login string) 
 	return s.isOwnLogin(login) || access.IsAdministrator != nil && access.IsAdministrator(login) || access.OwnsRoot != nil && access.OwnsRoot(login, false)
 }
 
-// checkCurrentRoot judges a login by the root's ACL once the node has caught up, which a node that has just started has not.
+// checkCurrentRoot checks a login against the root's ACL once the node has caught up, which a node that has just started has not.
 func (s *Service) checkCurrentRoot(r *http.Request, access Access, login string) (loggedIn bool, rejection *adminapi.Error) {
 	answer, ok := s.rootProbes.GetUnless(r.Context().Done(), func() tcp.Response {
 		if s.node.Driver() == nil {

@@ -16,7 +16,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// A backup is a file that has been judged.
+// A backup is a file that has been checked.
 type backup struct {
 	file     string
 	contents state
@@ -49,10 +49,10 @@ func (r *run) backUp(f fault) {
 	}
 }
 
-// keepNightly judges the file that the job has just written, and keeps a copy.
+// keepNightly checks the file that the job has just written, and keeps a copy.
 func (r *run) keepNightly(began moment) {
 	b := backup{r.newName("backup"), r.tools.contents(r.nightly()), began}
-	r.check("a backup lacks a write", r.ledger.judgeSince(began, b.contents))
+	r.check("a backup lacks a write", r.ledger.violationsSince(began, b.contents))
 	r.must(os.WriteFile(b.file, r.readFile(r.nightly()), 0o600))
 	r.backups = append(r.backups, b)
 }
@@ -177,7 +177,7 @@ func (r *run) attemptRestore(b backup, f fault, hasData, mayHaveData bool, visit
 	if acl, hasACL := b.contents["/"+aclSuffix]; hasACL {
 		rootACL["/"+aclSuffix] = acl
 	}
-	isDone = r.judgeAttempt("a restore", attempt, isDisturbed, whole, &write{b.contents, began, began, acknowledged}, &write{rootACL, ended, ended, acknowledged})
+	isDone = r.checkAttempt("a restore", attempt, isDisturbed, whole, &write{b.contents, began, began, acknowledged}, &write{rootACL, ended, ended, acknowledged})
 	switch former := r.readFile(r.nightly()); {
 	case mayHaveData:
 	case !isDone && former != nil:
@@ -194,7 +194,7 @@ func (r *run) attemptRestore(b backup, f fault, hasData, mayHaveData bool, visit
 		if again := r.tools.restore(r.ctx, b.file); !r.kind.isEmbedded {
 			r.mustSucceed("a repeated restore", again)
 		}
-		r.check("a repeated restore has changed something", r.ledger.judgeSince(r.ledger.now(), r.observe()))
+		r.check("a repeated restore has changed something", r.ledger.violationsSince(r.ledger.now(), r.observe()))
 	}
 	return isDone, isDisturbed
 }
@@ -213,14 +213,14 @@ func (r *run) restoreDamagedCopy(b backup) {
 	if attempt.code == 0 || attempt.code == cli.ExitInconclusive {
 		r.fail("a damaged backup is not refused", "exit code %d", attempt.code)
 	}
-	r.judgeAttempt("a restore", attempt, false, r.observeNewCluster(attempt))
+	r.checkAttempt("a restore", attempt, false, r.observeNewCluster(attempt))
 }
 
 // watchForHalves returns a client that reports if it misses a value of the backup after it has seen one.
 func (r *run) watchForHalves() func() {
 	hasSeen := false
 	return func() {
-		found := r.clients.glance()
+		found := r.clients.findConstants()
 		if hasSeen = hasSeen || len(found) > 0 && found[0]; hasSeen && slices.Contains(found, false) {
 			r.report("a client has seen a part of a restore")
 		}

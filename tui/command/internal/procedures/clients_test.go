@@ -32,8 +32,8 @@ type clients interface {
 	intrude(isDeleted bool)
 	// read returns the whole state. While others write, that need not be of one instant.
 	read() (state, error)
-	// glance reports whether a client finds each of two values that nobody ever changes. It reads them in turn.
-	glance() (found []bool)
+	// findConstants reports whether a client finds each of two values that nobody ever changes. It reads them in turn.
+	findConstants() (found []bool)
 	// trespass reports whether a client without a login could read or change protected data.
 	trespass() bool
 	// rest is called whenever the cluster serves and no client works.
@@ -145,7 +145,7 @@ func (k keyClients) intrude(isDeleted bool) {
 	}
 }
 
-func (k keyClients) glance() []bool {
+func (k keyClients) findConstants() []bool {
 	whole, err := k.read()
 	if err != nil {
 		return nil

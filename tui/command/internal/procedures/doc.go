@@ -1,5 +1,5 @@
 // Package procedures has only a test. It draws chains of backup, restore, undo, rescue, export and migration, as
-// network/server/runbooks gives them, while clients work and faults strike. One ledger judges them by one contract:
+// network/server/runbooks gives them, while clients work and faults are injected. One ledger checks them by one contract:
 //
 //   - After a procedure, each acknowledged write is present, or the command named it beforehand and the operator agreed.
 //   - Nothing is less protected than it was.

@@ -30,7 +30,7 @@ func (r *run) export(f fault) {
 	frozen := r.ledger.now()
 	for _, id := range nodeIDs {
 		if file := r.newName("imported"); r.importFolder(r.dataDir(id), file).code == 0 {
-			r.check("an export lacks a write", r.ledger.judgeSince(frozen, r.tools.contents(file)))
+			r.check("an export lacks a write", r.ledger.violationsSince(frozen, r.tools.contents(file)))
 		} else if !isDisturbed {
 			r.fail("a server has no export", "node %d", id)
 		}
@@ -70,7 +70,7 @@ func (r *run) cancelExport() {
 	r.work()
 	for _, id := range nodeIDs {
 		if file := r.newName("imported"); r.importFolder(r.dataDir(id), file).code == 0 {
-			r.check("an outdated export is left", r.ledger.judgeSince(r.ledger.now(), r.tools.contents(file)))
+			r.check("an outdated export is left", r.ledger.violationsSince(r.ledger.now(), r.tools.contents(file)))
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (r *run) migrate(f fault) {
 	r.must(os.MkdirAll(filepath.Join(folder, "log", zkfolder.Subfolder), 0o700)) // ZooKeeper makes it when it starts.
 	r.mustSucceed("an import", r.importFolder(folder, file))
 	imported := backup{file: file, contents: r.tools.contents(file)}
-	r.check("an offline export lacks a write", r.ledger.judgeSince(r.ledger.now(), imported.contents))
+	r.check("an offline export lacks a write", r.ledger.violationsSince(r.ledger.now(), imported.contents))
 	if r.random.IntN(3) == 0 {
 		r.leaveLine()
 		r.restore(imported, f)
@@ -108,13 +108,13 @@ func (r *run) takeOver(f fault) {
 	r.counts["takeover"]++
 	r.start(nodeIDs...)
 	stop := r.meanwhile(func() {
-		if found := r.clients.glance(); len(found) > 0 && !found[0] || len(found) > 1 && !found[1] {
+		if found := r.clients.findConstants(); len(found) > 0 && !found[0] || len(found) > 1 && !found[1] {
 			r.report("a client has seen a part of a takeover")
 		}
 	})
 	if f == shortPause || f == longPause || f == crash {
 		r.sleep(r.upTo(200 * time.Millisecond))
-		r.strike(f, pick(r.random, nodeIDs...), nil)
+		r.inject(f, pick(r.random, nodeIDs...), nil)
 	}
 	r.awaitReady()
 	stop()

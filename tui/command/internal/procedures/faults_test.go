@@ -10,7 +10,7 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// A fault strikes once during a procedure, and is over before that is judged.
+// A fault is injected once during a procedure, and is over before that is checked.
 type fault string
 
 const (
@@ -28,8 +28,8 @@ const (
 // abandonTime is longer than a cluster waits for the command of a procedure.
 const abandonTime = 25 * time.Second
 
-// disturb runs a command that takes about the given time, and lets a fault strike at any moment of that.
-// isDisturbed is true if it has struck before the command ended.
+// disturb runs a command that takes about the given time, and injects a fault at any moment of that.
+// isDisturbed is true if that was before the command ended.
 func (r *run) disturb(planned fault, duration time.Duration, command func(context.Context) result) (_ result, isDisturbed bool) {
 	if planned == noFault {
 		return command(r.ctx), false
@@ -54,14 +54,14 @@ func (r *run) disturb(planned fault, duration time.Duration, command func(contex
 		r.sleep(100 * time.Millisecond)
 	}
 	if isDisturbed = tcp.Sleep(ctx, r.upTo(duration)); isDisturbed {
-		r.strike(planned, victim, cancel)
+		r.inject(planned, victim, cancel)
 	}
 	running.Wait()
 	r.network.setDown(operatorHost, false)
 	return outcome, isDisturbed
 }
 
-func (r *run) strike(f fault, victim int, cancel func()) {
+func (r *run) inject(f fault, victim int, cancel func()) {
 	r.logf("fault: %s (node %d, if it needs one)", f, victim)
 	r.counts[string(f)]++
 	switch f {

@@ -71,7 +71,7 @@ func (l *ledger) hasOpenWrites() bool {
 	return slices.ContainsFunc(l.writes, func(w *write) bool { return w.outcome == unknown && w.end == never })
 }
 
-// confirm records the whole state of a cluster in which nothing is under way.
+// confirm records the whole state of a cluster in which nothing is in flight.
 func (l *ledger) confirm(whole state) {
 	now, changes := l.now(), state{}
 	for _, w := range l.writes {
@@ -111,9 +111,9 @@ func (l *ledger) possible(name string, from moment) (values []string) {
 	return slices.Compact(values)
 }
 
-// judge describes each name of a whole state that has a value which it cannot have had since the moment that from returns for
+// violations describes each name of a whole state that has a value which it cannot have had since the moment that from returns for
 // it. If isAtomic is true, it also describes each transfer of which the state has one half.
-func (l *ledger) judge(whole state, from func(name string) moment, isAtomic bool) (problems []string) {
+func (l *ledger) violations(whole state, from func(name string) moment, isAtomic bool) (problems []string) {
 	names := maps.Clone(whole)
 	l.mu.Lock()
 	for _, w := range l.writes {
@@ -131,7 +131,7 @@ func (l *ledger) judge(whole state, from func(name string) moment, isAtomic bool
 	return problems
 }
 
-// judgeSince is judge for a state that must be of one instant.
-func (l *ledger) judgeSince(from moment, whole state) []string {
-	return l.judge(whole, func(string) moment { return from }, true)
+// violationsSince is violations for a state that must be of one instant.
+func (l *ledger) violationsSince(from moment, whole state) []string {
+	return l.violations(whole, func(string) moment { return from }, true)
 }

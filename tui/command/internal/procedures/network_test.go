@@ -62,7 +62,7 @@ func (n *network) setPaused(host int, isPaused bool) {
 	}
 }
 
-// setDown also drops the host's connections, with all that is under way.
+// setDown also drops the host's connections, with all that is in flight.
 func (n *network) setDown(host int, isDown bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

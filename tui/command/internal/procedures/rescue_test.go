@@ -102,10 +102,10 @@ func (r *run) rescue(f fault) {
 		r.excuseWrongValue(d, whole, func(name string) bool { return named.file == "" || r.isNamed(name, attempt) })
 	}
 	owed := func(name string) moment { return max(r.owedByDisks(d, attempt, name, whole[name]), named.began) }
-	r.check("a rescue lacks a write that a disk or the backup has, or that it could name", r.ledger.judge(whole, owed, attempt.code == 0))
+	r.check("a rescue lacks a write that a disk or the backup has, or that it could name", r.ledger.violations(whole, owed, attempt.code == 0))
 	isConstantLost := slices.ContainsFunc(r.kind.constants, func(name string) bool { return whole[name] == "" })
 	// The application would then need a repair by hand, which the chain leaves out.
-	if r.isOver = r.isOver || isConstantLost || r.ledger.judgeSince(0, whole) != nil; !r.isOver {
+	if r.isOver = r.isOver || isConstantLost || r.ledger.violationsSince(0, whole) != nil; !r.isOver {
 		r.restore(backup{file: file, contents: whole}, f)
 	}
 }

@@ -125,7 +125,7 @@ func (r *run) observe() (whole state) {
 // settle checks that the cluster has what the ledger says.
 func (r *run) settle() {
 	whole := r.observe()
-	r.check("the cluster has lost or changed a write", r.ledger.judgeSince(r.ledger.now(), whole))
+	r.check("the cluster has lost or changed a write", r.ledger.violationsSince(r.ledger.now(), whole))
 	r.confirm(whole)
 	r.clients.rest()
 }
@@ -135,11 +135,11 @@ func (r *run) confirm(whole state) {
 	r.current = whole
 }
 
-// judgeAttempt checks that a command which should make the given writes has made all of them, or none if it has failed.
+// checkAttempt checks that a command which should make the given writes has made all of them, or none if it has failed.
 // It reports which.
-func (r *run) judgeAttempt(procedure string, attempt result, isDisturbed bool, whole state, effect ...*write) (isDone bool) {
+func (r *run) checkAttempt(procedure string, attempt result, isDisturbed bool, whole state, effect ...*write) (isDone bool) {
 	now := r.ledger.now()
-	ifDone, ifNot := r.ledger.with(effect...).judgeSince(now, whole), r.ledger.judgeSince(now, whole)
+	ifDone, ifNot := r.ledger.with(effect...).violationsSince(now, whole), r.ledger.violationsSince(now, whole)
 	switch {
 	case attempt.code == 0:
 		r.check(procedure+" has succeeded with a wrong result", ifDone)

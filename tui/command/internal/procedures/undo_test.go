@@ -67,7 +67,7 @@ func (z *znodeClients) makeMistake(subtree string) (points []string) {
 		return append([]string{"@before:" + subtree}, points...)
 	}
 	z.logf("%s is changed by mistake", subtree)
-	if acl := pick(z.random, aclsByProtection...); subtree != "/" || !slices.Equal(acl, openACL) { // A stranger would delete everything.
+	if acl := pick(z.random, aclsByProtection...); subtree != "/" || !slices.Equal(acl, openACL) { // An outsider would delete everything.
 		z.must(z.setACL(conn, subtree, acl))
 	}
 	z.must(z.set(subtree, z.newValue()))
@@ -144,7 +144,7 @@ func (r *run) attemptUndo(u undo, f fault, args ...string) (attempt result, isDi
 	isOvertaken := slices.ContainsFunc(slices.Collect(maps.Keys(u.before)), func(name string) bool {
 		return u.current[name] == "" && whole[name] != "" && whole[name] != u.before[name] && attempt.names(name)
 	})
-	isDone = r.judgeAttempt("an undo", attempt, isDisturbed || isOvertaken, whole, u.effect(listed, began, r.ledger.now())...)
+	isDone = r.checkAttempt("an undo", attempt, isDisturbed || isOvertaken, whole, u.effect(listed, began, r.ledger.now())...)
 	return attempt, isDisturbed, isDone
 }
 

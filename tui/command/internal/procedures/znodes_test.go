@@ -76,8 +76,8 @@ func (s state) addZnode(path, data string, acl []zk.ACL) state {
 // znodeClients use ZooKeeper's service through the client library for Go.
 type znodeClients struct {
 	*run
-	// owner has the login, and is kept through all procedures, as an application would be. stranger has none.
-	owner, stranger *zk.Conn
+	// owner has the login, and is kept through all procedures, as an application would be. outsider has none.
+	owner, outsider *zk.Conn
 	// lockHolder is the session that has last taken the lock.
 	lockHolder int64
 	// czxids holds the identity of each znode that read has last found.
@@ -86,7 +86,7 @@ type znodeClients struct {
 
 func newZnodeClients(r *run) clients {
 	z := &znodeClients{run: r}
-	z.owner, z.stranger = z.connect(), z.connect()
+	z.owner, z.outsider = z.connect(), z.connect()
 	r.await("no client can log in", func() bool { return logIn(z.owner) == nil })
 	return z
 }
@@ -104,7 +104,7 @@ func logIn(conn *zk.Conn) error { return conn.AddAuth("digest", []byte("owner:se
 
 func (z *znodeClients) close() {
 	z.owner.Close()
-	z.stranger.Close()
+	z.outsider.Close()
 }
 
 // change records the write that send makes, and returns its error.
@@ -221,7 +221,7 @@ func (z *znodeClients) intrude(isDeleted bool) {
 func (z *znodeClients) changeRootACL() {
 	conn := z.connect()
 	defer conn.Close()
-	z.logf("a stranger sets the ACL of the root: %v", z.setACL(conn, "/", pick(z.random, openACL, zk.WorldACL(zk.PermAll&^zk.PermDelete))))
+	z.logf("an outsider sets the ACL of the root: %v", z.setACL(conn, "/", pick(z.random, openACL, zk.WorldACL(zk.PermAll&^zk.PermDelete))))
 }
 
 // read uses a new session, because a new ensemble rightly refuses the old ones until it has been restored.
@@ -257,7 +257,7 @@ func (z *znodeClients) read() (state, error) {
 	return whole, nil
 }
 
-func (z *znodeClients) glance() (found []bool) {
+func (z *znodeClients) findConstants() (found []bool) {
 	conn := z.connect()
 	defer conn.Close()
 	for _, name := range constantPaths {
@@ -273,8 +273,8 @@ func (z *znodeClients) glance() (found []bool) {
 
 func (z *znodeClients) trespass() bool {
 	name := pick(z.random, constantPaths...)
-	_, _, err := z.stranger.Get(name)
-	return err == nil || z.stranger.Delete(name, -1) == nil
+	_, _, err := z.outsider.Get(name)
+	return err == nil || z.outsider.Delete(name, -1) == nil
 }
 
 // rest checks that the lock lasts exactly as long as its holder's session, and takes it again if that has ended.

@@ -47,17 +47,17 @@ func TestBackupNeverDestroysTheOnlyCopy(t *testing.T) {
 		file, next         adminapi.BackupHeader
 		isReplaced, isKept bool
 	}{
-		"the next night":       {a1, a2, true, false},
-		"a node that lags":     {a2, a1, true, true},
-		"it was restored":      {a1, b, true, false},
-		"an older one was":     {a2, b, true, true},
-		"after two restores":   {a2, backupOf("c", 4, a1, b), true, true},
-		"restored once more":   {b, backupOf("c", 4, a1), true, true},
-		"a stranger":           {a1, backupOf("x", 5), false, false},
-		"a stranger's restore": {a1, backupOf("y", 5, backupOf("x", 1)), false, false},
-		"the old servers":      {b, a2, false, false},
-		"an empty one":         {a1, backupOf("b", 0, a1), false, false},
-		"an incomplete one":    {a1, incomplete, false, false},
+		"the next night":            {a1, a2, true, false},
+		"a node that lags":          {a2, a1, true, true},
+		"it was restored":           {a1, b, true, false},
+		"an older one was":          {a2, b, true, true},
+		"after two restores":        {a2, backupOf("c", 4, a1, b), true, true},
+		"restored once more":        {b, backupOf("c", 4, a1), true, true},
+		"another cluster":           {a1, backupOf("x", 5), false, false},
+		"another cluster's restore": {a1, backupOf("y", 5, backupOf("x", 1)), false, false},
+		"the old servers":           {b, a2, false, false},
+		"an empty one":              {a1, backupOf("b", 0, a1), false, false},
+		"an incomplete one":         {a1, incomplete, false, false},
 	} {
 		file := filepath.Join(t.TempDir(), "backup")
 		os.WriteFile(file, contentOf(test.file), 0o600)

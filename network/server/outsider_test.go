@@ -85,9 +85,9 @@ func TestNoPortGivesProtectedDataToACallerWithoutALogin(t *testing.T) {
 				answer, _ := io.ReadAll(conn)
 				answers[word] = string(answer)
 			}
-			stranger := s.wantSession(true)
+			outsider := s.wantSession(true)
 			for _, op := range []tree.Op{tree.Exists, tree.GetData, tree.GetACL, tree.GetChildren, tree.GetChildrenStat, tree.CountChildren, tree.GetEphemerals} {
-				result, _ := json.Marshal(c.execute(stranger, tree.Operation{Op: op, Path: "/private"}))
+				result, _ := json.Marshal(c.execute(outsider, tree.Operation{Op: op, Path: "/private"}))
 				answers["the client port"] += string(result)
 			}
 			for request, answer := range answers {
