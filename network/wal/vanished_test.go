@@ -92,7 +92,9 @@ func TestOnlyCopyDoesNotBeginAnewAfterItHasVanished(t *testing.T) {
 			}
 		}
 		s, err := openReporting(t, dir, options)
-		must(err, s.write(), os.CopyFS(dir+".older", os.DirFS(dir)), s.write(), os.Rename(dir, dir+".moved"), s.Close())
+		must(err, s.write())
+		synctest.Wait() // The label's files are replaced after the write has been reported.
+		must(os.CopyFS(dir+".older", os.DirFS(dir)), s.write(), os.Rename(dir, dir+".moved"), s.Close())
 		wantRefusal("no folder")
 		must(os.Rename(dir+".older", dir))
 		wantRefusal("an older copy")
