@@ -27,7 +27,7 @@ func hasOtherLinks(info fs.FileInfo) bool {
 // Unshare must precede a change to a file that is open for reading and writing. If the file has another hard link,
 // Unshare puts a durable copy in its place, to which file then refers, with the offset at its end.
 func Unshare(file *os.File) error {
-	if info, err := file.Stat(); err != nil || !hasOtherLinks(info) {
+	if isShared, err := isLinkedElsewhere(file); err != nil || !isShared {
 		return err
 	}
 	name, err := Resolve(file.Name())

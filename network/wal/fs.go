@@ -65,9 +65,7 @@ type osFile struct{ *os.File }
 
 // CheckName takes two system calls, which the kernel answers from its caches.
 func (f osFile) CheckName(name string) error {
-	opened, errOpened := f.Stat()
-	found, errFound := os.Stat(name)
-	if err := errors.Join(errOpened, errFound); err != nil || os.SameFile(opened, found) {
+	if isInPlace, err := privatefile.IsAt(f.File, name); err != nil || isInPlace {
 		return err
 	}
 	return errors.New("another file has its name")
