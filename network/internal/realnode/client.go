@@ -25,6 +25,8 @@ type Client struct {
 	// offset is random, and is part of every number in a session.
 	offset   uint64
 	isClosed atomic.Bool
+	// lacksQuorum is true if that is why the latest attempt was refused.
+	lacksQuorum atomic.Bool
 
 	mu   sync.Mutex
 	role Role
@@ -101,8 +103,7 @@ func (c *Client) Close() { c.isClosed.Store(true) }
 // NextNumber returns a number for a request without a session.
 func (c *Client) NextNumber() uint64 { return c.lastRequest.Add(1) }
 
-// WithSession calls submit with the next request of a session that has none in flight. The error is tcp.ErrBusy if there is no such session.
-// SetDriver must have been called.
+// WithSession calls submit with the next request of a session that has none in flight. SetDriver must have been called.
 func (c *Client) WithSession(ctx context.Context, submit func(Session) tcp.Response) tcp.Response {
 	idle := c.idle
 	if tcp.IsOperator(ctx) {
@@ -113,17 +114,25 @@ func (c *Client) WithSession(ctx context.Context, submit func(Session) tcp.Respo
 	case session = <-idle:
 	default:
 		if c.options.KnowsLeader == nil {
-			return tcp.Response{Err: tcp.ErrBusy}
+			return c.refuseWithoutSession()
 		}
 		select {
 		case session = <-idle:
 		case <-ctx.Done():
-			return tcp.Response{Err: tcp.ErrBusy}
+			return c.refuseWithoutSession()
 		}
 	}
 	session.Request = max(session.Request+1, c.lowestNumber())
 	defer func() { idle <- session }()
 	return submit(session)
+}
+
+// refuseWithoutSession names what the requests in all sessions wait for, so that the caller knows whether to turn elsewhere.
+func (c *Client) refuseWithoutSession() tcp.Response {
+	if c.lacksQuorum.Load() {
+		return tcp.Response{Refusal: protocols.NoQuorum}
+	}
+	return tcp.Response{Err: tcp.ErrBusy}
 }
 
 // SubmitWrite has a replicated log execute a command at most once, and waits for the answer.
@@ -148,6 +157,9 @@ func (c *Client) Submit(ctx context.Context, session Session, command protocols.
 	mayBeExecuted := false
 	for backoff := MinBackoff; ; {
 		answer := c.attempt(ctx, session, command)
+		if lacksQuorum := answer.Refusal == protocols.NoQuorum; answer.Err == nil && c.lacksQuorum.Load() != lacksQuorum {
+			c.lacksQuorum.Store(lacksQuorum)
+		}
 		isUnanswered := errors.Is(answer.Err, tcp.ErrUnknown)
 		mayBeExecuted = mayBeExecuted || isUnanswered
 		mayRepeat := (mayBeExecuted || c.options.KnowsLeader != nil) && !c.isClosed.Load()

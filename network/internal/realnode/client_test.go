@@ -81,3 +81,19 @@ func TestAnsweredRequestsLeaveNoCallbacks(t *testing.T) {
 		t.Errorf("the answer is %+v, and %d callbacks are left", answer, ctx.callbacks)
 	}
 }
+
+func TestRequestsBeyondTheSessionsLearnOfTheLostQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := NewClient(1, ClientOptions{KnowsLeader: func() bool { return false }})
+		c.SetDriver(openAlone(t, t.TempDir()))
+		for range SessionsPerNode {
+			go c.SubmitWrite(t.Context(), kv.Command{Op: kv.Put})
+		}
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+		defer cancel()
+		if answer := c.SubmitWrite(ctx, kv.Command{Op: kv.Put}); answer != (tcp.Response{Refusal: protocols.NoQuorum}) {
+			t.Errorf("the answer is %+v", answer)
+		}
+	})
+}
