@@ -26,7 +26,7 @@
 // To replace a lost disk, open the replica with an empty folder. It copies the state from the leader, and votes again afterwards.
 // To add a replica, add it to the Peers of the others and reopen them in turn. Then open it, and call [Replica.ChangeMembers].
 //
-// If a majority is lost, close the others, and give their folders to [Salvage]. Open all replicas with empty folders, and
+// If a majority is lost, close the others, and give their folders and the latest backup to [Salvage]. Open all replicas with empty folders, and
 // [Replica.Restore] the backup that it gives. Salvage also verifies and inspects a folder, and reads one that is damaged.
 //
 // If the state machine panics, the replica stops, and [Replica.Err] has the stack. So do all others that apply the same

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"bufio"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -94,24 +93,6 @@ func (t types) store(dir string) error {
 		_, err := io.WriteString(w, encoded)
 		return err
 	})
-}
-
-// checkBackup reads and checks the line with the description, if a backup continues with one, and copies it to sum.
-func (t types) checkBackup(backup *bufio.Reader, sum io.Writer) error {
-	if next, _ := backup.Peek(1); string(next) != "{" { // A frame begins with a zero byte.
-		return nil
-	}
-	var line []byte
-	for err := bufio.ErrBufferFull; errors.Is(err, bufio.ErrBufferFull) && len(line) < MaxCommandBytes; {
-		var piece []byte
-		piece, err = backup.ReadSlice('\n')
-		line = append(line, piece...)
-	}
-	sum.Write(line)
-	if err := t.checkStored(string(line)); err != nil {
-		return fmt.Errorf("the program's types do not fit those of the backup: %w", err)
-	}
-	return nil
 }
 
 // peerTypes is what the last handshake with a peer of another version has shown.

@@ -111,7 +111,7 @@ network/tcp: protocols/codec protocols/bootstrap network network/keystore networ
 	network/internal/socketio unsafe golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/privatefile network/wasi/wasidisk
 network/internal/realnode: protocols/codec protocols/bootstrap protocols/kv network/tcp network/wal
-network/replica: protocols/codec protocols/support/statemachine protocols/paxos protocols/raft protocols/zab
+network/replica: protocols/bootstrap protocols/codec protocols/support/statemachine protocols/paxos protocols/raft protocols/zab
 	network/internal/realnode network/keystore network/privatefile network/tcp network/wal
 network/replica/replicabench: network/replica scenarios/cluster/load github.com/lni/dragonboat/v4
 	github.com/hashicorp/raft github.com/hashicorp/raft-wal github.com/hashicorp/go-hclog

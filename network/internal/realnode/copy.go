@@ -62,14 +62,26 @@ func Capture(node protocols.Node) Copy {
 		c.records, c.Epoch = log.UncommittedEntries()
 		c.listCommands(log)
 	}
+	c.Applied = LastApplied(node)
 	switch log := log.(type) {
 	case protocols.MatchingLog:
 		c.ids = log.EntryIDs()
-		c.Applied = c.ids[0]
 	case slotLog:
-		c.Applied.Index, c.damagedSlot = log.Slots()
+		_, c.damagedSlot = log.Slots()
 	}
 	return c
+}
+
+// LastApplied returns what Capture gives as Copy.Applied.
+func LastApplied(node protocols.Node) (id protocols.EntryID) {
+	log, _ := protocols.As[protocols.UncommittedLog](node)
+	switch log := log.(type) {
+	case protocols.MatchingLog:
+		id = log.EntryIDs()[0]
+	case slotLog:
+		id.Index, _ = log.Slots()
+	}
+	return id
 }
 
 // listCommands derives Uncommitted and Missing from c.records. cache knows the requests in the snapshot.

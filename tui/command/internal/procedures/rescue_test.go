@@ -36,7 +36,7 @@ func (r *run) causeDisaster() (d disaster) {
 		r.network.setPaused(d.lagging, true)
 		r.sleep(pick(r.random, 0, 8*time.Second))
 		defer r.meanwhile(func() { r.clients.work(false) })()
-		if r.sleep(30 * time.Millisecond); !r.kind.isEmbedded && r.random.IntN(2) == 0 {
+		if r.sleep(30 * time.Millisecond); r.random.IntN(2) == 0 {
 			if began := r.ledger.now(); r.tools.backUp(r.ctx, r.nightly()).code == 0 {
 				r.keepNightly(began)
 			}
@@ -84,14 +84,14 @@ func (r *run) rescue(f fault) {
 		sources = append(sources, source)
 	}
 	var named backup
-	if len(r.backups) > 0 && !r.kind.isEmbedded && r.random.IntN(4) > 0 {
+	if len(r.backups) > 0 && r.random.IntN(4) > 0 {
 		named = r.backups[len(r.backups)-1]
 		sources = append(sources, named.file)
 	}
 	r.inDoubt = result{}
 	file := r.newName("rescued")
 	attempt := r.tools.rescue(file, sources...)
-	if !exists(file) && r.kind.isEmbedded && d.isInSnapshot && len(d.survivors) == 1 {
+	if !exists(file) && r.kind.isEmbedded && d.isInSnapshot && len(sources) == 1 {
 		r.isOver = true // Salvage may refuse to give a program a state that its commands could not have made.
 		return
 	} else if !exists(file) || attempt.code != 0 && attempt.code != cli.ExitInconclusive {
