@@ -90,7 +90,7 @@ func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
 
 // propertiesOf returns the properties that some model of the default check exercises, and the others that generated runs have.
 func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol, plan *runner.CheckPlan) (searched, swept []string) {
-	unexercised, err := os.ReadFile("testdata/unexercised.txt") // The phase `check` of .ci/run verifies it.
+	unexercised, err := os.ReadFile("testdata/unexercised.txt") // The check `check` of .ci/run verifies it.
 	if err != nil {
 		t.Fatal(err)
 	}

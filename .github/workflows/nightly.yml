@@ -1,4 +1,4 @@
-# Sweeps seeds that no earlier night has tried. The shrunk failures are kept as artifacts; add them to scenarios/regressions.
+# Runs all checks, and sweeps seeds that no earlier night has tried. The shrunk failures are kept as artifacts; add them to scenarios/regressions.
 name: nightly
 on:
   schedule:
@@ -7,6 +7,10 @@ on:
 permissions:
   contents: read
 jobs:
+  checks:
+    uses: ./.github/workflows/checks.yml
+    with:
+      tiers: all
   sweep:
     runs-on: ubuntu-latest
     timeout-minutes: 90
@@ -15,17 +19,17 @@ jobs:
       matrix:
         protocol: [twopc, threepc, paxoscommit, paxos, zab, raft, primarybackup, quorumstore, zookeeper, zookeeper-paxos, bootstrap, server]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
       - run: |
           first=$((GITHUB_RUN_NUMBER * 100000000))
           go run . sweep ${{ matrix.protocol }} --seeds "$first..$((first + 99999999))" --for 30m --keep-going --keep failures
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: failures-${{ matrix.protocol }}
           path: failures

@@ -8,18 +8,20 @@ permissions:
   contents: read
 jobs:
   test:
-    uses: ./.github/workflows/test.yml
+    uses: ./.github/workflows/checks.yml
+    with:
+      tiers: all
   release:
     needs: test
     runs-on: ubuntu-latest
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           # The version in go.mod is only the oldest that works, and its standard library has known vulnerabilities.
           go-version: "1.27"

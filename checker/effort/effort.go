@@ -1,6 +1,6 @@
 // Package effort scales how much work tests do. A normal test run must finish in a few minutes, so
 // random tests draw fewer cases and loops cover only some configurations. The long run
-// (QUORUMLAB_LARGE=1 go test, or the phase "long" of .ci/run) covers everything. With -short, which
+// (QUORUMLAB_LARGE=1 go test, or the check "long" of .ci/run) covers everything. With -short, which
 // is meant for the race detector, tests do the minimum.
 //
 // Only tests may import this package.

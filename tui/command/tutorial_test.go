@@ -141,7 +141,7 @@ func (r *tutorialReader) runCommand(t *testing.T, line string) (output string, i
 			return "", false
 		}
 		r.isInModule = true
-		// The module's own copy would have to be compiled again. The phase "outside" of .ci/run does that.
+		// The module's own copy would have to be compiled again. The check "outside" of .ci/run does that.
 		r.mustExit(t, "go mod edit -replace "+cli.QuoteArgument(cli.ModulePath()+"="+r.repo.root), 0)
 		return "", false
 	}

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-var otherPlatforms = flag.Bool("other-platforms", false, "check the types for other systems and processors, as the phase cross of .ci/run does")
+var otherPlatforms = flag.Bool("other-platforms", false, "check the types for other systems and processors, as the check cross of .ci/run does")
 
 func TestOtherPlatforms(t *testing.T) {
 	if !*otherPlatforms {

@@ -1,5 +1,5 @@
 // Package nodetemplate holds the nodes in other languages that `quorumlab new node` writes. The
-// guide protocols/external/languages.md explains them, and the phase "templates" of .ci/run builds
+// guide protocols/external/languages.md explains them, and the check "templates" of .ci/run builds
 // and sweeps them.
 package nodetemplate
 

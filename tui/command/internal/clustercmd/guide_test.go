@@ -59,7 +59,7 @@ func writeBlocks(t *testing.T, dir string) {
 
 func TestRunbooks(t *testing.T) { followRunbooks(t, "testdata/runbooks.sh") }
 
-// TestRehearsal limits the memory of its servers if the phase rehearsal of .ci/run has made cgroups for them.
+// TestRehearsal limits the memory of its servers if the check rehearsal of .ci/run has made cgroups for them.
 func TestRehearsal(t *testing.T) {
 	readServerFile(t, "deploy/alerts.yaml", "prometheus", "promtool")
 	followRunbooks(t, "testdata/rehearsal.sh")

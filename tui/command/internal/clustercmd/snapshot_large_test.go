@@ -10,7 +10,7 @@ import (
 )
 
 // A node that lost its disk gets a state of more than the 64 MiB that may wait for a
-// peer. It takes a while: .ci/run has it in its phase memory.
+// peer. It takes a while: .ci/run has it in its check memory.
 func TestLargeStateReachesANodeWithoutADisk(t *testing.T) {
 	if os.Getenv("QUORUMLAB_LARGE") == "" {
 		t.Skip("set QUORUMLAB_LARGE=1")
