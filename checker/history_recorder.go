@@ -9,8 +9,8 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/guest"
 	"quorumlab/sim"
 )
 
@@ -91,10 +91,10 @@ func startOperation(op *history.Operation, w *sim.World, step *sim.Step) {
 }
 
 // SetRequest fills in the kind, key and arguments of op from a client's command. A command that is neither
-// for the key-value store nor an external.Request is taken to be for the protocol's Service.
+// for the key-value store nor an guest.Request is taken to be for the protocol's Service.
 func SetRequest(op *history.Operation, command protocols.Command) {
 	switch c := command.(type) {
-	case external.Request:
+	case guest.Request:
 		workloads.SetRequest(op, c)
 	case kv.Transaction:
 		if isTransfer(c) {
@@ -178,7 +178,7 @@ func SetResponse(op *history.Operation, reply protocols.Result) (ok bool) {
 		return true
 	}
 	switch result := reply.(type) {
-	case external.Answer:
+	case guest.Answer:
 		workloads.SetResponse(op, result)
 		return true
 	case kv.TransactionResult:

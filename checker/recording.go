@@ -8,7 +8,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 	"quorumlab/sim"
 )
 

@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // These tests compare reports with answers that are known from theory.
@@ -26,7 +27,7 @@ func summarizeScenario(t *testing.T, text string, seedCount int) *Report {
 
 func collectScenario(t *testing.T, text string, seedCount int) (*scenarios.Lab, *Measurements) {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ const leaderRole = "leader"
 // with its default parameters.
 func configurations(lab *scenarios.Lab) []Configuration {
 	var all []Configuration
-	for _, p := range lab.Catalog {
+	for _, p := range lab.Catalog.Protocols {
 		target, placement := "n1", i18n.New("report.placement.replicated")
 		if p.HasLeader() {
 			target = leaderRole

@@ -20,7 +20,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 )
@@ -47,7 +47,7 @@ type writtenReport struct {
 
 func makeReport(t *testing.T, names []string, seeds ...uint64) writtenReport {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func successRatios(t *testing.T, p *PhaseReport, side string) map[history.Kind]f
 func TestComparisonAgreesWithTheory(t *testing.T) {
 	r := fullComparison(t).report
 	variants := 0
-	for _, protocol := range catalog.All() {
+	for _, protocol := range catalog.All().Protocols {
 		variants += len(protocol.Lab.Variants)
 	}
 	if len(r.Rows) != variants || len(r.Bugs) != 0 {
@@ -229,7 +229,7 @@ func TestTheSameSeedsGiveTheSameBytes(t *testing.T) {
 // at an existing step.
 func TestCounterexamplesCanBeStepped(t *testing.T) {
 	m := fullComparison(t)
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -327,7 +327,7 @@ func TestFilesAreWellFormed(t *testing.T) {
 // All protocols get equivalent faults. Both sides of the partition store data, and the leader or
 // coordinator is on the minority side. That node crashes in one phase, and another that stores data in the next.
 func TestAllProtocolsGetEquivalentFaults(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

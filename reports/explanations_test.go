@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // The caption of the plot says why a protocol such as Paxos Commit can be in doubt for longer than two-phase commit in a partition.
@@ -15,7 +16,7 @@ func TestCauseOfDoubtInPartition(t *testing.T) {
 clients: [{name: a, at: n1}], workload: {script: [{at: 2s, client: a, transfer: {from: b, to: c, amount: 1}}]},
 timeline: [{at: 1s, partition: {groups: [[n1, n2], [n3, n4, n5]]}, for: 10s}], runs: {alone: {protocol: twopc}, 
 majority: {protocol: paxoscommit, parameters: {faults: 2}}}}`
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -134,7 +134,7 @@ func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSee
 	}
 	result := *tree.Branch().Result()
 	result.History = tree.stream.joinSessions(result.History) // The file must give the same verdicts as the report.
-	return result.WriteHistory(w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
+	return WriteHistory(&result, w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
 }
 
 // These are the numbers of simulator steps that a replay shows before and after the step at which it opens.

@@ -5,14 +5,14 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
 // Real runs are measured exactly as simulated ones. Here a simulation stands in for the real server, so the rows must be equal.
 func TestRealRowsAreMeasuredLikeSimulatedOnes(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

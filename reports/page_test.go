@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/reports/internal/charts"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/sim/render"
 	"quorumlab/sim/render/rendertest"
 )
@@ -70,7 +71,7 @@ func TestFirstScreen(t *testing.T) {
 // The replay of an AP design has a CP design beside it, and shows the stale read that this one refuses.
 func TestReplayShowsTheTradeoff(t *testing.T) {
 	files := fullComparison(t).files
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ import (
 func leadersToTry(run *spec.Run, protocol protocols.Protocol) []protocols.NodeID {
 	isStory := len(run.Random) == 0 && run.Targets == spec.ServiceTargets{}
 	switch fixed := fixedLeaders(run); {
-	case isStory || !protocol.HasLeader() || !protocol.SupportsReconfigure || run.Program != nil:
+	case isStory || !protocol.HasLeader() || !protocol.SupportsReconfigure || run.Capabilities().IsOpaque:
 		return []protocols.NodeID{0}
 	case fixed != nil:
 		return fixed[:1]

@@ -50,7 +50,7 @@ func withStream(lab *scenarios.Lab, run spec.Run, seed uint64) *streamedRun {
 
 // isKeyValue reports whether the clients of a run use a key-value store.
 func isKeyValue(run *spec.Run) bool {
-	return run.Program == nil && run.Service == nil && len(run.Applications) == 0
+	return !run.Capabilities().HasOwnWorkload && run.Service == nil && len(run.Applications) == 0
 }
 
 // session is one of a client's sessions.

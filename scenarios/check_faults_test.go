@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/sim/render"
 )
 
@@ -16,7 +17,7 @@ import (
 // added to the scenario, and maxStates limits the search unless it is 0.
 func checkRaftWrite(t *testing.T, extra string, maxStates uint64) *scenarios.CheckResult {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/sim"
 )
 
@@ -21,7 +22,7 @@ func untunedLab(t *testing.T, tolerated ...string) *scenarios.Lab {
 	protocol := skeleton.Protocol()
 	protocol.Lab.CheckBounds = nil
 	protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return protocols.Guarantees{ToleratedFaults: tolerated} }
-	lab, err := scenarios.NewLab(protocol)
+	lab, err := builtin.NewLab(protocol)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +105,7 @@ func TestGrowingCheckFitsTheProtocol(t *testing.T) {
 		"no late messages":      {nil, []protocols.NodeID{1, 2}, protocols.Guarantees{ToleratedFaults: []string{"disk"}}, verdict.Unknown},
 		"a lease before it all": {nil, []protocols.NodeID{1}, protocols.Guarantees{NeedsClocks: true}, verdict.Unknown},
 	} {
-		lab, err := scenarios.NewLab(protocols.Protocol{
+		lab, err := builtin.NewLab(protocols.Protocol{
 			Name: "sleeper", Links: protocols.Stream, Types: protocols.Types{"sleeper.Node": (*sleeper)(nil)},
 			New: func(c protocols.Config) (protocols.Node, error) {
 				read := c.ReadParameters(nil)
@@ -127,7 +128,7 @@ func TestModelChecksWhatItsParametersPromise(t *testing.T) {
 	protocol.Lab.Guarantees = func(c protocols.Config) protocols.Guarantees {
 		return protocols.Guarantees{Waived: []string{c.Parameters["waives"]}}
 	}
-	lab, err := scenarios.NewLab(protocol)
+	lab, err := builtin.NewLab(protocol)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +152,7 @@ func TestModelChecksWhatItsClusterPromises(t *testing.T) {
 		}
 		return protocols.Guarantees{Extra: []string{"monotonic-reads", "serializable"}}
 	}
-	lab, err := scenarios.NewLab(protocol)
+	lab, err := builtin.NewLab(protocol)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +179,7 @@ func TestMisspeltGuaranteeIsRefused(t *testing.T) {
 	} {
 		protocol := skeleton.Protocol()
 		protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return guarantees }
-		if _, err := scenarios.NewLab(protocol); err == nil || !strings.Contains(err.Error(), name) {
+		if _, err := builtin.NewLab(protocol); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("with %s, the error is %v", name, err)
 		}
 	}

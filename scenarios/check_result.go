@@ -140,7 +140,7 @@ func (r *CheckResult) FormatSettings() string {
 // describeSearch fills in the fields of r that explain a finished model-checking search to the
 // user, such as its bounds and what it left unexplored. r.Search must hold the result of that
 // search, and options the options that it ran with.
-func (r *CheckResult) describeSearch(options explore.Options) {
+func (r *CheckResult) describeSearch(l *Lab, options explore.Options) {
 	if cluster, ok := r.Model.(*nodes.Model); ok {
 		r.Bounds, r.Unexplored = cluster.Bounds(), cluster.Unexplored(r.Search)
 		for _, name := range cluster.UncheckedPromises() {
@@ -160,7 +160,7 @@ func (r *CheckResult) describeSearch(options explore.Options) {
 	}
 	if r.Run != nil {
 		r.OmittedFaults = runner.UnexploredFaults(r.Run, r.Settings["from"])
-		r.Unchecked = runner.UncheckedByExploration(*r.Run)
+		r.Unchecked = l.UncheckedByExploration(*r.Run)
 	}
 }
 

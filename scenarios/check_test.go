@@ -21,11 +21,12 @@ import (
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/sim"
 )
 
 func ExampleLab_Check() {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -48,7 +49,7 @@ func twoPhaseModel() *explore.Definition {
 }
 
 func ExampleLab_CheckModel() {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -61,7 +62,7 @@ func ExampleLab_CheckModel() {
 }
 
 func TestCheckResumesOnlyItsOwnCheckpoint(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +118,7 @@ func newTimerBugLab(t *testing.T) (*scenarios.Lab, *scenarios.Scenario) {
 		}
 		return &TimerBug{*node.(*skeleton.Node)}, nil
 	}
-	lab, err := scenarios.NewLab(protocol)
+	lab, err := builtin.NewLab(protocol)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +205,7 @@ func TestCheckListsWhatNeverOccurred(t *testing.T) {
 }
 
 func TestCheckListsUnusedMessageTypes(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/raft"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 )
 
@@ -36,7 +36,7 @@ func TestMessageThatBootstrapHoldsBackIsChecked(t *testing.T) {
 	p := bootstrap.Protocol(inner)
 	p.Name = "early"
 	p.Lab.Mutants = nil
-	lab, err := scenarios.NewLab(p)
+	lab, err := builtin.NewLab(p)
 	if err != nil {
 		t.Fatal(err)
 	}

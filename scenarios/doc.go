@@ -4,7 +4,7 @@
 //
 // Everything starts from a [Lab]:
 //
-//	lab, err := scenarios.NewLab(myProtocol)
+//	lab, err := builtin.NewLab(myProtocol)
 //	s, err := lab.Load("partition.yaml")
 //	report, err := lab.Run(ctx, s, scenarios.Seed(7))
 //	for _, v := range report.Verdicts { … }

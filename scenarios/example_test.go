@@ -7,10 +7,11 @@ import (
 
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 func ExampleLab_Run() {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -38,7 +39,7 @@ func ExampleLab_Run() {
 // A lab also knows the scenarios and mutants of the protocols that are added to it. In a test,
 // package labtest does the same in one line.
 func ExampleLab_Sweep() {
-	lab, err := scenarios.NewLab(skeleton.Protocol())
+	lab, err := builtin.NewLab(skeleton.Protocol())
 	if err != nil {
 		log.Fatal(err)
 	}

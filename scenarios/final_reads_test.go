@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // cheater is a store on a single node. It is honest until it restarts, and then does what its parameter says.
@@ -63,7 +64,7 @@ func cheaterLab(t *testing.T) *scenarios.Lab {
 	t.Helper()
 	cheats := []string{"none", "forgets", "reverts", "stays-down", "starts-late", "falls-silent", "withholds"}
 	parameters := []protocols.Parameter{{Name: "cheat", Default: "none", Choices: cheats}}
-	lab, err := scenarios.NewLab(protocols.Protocol{
+	lab, err := builtin.NewLab(protocols.Protocol{
 		Name: "cheater", Links: protocols.Datagram, Parameters: parameters,
 		Types: protocols.Types{"cheater.Node": (*cheater)(nil), "cheater.Record": cheaterRecord{}},
 		New: func(c protocols.Config) (protocols.Node, error) {

@@ -6,9 +6,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/external"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -32,31 +29,26 @@ type Result = runner.Result
 func Seed(seed uint64) RunOptions { return RunOptions{Seed: seed} }
 
 // Lab is the entry point for running scenarios with one seed or with many, and for model-checking
-// them. It never changes after NewLab, and is safe for concurrent use. The methods of the embedded
+// them. It never changes after New, and is safe for concurrent use. The methods of the embedded
 // Runner give finer control, such as executing one run step by step.
 type Lab struct {
 	// Runner executes single runs.
 	*runner.Runner
 }
 
-// NewLab returns a Lab that can run the built-in protocols and those in extraProtocols. It returns
-// an error if a protocol's description is incomplete or its name is taken.
-func NewLab(extraProtocols ...protocols.Protocol) (*Lab, error) {
-	newRunner := runner.NewBuiltin
-	if len(extraProtocols) > 0 {
-		newRunner = func() (*runner.Runner, error) { return runner.New(append(catalog.All(), extraProtocols...)) }
-	}
-	r, err := newRunner()
+// New returns a Lab with what the kits bring. It returns an error if a protocol's description is incomplete or its name is taken.
+func New(kits ...runner.Kit) (*Lab, error) {
+	r, err := runner.New(kits...)
 	if err != nil {
 		return nil, err
 	}
 	return &Lab{r}, nil
 }
 
-// WithPrograms returns a copy of l that can run scenarios whose nodes are an external program, as
-// in Maelstrom. The copy calls open to load such a program from its path.
-func (l *Lab) WithPrograms(open func(path string) (external.Program, error)) *Lab {
-	return &Lab{l.Runner.WithPrograms(open)}
+// With returns a Lab that has one more kit.
+func (l *Lab) With(kit runner.Kit) (*Lab, error) {
+	r, err := l.Runner.With(kit)
+	return &Lab{r}, err
 }
 
 // Load reads a scenario. If name ends in ".yaml" or ".yml" it is the path of a file, and otherwise

@@ -16,6 +16,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -26,7 +27,7 @@ var update = flag.Bool("update", false, "rewrite golden files")
 // newLab returns a lab with the built-in protocols.
 func newLab(t testing.TB) *scenarios.Lab {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

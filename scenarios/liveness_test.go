@@ -13,7 +13,7 @@ import (
 	"quorumlab/protocols/raft"
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 )
@@ -114,7 +114,7 @@ func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration, overr
 		server, err := newServer(config)
 		return &flawedNode{Inner: server, Flaw: flaw}, err
 	}
-	lab, err := scenarios.NewLab(p)
+	lab, err := builtin.NewLab(p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -355,7 +355,7 @@ func TestServerMustAcceptConnections(t *testing.T) {
 		server, err := newServer(config)
 		return &closedServer{server}, err
 	}
-	lab, err := scenarios.NewLab(p)
+	lab, err := builtin.NewLab(p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -376,7 +376,7 @@ func TestServerMustAcceptConnections(t *testing.T) {
 }
 
 func TestBriefDelayDoesNotHideALeak(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

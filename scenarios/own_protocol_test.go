@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/builtin"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/sim/watchdog"
@@ -91,7 +91,7 @@ func chordLab(t *testing.T, overlooked int, change func(*protocols.Lab)) *scenar
 	if change != nil {
 		change(&p.Lab)
 	}
-	r, err := runner.New([]protocols.Protocol{watchdog.Watched(p)})
+	r, err := runner.New(builtin.Kits(watchdog.Watched(p))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestPredicatesInARun(t *testing.T) {
 	if v := runChord(t, lab, "", "expect.all.happens=[{goal: nine}]")["happens"]; !v.Fails() {
 		t.Errorf("a missed goal gives %+v", v)
 	}
-	if why := builtin.WhyUnchecked(lab.Catalog, "own"); why.RealCluster.IsZero() || !why.ModelChecker.IsZero() {
+	if why := builtin.WhyUnchecked(lab.Runner, "own"); why.RealCluster.IsZero() || !why.ModelChecker.IsZero() {
 		t.Errorf("the reasons for not checking a predicate are %+v", why)
 	}
 }

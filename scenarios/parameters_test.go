@@ -6,13 +6,13 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // An invalid protocol parameter is reported before the run, with its position in the file and a
 // description of the parameter.
 func TestInvalidParametersHaveAPosition(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,11 +62,11 @@ func TestInvalidParametersHaveAPosition(t *testing.T) {
 
 // Every protocol accepts its own kind of link, and also streams.
 func TestStreamsServeAll(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, protocol := range catalog.All() {
+	for _, protocol := range catalog.All().Protocols {
 		for _, kind := range []protocols.LinkKind{protocol.Links, protocols.Stream} {
 			text := "name: good\nprotocol: " + protocol.Name + "\nlinks: {kind: " + string(kind) + "}\n"
 			if _, err := lab.Parse("good.yaml", strings.NewReader(text)); err != nil {
@@ -79,7 +79,7 @@ func TestStreamsServeAll(t *testing.T) {
 // The model checker rejects datagram links for a protocol that assumes streams, as well as invalid
 // parameters. The error names the protocol exactly once.
 func TestModelsRejectInvalidSettings(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

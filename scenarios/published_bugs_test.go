@@ -14,7 +14,7 @@ import (
 	"quorumlab/protocols/skeleton"
 	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/testdata/vr"
 )
 
@@ -65,7 +65,7 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 		// Its log is only in memory, so it rightly stays down once a majority has crashed.
 		{vr.Protocol("wrong", true, false), vr.Protocol("right", false, false), "", "commits-survive", []string{"expect.all.liveness=any"}},
 	} {
-		lab, err := scenarios.NewLab(test.wrong, test.right)
+		lab, err := builtin.NewLab(test.wrong, test.right)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +91,7 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 
 // A node that does not show its state machine may never read Config.Machine, which holds the initial values.
 func TestOnlyReplicasGetInitialValues(t *testing.T) {
-	lab, err := scenarios.NewLab(simplePaxos("replica"), vr.Protocol("other", false, false))
+	lab, err := builtin.NewLab(simplePaxos("replica"), vr.Protocol("other", false, false))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,22 +113,22 @@ func TestOnlyReplicasGetInitialValues(t *testing.T) {
 func TestOwnStepRulesDoNotWeakenTheSearch(t *testing.T) {
 	own := simplePaxos("own")
 	own.Lab.Invariants = steprule.Invariants()
-	builtin, err := catalog.All().Lookup("bootstrap-zab")
+	lab, err := builtin.NewLab(own)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if runner.ReliesOnStepRules(own) || !runner.ReliesOnStepRules(builtin) {
+	if lab.ReliesOnStepRules(own) || !lab.ReliesOnStepRules(protocols.Protocol{Name: "bootstrap-zab"}) {
 		t.Error("only a built-in protocol may rely on its step rules")
 	}
 }
 
 // A capability that a built-in protocol loses would weaken its sweeps without a word.
 func TestCapabilitiesOfTheCatalog(t *testing.T) {
-	lab, err := scenarios.NewLab(skeleton.Protocol())
+	lab, err := builtin.NewLab(skeleton.Protocol())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, declared := range append(catalog.All(), skeleton.Protocol()) {
+	for _, declared := range append(catalog.All().Protocols, skeleton.Protocol()) {
 		can, isStore := declared.DefaultCapabilities(), declared.Name == "quorumstore"
 		if can.Sessions == isStore || can.Transactions == isStore || !can.InitialValues || !can.DiskLoss || can.Convergence == declared.Sharded {
 			t.Errorf("%s: %+v", declared.Name, can)

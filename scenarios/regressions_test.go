@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/checker/builtin"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -103,7 +102,7 @@ func verdictsOf(t *testing.T, lab *scenarios.Lab, scenario *scenarios.Scenario, 
 // A monitor that no planted bug violates might check nothing.
 func TestEveryMonitorFindsAMutant(t *testing.T) {
 	lab := newLab(t)
-	for _, monitor := range builtin.Monitors() {
+	for _, monitor := range lab.Monitors {
 		mutant := "zab-ack-before-durable" // Mutants name the harm that they do, and not the specification.
 		for _, m := range lab.Catalog.Mutants() {
 			if m.Property == monitor.Property {

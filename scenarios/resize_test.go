@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // These tests sweep and explore the rule by which ZooKeeper's servers resize their ensemble. A scenario
@@ -56,7 +57,7 @@ func loadEdited(t *testing.T, scenario string, resizesFrom time.Duration, versio
 		return &editedServer{Inner: server, Versions: versions, ResizesFrom: resizesFrom}, err
 	}
 	p.Types = p.Types.With(protocols.Types{"test.EditedServer": (*editedServer)(nil)})
-	lab, err := scenarios.NewLab(p)
+	lab, err := builtin.NewLab(p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +112,7 @@ check: {from: 9s, clients: 0, timers: 3, fires: sessions, crashes: 1, idle: 0, p
 // Fuzzers change the members by reconfig, and a model of ZooKeeper checks every response. The ensemble
 // begins with the first server alone, and each of the others is configured only with that one and itself.
 func TestSweepOfServersThatNoFileNames(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func TestVerifiedPage(t *testing.T) {
 func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
 	var table, details strings.Builder
 	table.WriteString("\n| Protocol | Models | Planted bugs | Found by the default `check` | With bounds of their own | Only by sweeps |\n|---|--:|--:|--:|--:|--:|\n")
-	for _, protocol := range lab.Catalog {
+	for _, protocol := range lab.Catalog.Protocols {
 		plan, err := lab.CheckPlan(protocol.Name)
 		if err != nil {
 			t.Fatal(err)

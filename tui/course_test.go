@@ -209,7 +209,7 @@ func TestTerms(t *testing.T) {
 		}
 	}
 	words := []string{"~", "forced", "null"}
-	for _, p := range s.tree().Lab.Catalog {
+	for _, p := range s.tree().Lab.Catalog.Protocols {
 		for _, field := range p.Lab.SummaryFields {
 			name, _, _ := strings.Cut(field, "=")
 			words = append(words, name)

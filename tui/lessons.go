@@ -32,7 +32,7 @@ func newContentsMenu(m *Model) *menu {
 		},
 	}}
 	track := ""
-	for _, chapter := range c.Course {
+	for _, chapter := range m.options.Course {
 		heading := chapter.Title
 		if track = cmp.Or(chapter.Track, track); track != "" {
 			heading = track + " › " + heading

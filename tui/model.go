@@ -74,9 +74,9 @@ func NewModel(ctx context.Context, options Options) *Model {
 		glossary: sync.OnceValues(func() ([]course.Term, error) { return course.Glossary(options.Source.Lab, options.Lang) }),
 	}
 	m.controller = stepper.NewController(ctx, stepper.Config{
-		Source: options.Source, Course: options.Course, CompletedLessons: options.CompletedLessons, SaveProgress: options.SaveProgress,
+		Source: options.Source, Lessons: course.Scenarios(options.Course), CompletedLessons: options.CompletedLessons, SaveProgress: options.SaveProgress,
 		SkipsReactions: true, ChosenLevel: options.Level,
-		Language: options.Lang, Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
+		Translate: course.TranslatorTo(options.Lang), Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
 	})
 	return m
 }
@@ -265,7 +265,9 @@ func (m *Model) updateLayout() {
 
 // hidesRoutine reports whether the diagram and the keys for single steps skip ticks, heartbeats and fsyncs.
 // Most steps of a native program are polls.
-func (m *Model) hidesRoutine() bool { return m.isSimple || m.tree().Branch().Run.Program != nil }
+func (m *Model) hidesRoutine() bool {
+	return m.isSimple || m.tree().Branch().Run.Capabilities().IsOpaque
+}
 
 // shownSteps returns the numbers of the steps that the space-time diagram lists, in ascending
 // order. These are the steps that match the user's filter or, without a filter, all but routine

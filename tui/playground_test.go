@@ -84,7 +84,7 @@ func TestNextLessonAsksFirst(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.controller.Course = chapters
+	s.options.Course, s.controller.Lessons = chapters, course.Scenarios(chapters)
 	for presses := 0; s.overlay == nil && presses < 50; presses++ {
 		s.press("n")
 	}

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
@@ -22,7 +23,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden screens")
 
-var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab() })
+var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return builtin.NewLab() })
 
 // screen drives a Model without a terminal. It runs Bubble Tea commands at once.
 type screen struct {

@@ -54,7 +54,7 @@ func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string, verbose
 			continue
 		}
 		// A native program is polled with a timer, which mostly finds that it has done nothing.
-		mayHide := hidesRoutine || !verbose && b.Run.Program != nil && row.Kind == stepper.StepTimer
+		mayHide := hidesRoutine || !verbose && b.Run.Capabilities().IsOpaque && row.Kind == stepper.StepTimer
 		if _, isNotable := slices.BinarySearch(notable, row.Step); mayHide && !isNotable && row.Step != firstStep {
 			hidden++
 		} else {

@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -28,7 +29,7 @@ const seedsMax = 50
 
 // Each row has a scenario of a correct protocol, whose verdict is worse without that row.
 func TestEveryExcuseIsNeeded(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,8 +8,8 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/maelstrom"
 	"quorumlab/sim"
 )
 

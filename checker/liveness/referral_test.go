@@ -10,12 +10,12 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/raft"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // Unless a protocol forwards requests, a follower may leave them to the leader. Only if all nodes do is that a violation.
 func TestReferralsCountOnlyIfEveryNodeRefers(t *testing.T) {
-	lab, err := scenarios.NewLab(
+	lab, err := builtin.NewLab(
 		refusingRaft("referring", refusingNode{Refusal: protocols.NotLeader}, protocols.Guarantees{}),
 		refusingRaft("forwarding", refusingNode{Refusal: protocols.NotLeader}, protocols.Guarantees{ForwardsRequests: true}),
 		refusingRaft("ignoring", refusingNode{}, protocols.Guarantees{ServesOnlyAtLeader: true}),

@@ -7,9 +7,9 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
 	"quorumlab/sim"
 )
 
@@ -110,7 +110,7 @@ func (m *monitor) observeClient(c *sim.ClientStep, now time.Duration) {
 // checkSupport makes it an ordinary failure if a cluster calls a kind of request unsupported that it has served before. A
 // store may support only some of the commands that write, and a server none of those that its applications take.
 func (m *monitor) checkSupport(a *attempt) {
-	if _, isForProgram := a.command.(external.Request); !isForProgram && (!isPlain(a.command) || m.run.Setup.Protocol.Lab.Applications > 0) {
+	if _, isForProgram := a.command.(guest.Request); !isForProgram && (!isPlain(a.command) || m.run.Setup.Protocol.Lab.Applications > 0) {
 		return
 	}
 	if a.refusal == protocols.Unsupported && m.isEverServed[m.kindOf(a.command)] {
@@ -483,7 +483,7 @@ func (m *monitor) dutyOf(command protocols.Command) duty {
 		if !slices.ContainsFunc(c.Commands, func(part kv.Command) bool { return part.Op != kv.Get }) {
 			return serveRead
 		}
-	case external.Request:
+	case guest.Request:
 		switch maelstrom.ParseHeader(string(c)).Type {
 		case "read":
 			return serveRead

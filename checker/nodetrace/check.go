@@ -12,8 +12,8 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -67,7 +67,7 @@ func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
 //
 // If ctx is cancelled, a trace is damaged, or a node behaves differently than recorded, Check
 // returns the report so far together with the error. The report is nil if the replay cannot start.
-func Check(ctx context.Context, protocolCatalog catalog.Catalog, monitors []checker.MonitorDefinition, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
+func Check(ctx context.Context, protocolCatalog registry.Catalog, monitors []checker.MonitorDefinition, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
 	run, err := NewRun(protocolCatalog, sources)
 	if err != nil {
 		return nil, err

@@ -92,7 +92,7 @@ func newTestCluster(t *testing.T, protocol, mutant string, seed uint64, paramete
 	w.specChecker = refine.NewChecker()
 	w.sim.Watch(w)
 	w.sim.Watch(w.set)
-	if refine.HasSpec(protocol) {
+	if slices.Contains(refine.Protocols(), protocol) {
 		w.sim.Watch(monitorObserver{w.specChecker})
 	}
 	return w
@@ -191,7 +191,7 @@ func (w *testCluster) traces() [][]byte {
 // simulated run. It returns the violated properties.
 func (w *testCluster) compareVerdicts(report *Report) (violated []string) {
 	want := w.set.Verdicts()
-	if refine.HasSpec(w.live.Protocol) {
+	if slices.Contains(refine.Protocols(), w.live.Protocol) {
 		want = append(want, w.specChecker.Verdicts()...)
 	}
 	for _, f := range report.Verdicts {

@@ -11,10 +11,9 @@ import (
 
 	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -33,7 +32,7 @@ type Source struct {
 type Run struct {
 	// catalog provides the protocols, and the deliberately buggy variants of them, from which the
 	// recorded nodes are recreated.
-	catalog catalog.Catalog
+	catalog registry.Catalog
 	setup   *sim.Setup
 	// firstConfig is the first node configuration that was read from a trace. All others must
 	// belong to the same cluster.
@@ -48,10 +47,8 @@ type Run struct {
 	// clientSteps queues the events in which clients receive the replies that a node has just sent.
 	// They are made up during the replay, because clients write no traces.
 	clientSteps []sim.Step
-	// audience infers what ZooKeeper clients observed, such as replies and watch events, from the
-	// messages that they exchanged with the servers. It is needed because clients write no trace
-	// files.
-	audience zookeeper.ClientObserver
+	// observeClients is nil until a node has exchanged a message with a client.
+	observeClients func(server, client protocols.NodeID, message protocols.Message) []protocols.Note
 
 	// restarts counts the restarts at which a node's disk was checked for lost writes.
 	restarts uint64
@@ -138,7 +135,7 @@ type Location struct {
 // NewRun prepares to replay the given trace files, at most one for each node. The catalog supplies
 // the implementation of the recorded protocol. NewRun returns an error if a trace is damaged, or if
 // the traces do not belong to the same cluster.
-func NewRun(protocolCatalog catalog.Catalog, sources []Source) (*Run, error) {
+func NewRun(protocolCatalog registry.Catalog, sources []Source) (*Run, error) {
 	codec, err := NewCodec(protocolCatalog)
 	if err != nil {
 		return nil, err
@@ -408,13 +405,24 @@ func (r *Run) applyEffects(n *node) {
 	}
 }
 
-// queueClientNotes lets the invariant checks cover real ZooKeeper clients, which write no traces.
-// From a message between a client and the server n, it infers what the client observed, such as a
-// reply or a watch event. It then queues a synthetic step in which the client reports these
-// observations.
+// A clientServer has clients that exchange messages with it, and write no traces.
+type clientServer interface {
+	protocols.Node
+	// NewClientObserver returns a function that infers the notes of such a client from each message in either direction.
+	NewClientObserver() func(server, client protocols.NodeID, message protocols.Message) []protocols.Note
+}
+
+// queueClientNotes queues a step in which a client reports what it has observed by a message, such as a watch event.
 func (r *Run) queueClientNotes(n *node, client protocols.NodeID, message protocols.Message) {
+	if r.observeClients == nil {
+		server, hasClients := protocols.As[clientServer](n.player.Node)
+		if !hasClients {
+			return
+		}
+		r.observeClients = server.NewClientObserver()
+	}
 	var clientNotes protocols.Effects
-	for _, note := range r.audience.Notes(n.id, client, message) {
+	for _, note := range r.observeClients(n.id, client, message) {
 		clientNotes.Note(note)
 	}
 	if len(clientNotes) > 0 {

@@ -6,17 +6,17 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/hint"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
 
 // NewCodec returns a codec for all types that real nodes send, store and write to their traces. It
 // covers every protocol in the given catalog.
-func NewCodec(protocolCatalog catalog.Catalog) (*codec.Codec, error) {
+func NewCodec(protocolCatalog registry.Catalog) (*codec.Codec, error) {
 	return codec.NewCodec(protocolCatalog.Types(), sim.Types())
 }
 
@@ -31,7 +31,7 @@ func machines() map[string]func() protocols.StateMachine {
 // newSetup returns the cluster-wide settings from a node's recorded configuration, with defaults
 // for missing parameters. mutant names a deliberately injected bug, or is "". It returns an error
 // if the protocol, a parameter, the state machine or the mutant is unknown.
-func newSetup(protocolCatalog catalog.Catalog, config *trace.Live, mutant string) (*sim.Setup, error) {
+func newSetup(protocolCatalog registry.Catalog, config *trace.Live, mutant string) (*sim.Setup, error) {
 	s := &sim.Setup{Tick: config.Tick, Members: config.Members, NewStateMachine: machines()[config.Machine]}
 	var err error
 	if s.Protocol, err = protocolCatalog.Lookup(config.Protocol); err != nil {
@@ -66,7 +66,7 @@ func newSetup(protocolCatalog catalog.Catalog, config *trace.Live, mutant string
 // NewNode creates a protocol node from config, the configuration of a real node, looking up the
 // protocol in protocolCatalog. mutant names a deliberately injected bug, or is "" for none. NewNode
 // returns an error if config has an unknown name, or if the protocol rejects it.
-func NewNode(protocolCatalog catalog.Catalog, config *trace.Live, mutant string) (protocols.Node, error) {
+func NewNode(protocolCatalog registry.Catalog, config *trace.Live, mutant string) (protocols.Node, error) {
 	s, err := newSetup(protocolCatalog, config, mutant)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,8 @@
 package refine
 
 import (
+	"slices"
+
 	"quorumlab/checker"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
@@ -25,17 +27,15 @@ func Description() invariant.Description {
 	}
 }
 
-// HasSpec reports whether runs of the named protocol can be checked against a formal (TLA+)
-// specification. Only Zab has one. A server of the protocol "zookeeper" passes the events and
-// effects of its Zab node through unchanged.
-func HasSpec(protocol string) bool { return protocol == "zab" || protocol == "zookeeper" }
+// Protocols names those that implement the specification. A ZooKeeper server passes the events and effects of its Zab node through unchanged.
+func Protocols() []string { return []string{"zab", "zookeeper"} }
 
 // Specification defines the monitor of Property, which watches the runs of Zab that ask for refinement.
 func Specification() checker.MonitorDefinition {
 	return checker.MonitorDefinition{
 		Property: Property, Rank: checker.RankSpecification,
 		New: func(run checker.MonitoredRun) checker.Monitor {
-			if !run.Refine || !HasSpec(run.Setup.Protocol.Name) {
+			if !run.Refine || !slices.Contains(Protocols(), run.Setup.Protocol.Name) {
 				return nil
 			}
 			return NewChecker()

@@ -15,6 +15,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -29,7 +30,7 @@ var zabScenarios = []string{
 
 func newLab(t testing.TB) *scenarios.Lab {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +82,7 @@ func TestRunsRefine(t *testing.T) {
 func TestGeneratedRunsRefine(t *testing.T) {
 	report := sweep(t, newLab(t), scenarios.SweepOptions{Protocols: []string{"zab"}, From: 1, To: uint64(effort.Of(40, 100, 1000)), Jobs: 2})
 	for _, f := range report.Failed {
-		if f.NeedsRefine() {
+		if f.Property == refine.Property {
 			t.Errorf("seed %d: %s", f.Seed, render.English(f.Detail))
 		}
 	}
@@ -155,7 +156,7 @@ func TestMutantsDeviate(t *testing.T) {
 			var others []string // With some seeds, a consequence of the bug shows first.
 			for seed := uint64(1); seed <= 4; seed++ {
 				report := sweep(t, lab, scenarios.SweepOptions{Scenarios: shipped(t, lab, m.Scenario), From: seed, To: seed, Mutant: m.Name})
-				at := slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.NeedsRefine() })
+				at := slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Property == refine.Property })
 				if at < 0 {
 					continue
 				}

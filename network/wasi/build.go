@@ -15,11 +15,11 @@ import (
 
 // loadBuiltin compiles a program for WASI from its current source, and loads it. The Go
 // toolchain does nothing if the module in the cache is up to date.
-func (h *Host) loadBuiltin(program *external.Builtin) (external.Program, error) {
+func (h *Host) loadBuiltin(main string) (external.Program, error) {
 	if _, err := exec.LookPath("go"); err != nil {
 		return nil, errors.New("is built from source, but there is no command `go`\n  hint: install Go, and put it on the PATH")
 	}
-	source, err := findSource(program.Package)
+	source, err := findSource(main)
 	if err != nil {
 		return nil, err
 	}
@@ -30,11 +30,11 @@ func (h *Host) loadBuiltin(program *external.Builtin) (external.Program, error) 
 		}
 		defer os.RemoveAll(folder)
 	}
-	sum := sha256.Sum256([]byte(source + program.Package))
+	sum := sha256.Sum256([]byte(source + main))
 	file := filepath.Join(folder, fmt.Sprintf("builtin-%x.wasm", sum[:8]))
 	// These flags make the module, and so the hashes of its runs, depend only on the source and on
 	// the version of Go.
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s", "-o", file, program.Package)
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s", "-o", file, main)
 	build.Dir, build.Env = source, append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOFLAGS=")
 	if output, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("cannot be built in %s: %v\n%s", source, err, bytes.TrimSpace(output))

@@ -20,6 +20,7 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/support/guest"
 )
 
 // Host loads the user's own node programs (WASI modules or native executables) from files, and
@@ -31,8 +32,8 @@ type Host struct {
 	Cache string
 	// Nearby, if not "", is a folder in which Open looks for a file that is missing, such as that of a trace.
 	Nearby string
-	// Builtins lists the programs that are compiled from source when they are opened.
-	Builtins []external.Builtin
+	// Builtins maps the paths of the programs that are compiled when they are opened to the import paths of their main packages.
+	Builtins map[string]string
 
 	lock   sync.Mutex
 	opened map[string]external.Program
@@ -100,8 +101,8 @@ const messageLogHint = "\n  hint: read messages.log and node-logs, which `quorum
 // load reads a user's node program from file, and compiles it if it is WebAssembly. Any other file
 // must be a native executable, and is accepted only if allowNative is true.
 func (h *Host) load(file string, allowNative bool) (external.Program, error) {
-	if program := external.FindBuiltin(h.Builtins, file); program != nil {
-		return h.loadBuiltin(program)
+	if main, isBuiltin := h.Builtins[file]; isBuiltin {
+		return h.loadBuiltin(main)
 	}
 	info, err := os.Stat(file)
 	if nearby := filepath.Join(h.Nearby, filepath.Base(file)); err != nil && !allowNative && h.Nearby != "" {
@@ -165,8 +166,8 @@ func (h *Host) compile(code []byte) (external.Program, error) {
 	switch memory := m.compiled.ExportedMemories()["memory"]; {
 	case memory == nil || m.compiled.ExportedFunctions()["_start"] == nil:
 		return nil, errors.New("is not a WASI command: it does not export _start and memory" + buildHint)
-	case uint64(memory.Min())<<16 > external.MaxMemory:
-		return nil, fmt.Errorf("needs more than %d MiB of memory to start", external.MaxMemory>>20)
+	case uint64(memory.Min())<<16 > guest.MaxMemory:
+		return nil, fmt.Errorf("needs more than %d MiB of memory to start", guest.MaxMemory>>20)
 	}
 	return m, nil
 }
@@ -211,9 +212,9 @@ type outputBuffers struct{ stdout, stderr []byte }
 const logKeepBytes = 32 << 10
 
 // print adds text to the collected standard output of a program. It returns false, and adds
-// nothing, if the total would exceed external.MaxOutput.
+// nothing, if the total would exceed guest.MaxOutput.
 func (s *outputBuffers) print(text []byte) bool {
-	if len(s.stdout)+len(text) > external.MaxOutput {
+	if len(s.stdout)+len(text) > guest.MaxOutput {
 		return false
 	}
 	s.stdout = append(s.stdout, text...)

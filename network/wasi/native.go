@@ -15,6 +15,7 @@ import (
 
 	"quorumlab/network/unixprocess"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/support/guest"
 )
 
 // nativeProgram is the path of an executable that runs as a simulated node, in an ordinary
@@ -68,7 +69,7 @@ const (
 	// pipe is full.
 	stdinTimeout = 5 * time.Second
 	// maxResidentMemory is the default limit of the process's memory in bytes. It allows for a runtime such as the JVM.
-	maxResidentMemory = 4 * external.MaxMemory
+	maxResidentMemory = 4 * guest.MaxMemory
 )
 
 // writerFunc adapts a function to io.Writer.

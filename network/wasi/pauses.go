@@ -7,7 +7,7 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
-	"quorumlab/protocols/external"
+	"quorumlab/protocols/support/guest"
 )
 
 // A program that package gobuild has compiled imports the function pauseFunction from the module labModuleName.
@@ -49,7 +49,7 @@ func (p *instance) pause(name []byte) time.Duration {
 	p.visits[line]++
 	length := p.machine.PauseLength(p.input, line, earlier)
 	if length > 0 {
-		p.pauses = append(p.pauses, external.Pause{Line: line, Length: length})
+		p.pauses = append(p.pauses, guest.Pause{Line: line, Length: length})
 	} else if (earlier+1)%spinsMax == 0 {
 		length = spinPause
 	}

@@ -20,6 +20,7 @@ import (
 
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/errno"
+	"quorumlab/protocols/support/guest"
 )
 
 // wasiModuleName is the module from which programs import the functions of WASI.
@@ -65,7 +66,7 @@ type instance struct {
 	// lists the pauses that it has begun.
 	input  external.Input
 	visits map[string]int
-	pauses []external.Pause
+	pauses []guest.Pause
 	// failure says why the program has ended or must be aborted. It is "" until then.
 	failure string
 }
@@ -174,9 +175,9 @@ func (p *instance) Stop() { p.stop() }
 // wazero, calls it. If the size exceeds the memory limit, Reallocate records that the program has
 // failed, and returns nil.
 func (p *instance) Reallocate(size uint64) []byte {
-	if limit := cmp.Or(p.machine.MemoryMax, external.MaxMemory); size > uint64(limit) {
+	if limit := cmp.Or(p.machine.MemoryMax, guest.MaxMemory); size > uint64(limit) {
 		p.failure = fmt.Sprintf(tooMuchMemory, limit>>20) // The program is aborted at its next call to the host.
-		if p.memory != nil {                              // wazero cannot do without the initial memory, which is known to fit external.MaxMemory.
+		if p.memory != nil {                              // wazero cannot do without the initial memory, which is known to fit guest.MaxMemory.
 			return nil
 		}
 	}
@@ -186,7 +187,7 @@ func (p *instance) Reallocate(size uint64) []byte {
 		}
 	}
 	if size > uint64(cap(p.memory)) {
-		p.memory = append(make([]byte, 0, min(2*size, external.MaxMemory)), p.memory...)
+		p.memory = append(make([]byte, 0, min(2*size, guest.MaxMemory)), p.memory...)
 	} else {
 		clear(p.memory[len(p.memory):size])
 	}

@@ -11,13 +11,14 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec/codectest"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/registry"
 )
 
 func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
 	if err := catalog.All().Validate(); err != nil {
 		t.Error(err)
 	}
-	for _, protocol := range catalog.All() {
+	for _, protocol := range catalog.All().Protocols {
 		if protocol.Summary == "" || strings.Contains(protocol.Summary, "\n") {
 			t.Errorf("%s: summary %q", protocol.Name, protocol.Summary)
 		}
@@ -51,7 +52,7 @@ func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
 
 func TestLookup(t *testing.T) {
 	var names []string
-	for _, protocol := range catalog.All() {
+	for _, protocol := range catalog.All().Protocols {
 		names = append(names, protocol.Name)
 		if found, err := catalog.All().Lookup(protocol.Name); err != nil || found.Name != protocol.Name {
 			t.Errorf("%s: %v, %v", protocol.Name, found.Name, err)
@@ -115,11 +116,11 @@ func TestValidate(t *testing.T) {
 		"protocol mine has no New":        func(p *protocols.Protocol) { p.New = nil },
 		"protocol mine needs Links":       func(p *protocols.Protocol) { p.Links = "" },
 		"mutant bare has no Wrap":         func(p *protocols.Protocol) { p.Lab.Mutants = []protocols.Mutant{{Name: "bare"}} },
-		"two mutants are called":          func(p *protocols.Protocol) { p.Lab.Mutants = catalog.All()[0].Lab.Mutants },
+		"two mutants are called":          func(p *protocols.Protocol) { p.Lab.Mutants = catalog.All().Protocols[0].Lab.Mutants },
 	} {
-		own := protocols.Protocol{Name: "mine", Links: protocols.Stream, New: catalog.All()[0].New}
+		own := protocols.Protocol{Name: "mine", Links: protocols.Stream, New: catalog.All().Protocols[0].New}
 		change(&own)
-		if err := append(catalog.All(), own).Validate(); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if err := catalog.All().With(registry.Of(own)).Validate(); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

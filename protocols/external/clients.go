@@ -8,30 +8,9 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
 )
-
-// Request is a client's request to an external program that speaks Jepsen's Maelstrom protocol. It
-// is the body of a Maelstrom message: a JSON object without msg_id. In Maelstrom's Kafka workload,
-// a "poll" or "commit_offsets" request may list just "keys" instead of "offsets". The offsets are
-// then filled in from the client's earlier polls. A poll with "to_end": true is repeated until it
-// returns nothing new, and its answer has the messages of all these polls.
-type Request string
-
-// Describe returns the JSON text of the request.
-func (r Request) Describe() string { return string(r) }
-
-// Answer is an external program's reply to a client's request, together with that request. Both are
-// bodies of Maelstrom messages.
-type Answer struct {
-	// Request is the body of the request as the program received it, without msg_id.
-	Request string
-	// Body is the body of the program's reply.
-	Body string
-}
-
-// Describe returns the JSON text of this reply, which an external program gave to a client.
-func (a Answer) Describe() string { return a.Body }
 
 // ignoredReplyNote is the kind of note whose value is a maelstrom.IgnoredReply.
 const ignoredReplyNote protocols.NoteKind = "ignored-reply"
@@ -56,7 +35,7 @@ type offsetKey struct {
 // onRequest passes a client's request to the node's external program as a Maelstrom message, or
 // queues it until the program has finished starting.
 func (n *programNode) onRequest(e protocols.Requested, out *protocols.Effects) {
-	request, ok := e.Command.(Request)
+	request, ok := e.Command.(guest.Request)
 	if !ok {
 		request, ok = n.cluster().operatorRequest(e.Command)
 	}
@@ -128,7 +107,7 @@ func (n *programNode) onClientMessage(client protocols.ClientID, m maelstrom.Mes
 		}
 		body = open.Poll.mergeReplies(body)
 	}
-	out.Reply(client, open.Number, Answer{Request: open.Body, Body: body})
+	out.Reply(client, open.Number, guest.Answer{Request: open.Body, Body: body})
 }
 
 // onHandshakeReply handles the program's reply to Maelstrom's startup message init or topology.

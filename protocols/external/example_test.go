@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/support/guest"
 )
 
 // echo is a Program with canned replies. Package network/wasi runs real ones.
@@ -35,10 +36,10 @@ func ExampleCluster() {
 	var boot, out protocols.Effects
 	node.Step(0, protocols.Recovered{}, &boot)
 	node.Step(0, protocols.TimerFired{Timer: boot[0].(protocols.SetTimer).Timer}, &out)
-	node.Step(0, protocols.Requested{Client: 1, Request: 1, Command: external.Request(`{"type":"echo"}`)}, &out)
+	node.Step(0, protocols.Requested{Client: 1, Request: 1, Command: guest.Request(`{"type":"echo"}`)}, &out)
 	for _, effect := range out {
 		if reply, ok := effect.(protocols.Reply); ok {
-			fmt.Println(reply.Result.(external.Answer).Body)
+			fmt.Println(reply.Result.(guest.Answer).Body)
 		}
 	}
 	// Output: {"type":"echo_ok","in_reply_to":1}

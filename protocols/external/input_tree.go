@@ -6,8 +6,8 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/files"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/external/streams"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // inputTree makes it possible to copy a node that runs an external program, although a process

@@ -12,9 +12,10 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external/errno"
-	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/external/streams"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
+	"quorumlab/protocols/support/nodestate"
 )
 
 // programNode is a protocols.Node that forwards events to an external process and turns the process's
@@ -277,7 +278,7 @@ func (n *programNode) run(event machineEvent, message *maelstrom.Message, out *p
 	}
 	for _, pause := range p.at.output.Pauses {
 		n.Digest = hashAfter(n.Digest, pause)
-		out.Note(protocols.Note{Kind: Preempted, Value: pause})
+		out.Note(protocols.Note{Kind: guest.Preempted, Value: pause})
 	}
 	// A copy of the node that repeats a recorded step must not report its messages again.
 	isReported := p.cluster.OnMessage != nil && len(previous.children) > known
@@ -382,8 +383,8 @@ func (n *programNode) enforceLimits(output *Output, out *protocols.Effects) {
 			s.Inputs, s.Lines)
 	case n.BytesWritten > maxBytesWritten:
 		n.halt(out, "floods the network: it has written more than %d MiB", maxBytesWritten>>20)
-	case len(n.PartialLine) > MaxOutput:
-		n.halt(out, "floods its output: it writes more than %d MiB without a newline", MaxOutput>>20)
+	case len(n.PartialLine) > guest.MaxOutput:
+		n.halt(out, "floods its output: it writes more than %d MiB without a newline", guest.MaxOutput>>20)
 	}
 }
 

@@ -10,7 +10,8 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // fakeProgram is a program that answers init, and any other input by a function of all inputs so far.
@@ -113,7 +114,7 @@ func TestOutputBecomesEffects(t *testing.T) {
 		{Output{Failure: "traps", Stderr: "thread 'main' panicked at a.rs:1:\nno\nnote: …\n"}, "traps; its log says: thread 'main' panicked at a.rs:1: no}"},
 	} {
 		n := bootNode(&fakeProgram{does: func([]string) Output { return c.does }})
-		if got := fmt.Sprintf("%+v", step(n, protocols.Requested{Client: 1, Request: 7, Command: Request(cas)})); !strings.Contains(got, c.want) {
+		if got := fmt.Sprintf("%+v", step(n, protocols.Requested{Client: 1, Request: 7, Command: guest.Request(cas)})); !strings.Contains(got, c.want) {
 			t.Errorf("%.100v gives %.300s, want %s", c.does, got, c.want)
 		}
 	}
@@ -159,7 +160,7 @@ func TestPollsContinueAtTheLastOffset(t *testing.T) {
 	}})
 	for i, want := range []string{`"poll","offsets":{"a":0,"b":0}`, `"poll","offsets":{"a":21,"b":0}`, `"commit_offsets","offsets":{"a":20}`} {
 		kind, _, _ := strings.Cut(want, ",")
-		step(n, protocols.Requested{Client: 1, Request: uint64(i + 1), Command: Request(`{"type":` + kind + `,"keys":["a","b"]}`)})
+		step(n, protocols.Requested{Client: 1, Request: uint64(i + 1), Command: guest.Request(`{"type":` + kind + `,"keys":["a","b"]}`)})
 		if !strings.Contains(last, want) {
 			t.Errorf("the program gets %s, want %s", last, want)
 		}

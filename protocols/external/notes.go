@@ -5,8 +5,9 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/nodestate"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
+	"quorumlab/protocols/support/nodestate"
 )
 
 // noteValue is the value in a program's note, as JSON. Two values are equal if their texts are.
@@ -63,7 +64,7 @@ func (n *programNode) reportNote(note *reportedNote, out *protocols.Effects) {
 	case !ok:
 		n.halt(out, "reports the members %s, but the nodes are %s", maelstrom.Abridge(strings.Join(note.Members, ", "), 120), strings.Join(n.cluster().Names, ", "))
 		return
-	case note.Kind == nodestate.LogChanged || note.Kind == Preempted || note.Kind == PresumedLeader:
+	case note.Kind == nodestate.LogChanged || note.Kind == guest.Preempted || note.Kind == guest.PresumedLeader:
 		n.halt(out, "reports a note of the kind %s, which only the lab makes", note.Kind)
 		return
 	case note.Members != nil:

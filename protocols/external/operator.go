@@ -4,23 +4,24 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // This file translates between the lab's membership commands and a program's messages.
 
 // operatorRequest returns the message body for a membership change or a leadership transfer. ok is
 // false for any other command.
-func (c *Cluster) operatorRequest(command protocols.Command) (request Request, ok bool) {
+func (c *Cluster) operatorRequest(command protocols.Command) (request guest.Request, ok bool) {
 	switch command := command.(type) {
 	case protocols.Reconfigure:
-		return Request(`{"type":"reconfigure","members":` + c.marshalNames(command.Members) + "}"), true
+		return guest.Request(`{"type":"reconfigure","members":` + c.marshalNames(command.Members) + "}"), true
 	case protocols.TransferLeadership:
 		body := `{"type":"transfer_leadership"}`
 		if command.To != 0 {
 			body = maelstrom.WithField(body, "successor", maelstrom.MustMarshal(c.Names[command.To-1]))
 		}
-		return Request(body), true
+		return guest.Request(body), true
 	}
 	return "", false
 }

@@ -8,7 +8,8 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // A poll of Maelstrom's Kafka workload may return any number of messages, so no fixed number of
@@ -32,7 +33,7 @@ const (
 
 // newRepeatedPoll returns the initial state for a poll with "to_end", and the zero value for
 // other requests.
-func newRepeatedPoll(request Request) repeatedPoll {
+func newRepeatedPoll(request guest.Request) repeatedPoll {
 	if h := maelstrom.ParseHeader(string(request)); h.Type != "poll" || !h.ToEnd || h.Keys == nil {
 		return repeatedPoll{}
 	}

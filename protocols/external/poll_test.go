@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/guest"
 )
 
 func TestPollToEndMergesTheReplies(t *testing.T) {
@@ -16,7 +17,7 @@ func TestPollToEndMergesTheReplies(t *testing.T) {
 		round := len(given) - 1
 		return outputTo("c1", fmt.Sprintf(`{"type":"poll_ok","in_reply_to":%d,"msgs":%s}`, 7+round*repeatIDStep, replies[round]))
 	}})
-	step(n, protocols.Requested{Client: 1, Request: 7, Command: Request(`{"type":"poll","keys":["a","b"],"to_end":true}`)})
+	step(n, protocols.Requested{Client: 1, Request: 7, Command: guest.Request(`{"type":"poll","keys":["a","b"],"to_end":true}`)})
 	step(n, protocols.TimerFired{Timer: loopbackTimer})
 	got := fmt.Sprintf("%+v", step(n, protocols.TimerFired{Timer: loopbackTimer}))
 	if want := `Request:{"type":"poll","offsets":{"a":0,"b":0}} Body:{"type":"poll_ok","msgs":{"a":[[10,1],[20,2]],"b":[[0,3]]}}`; !strings.Contains(got, want) {

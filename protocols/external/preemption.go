@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/i18n"
 )
 
 // A WASI program has one thread, so a goroutine runs until it blocks. A program that `quorumlab build` has compiled
@@ -26,22 +25,6 @@ type PreemptibleProgram interface {
 func HasPausePoints(program Program) bool {
 	p, ok := program.(PreemptibleProgram)
 	return ok && p.HasPausePoints()
-}
-
-// Preempted is the kind of note whose value is a Pause.
-const Preempted protocols.NoteKind = "preempted"
-
-// Pause says that a goroutine has been held up.
-type Pause struct {
-	// Line is where, as in "raft/log.go:42".
-	Line string
-	// Length is for how long.
-	Length time.Duration
-}
-
-// DescribeAction says what the node does.
-func (p Pause) DescribeAction() i18n.Message {
-	return i18n.New("external.pause", "Line", p.Line, "Length", p.Length)
 }
 
 // Preempt implements protocols.Preemptible.

@@ -2,29 +2,15 @@ package external
 
 import (
 	"math/bits"
-	"slices"
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/guest"
 )
 
 // Faults find most if they aim at the leader. A program that is being marked could dodge them if it named its leader itself, so
 // the lab infers that from the traffic. In any protocol with a leader, that node broadcasts, hears from a majority, and soon
 // broadcasts again. A wrong guess only makes a fault less likely to find a bug.
-
-// PresumedLeader is the kind of note that says that a node has begun to behave like a leader.
-const PresumedLeader protocols.NoteKind = "presumed-leader"
-
-// LeaderNote returns the kind of note after which faults take a node of the protocol for its leader, or "" if there is none.
-func LeaderNote(protocol *protocols.Protocol) protocols.NoteKind {
-	switch {
-	case protocol.HasLeader():
-		return protocols.Leading
-	case slices.Contains(protocol.Notes(), PresumedLeader):
-		return PresumedLeader
-	}
-	return ""
-}
 
 // roundTime is the longest time between two broadcasts of a leader. One broadcast may take as long, because each peer may have a
 // timer of its own. It is shorter than a usual election timeout, so that a candidate which tries again does not count.
@@ -68,6 +54,6 @@ func (t *roundTracker) onSend(now time.Duration, peer protocols.NodeID, nodes in
 // trackRounds is called when the program has sent a message to another node.
 func (n *programNode) trackRounds(to protocols.NodeID, out *protocols.Effects) {
 	if c := n.cluster(); c.PresumesLeader && int(to) <= len(c.Names) && n.Rounds.onSend(n.Uptime, to, len(c.Names)) {
-		out.Note(protocols.Note{Kind: PresumedLeader})
+		out.Note(protocols.Note{Kind: guest.PresumedLeader})
 	}
 }

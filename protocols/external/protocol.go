@@ -5,10 +5,11 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/files"
-	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/external/streams"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
+	"quorumlab/protocols/support/nodestate"
 )
 
 // Program is an executable that can be started any number of times to act as a node.
@@ -58,7 +59,7 @@ type Output struct {
 	// Work is the number of function calls and loop iterations executed, or 0 if it is unknown.
 	Work int
 	// Pauses lists the pauses that have begun because of Input.Preemption.
-	Pauses []Pause
+	Pauses []guest.Pause
 	// Failure says why the process cannot continue, or is "" if it can. The text completes the
 	// sentence "The program …", as in "exits with code 1".
 	Failure string
@@ -66,10 +67,6 @@ type Output struct {
 
 // These are the resource limits of an external program's process.
 const (
-	// MaxOutput is the number of bytes that a process may write to standard output in one step.
-	MaxOutput = 16 << 20
-	// MaxMemory is the number of bytes of memory that a process may use.
-	MaxMemory = 256 << 20
 	// MaxWork limits how much a process may compute, as counted in Output.Work, in one step.
 	// A real processor needs up to a few seconds for that much.
 	MaxWork = 100_000_000
@@ -147,14 +144,14 @@ func Description() protocols.Protocol {
 			"external.Node":        &programNode{},
 			"external.Services":    &servicesNode{},
 			"external.Message":     maelstrom.Message{},
-			"external.Request":     Request(""),
-			"external.Answer":      Answer{},
+			"external.Request":     guest.Request(""),
+			"external.Answer":      guest.Answer{},
 			"external.Ignored":     maelstrom.IgnoredReply{},
 			"external.Value":       noteValue(""),
 			"external.Segment":     streams.Segment{},
 			"external.Fsync":       fsyncRecord{},
 			"external.Files":       diskImage{},
-			"external.Pause":       Pause{},
+			"external.Pause":       guest.Pause{},
 			"external.haltWatcher": &haltWatcher{},
 		}),
 		Lab: protocols.Lab{
@@ -165,7 +162,7 @@ func Description() protocols.Protocol {
 			CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool {
 				return len(healthy) == len(members)
 			},
-			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote, ignoredReplyNote, EmptyDisk, ReplacedDisk, Preempted, nodestate.LogChanged, nodestate.VoteChanged},
+			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote, ignoredReplyNote, EmptyDisk, ReplacedDisk, guest.Preempted, nodestate.LogChanged, nodestate.VoteChanged},
 			Invariants: []protocols.Invariant{{
 				Name:       wellBehaved,
 				Statement:  "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",

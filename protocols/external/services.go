@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // servicesNode is the node that hosts the built-in services of Jepsen's Maelstrom: three key-value

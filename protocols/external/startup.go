@@ -8,7 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // This file starts the programs before the run begins, as Maelstrom does: all nodes get `init`, and

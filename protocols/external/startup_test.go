@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // startupProgram is a program for two nodes. n1 answers at once, and greets n2 when it has its

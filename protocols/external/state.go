@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/display"
+	"quorumlab/protocols/support/maelstrom"
+	"quorumlab/protocols/support/nodestate"
 )
 
 // stateReport is the field `state` of a program's message to maelstrom.LabName. What it leaves out is unchanged.

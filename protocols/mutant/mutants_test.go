@@ -288,7 +288,7 @@ func TestZoo(t *testing.T) {
 	for _, r := range recipes.All() {
 		applications.Lab.Invariants = append(applications.Lab.Invariants, r.Invariants...)
 	}
-	for _, d := range invariant.All(append(catalog.All(), applications)...) {
+	for _, d := range invariant.All(append(catalog.All().Protocols, applications)...) {
 		if invariants[d.Name] {
 			t.Errorf("the invariant %s is there twice", d.Name)
 		}

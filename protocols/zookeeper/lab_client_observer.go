@@ -42,3 +42,8 @@ func (o *ClientObserver) Notes(server, client protocols.NodeID, message protocol
 	}
 	return nil
 }
+
+// NewClientObserver returns the method Notes of a new ClientObserver, for the replay of real servers' traces.
+func (*Server) NewClientObserver() func(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
+	return new(ClientObserver).Notes
+}

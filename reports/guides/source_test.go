@@ -7,14 +7,14 @@ import (
 	"testing/fstest"
 
 	"quorumlab/reports/guides"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 )
 
 // Each function that a built-in lesson lists is declared in its file, and its URL leads to a page and an anchor.
 func TestLessonsLeadToCode(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

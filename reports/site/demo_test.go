@@ -4,13 +4,13 @@ import (
 	"slices"
 	"testing"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // TestDemo checks that the home page's run shows what its captions say, which playDemo verifies, and that
 // an entry is seen to be removed in it.
 func TestDemo(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

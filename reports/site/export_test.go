@@ -15,14 +15,14 @@ import (
 	"testing"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/stepper"
 )
 
 // openChecked executes and checks a run of a built-in scenario.
 func openChecked(t *testing.T, name string, run int) *stepper.Tree {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -165,7 +165,7 @@ func (s *Session) openScenario(link *Link) (*stepper.Controller, error) {
 	}
 	source.MaxSteps = maxLinkedSteps
 	c := stepper.NewController(context.Background(), stepper.Config{
-		Source: source, Course: s.course, Language: cmp.Or(s.views.lang, course.English), Render: s.views.render, ChosenLevel: link.Level,
+		Source: source, Lessons: course.Scenarios(s.course), Translate: course.TranslatorTo(cmp.Or(s.views.lang, course.English)), Render: s.views.render, ChosenLevel: link.Level,
 	})
 	if stepper.RunTasks(c.Open(run, 0)); c.Err != nil && link.Branch != "" && !errors.Is(c.Err, stepper.ErrTooLong) {
 		return nil, refusal{i18n.New("page.link.misfit")}

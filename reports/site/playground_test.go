@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render/rendertest"
@@ -138,7 +138,7 @@ func TestCountdown(t *testing.T) {
 }
 
 func TestLinkFromTheTerminalOpensTheExperiment(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +168,7 @@ func TestLinkFromTheTerminalOpensTheExperiment(t *testing.T) {
 
 // TestDamagedLinks cuts a link short, and changes each of its characters. It must then be refused, or have its actions still.
 func TestDamagedLinks(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,14 +12,14 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/reports/site"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render/rendertest"
 )
 
 func newSession(t testing.TB) *site.Session {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -219,7 +219,7 @@ func FuzzBranch(f *testing.F) {
 }
 
 func TestErrorsRepeatNoControlCharacters(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

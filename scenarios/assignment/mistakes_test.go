@@ -15,8 +15,8 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
 	"quorumlab/scenarios/assignment"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/sim/render"
 )
 
@@ -68,7 +68,7 @@ func (m mistake) expectLosses(t *testing.T, a *assignment.Assignment, root *os.R
 	if !effort.Long() {
 		t.Skip("set QUORUMLAB_LARGE=1")
 	}
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

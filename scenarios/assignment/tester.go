@@ -16,11 +16,11 @@ import (
 
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/network/wasi"
 	"quorumlab/network/wasi/gobuild"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/guest"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/programs"
 	"quorumlab/scenarios/raftlab"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -101,8 +101,11 @@ type tester struct {
 // the first that is not passed. A native program is executed without a sandbox. The error is that of the build, or else
 // no fault of the submission. The results so far are returned with it.
 func (a *Assignment) Test(ctx context.Context, lab *scenarios.Lab, s *Submission, o Options) (results []StageResult, err error) {
-	host := &wasi.Host{Cache: wasi.DefaultCache()}
-	t := &tester{Options: o, assignment: a, submission: s, lab: lab.WithPrograms(host.Open)}
+	host := programs.NewRuntime()
+	if lab, err = lab.With(programs.Kit(host.Open)); err != nil {
+		return nil, err
+	}
+	t := &tester{Options: o, assignment: a, submission: s, lab: lab}
 	if t.Progress == nil {
 		t.Progress = func(i18n.Message) {}
 	}
@@ -264,7 +267,7 @@ func describeUnseen(scenario *spec.Scenario, report *scenarios.SweepReport) i18n
 	if slices.Contains(subjectsOf(report.NeverTested), "log-matching") {
 		unseen = append(unseen, i18n.New("assignment.no-reports"))
 	}
-	if slices.Contains(subjectsOf(report.NeverReached), string(external.PresumedLeader)) {
+	if slices.Contains(subjectsOf(report.NeverReached), string(guest.PresumedLeader)) {
 		unseen = append(unseen, i18n.New("assignment.no-leader"))
 	}
 	return i18n.Sentences(unseen...)

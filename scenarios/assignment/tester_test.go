@@ -5,10 +5,11 @@ import (
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 func TestPassSaysWhatASilentProgramHasEscaped(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ func cellsOf(s setting, r row) (cells []cell) {
 		if r.families&c.family == 0 {
 			continue
 		}
-		protocol, _ := protocols.Find(catalog.All(), c.protocol)
+		protocol, _ := protocols.Find(catalog.All().Protocols, c.protocol)
 		parameters := map[string]string{}
 		maps.Copy(parameters, protocol.ServerDefaults)
 		if s.timeout > 0 {

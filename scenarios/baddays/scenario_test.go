@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
 )
@@ -221,7 +222,7 @@ func (c cell) play(t *testing.T) result {
 			t.Fatalf("%v\n%s", err, c.scenario())
 		}
 	}
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	must(err)
 	scenario, err := lab.Parse("cell.yaml", strings.NewReader(c.scenario()))
 	must(err)

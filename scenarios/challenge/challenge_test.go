@@ -12,14 +12,15 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/course"
 )
 
 // testLab returns the lab that all tests share.
-var testLab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab() })
+var testLab = sync.OnceValues(func() (*scenarios.Lab, error) { return builtin.NewLab() })
 
-// builtin holds the built-in challenges.
-var builtin = must(Load(course.Builtin()))
+// builtinSet holds the built-in challenges.
+var builtinSet = must(Load(course.Builtin()))
 
 // must returns value, and panics if err is not nil.
 func must[T any](value T, err error) T {
@@ -32,7 +33,7 @@ func must[T any](value T, err error) T {
 // play starts the named challenge and plays the moves with the given IDs.
 func play(t *testing.T, name string, moves ...string) *Game {
 	t.Helper()
-	g := must(NewGame(must(testLab()), must(builtin.Find(name))))
+	g := must(NewGame(must(testLab()), must(builtinSet.Find(name))))
 	if err := g.Replay(Submission{Moves: moves}); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +42,7 @@ func play(t *testing.T, name string, moves ...string) *Game {
 
 // forEachChallenge runs a subtest for each built-in challenge.
 func forEachChallenge(t *testing.T, test func(*testing.T, *Challenge)) {
-	for _, c := range builtin.Challenges {
+	for _, c := range builtinSet.Challenges {
 		t.Run(c.Name, func(t *testing.T) { test(t, c) })
 	}
 }
@@ -81,7 +82,7 @@ func TestPar(t *testing.T) {
 		if view.Violation.IsZero() || view.Moves != nil || slices.Max(append(view.Violation.Steps(), 0)) > uint64(c.Par) {
 			t.Errorf("the solved game has the violation %v and the moves %v", view.Violation, view.Moves)
 		}
-		grade := NewGrader(must(testLab()), builtin).Grade(strings.NewReader(g.Submission().Link()))[0]
+		grade := NewGrader(must(testLab()), builtinSet).Grade(strings.NewReader(g.Submission().Link()))[0]
 		if !grade.Solved || grade.Moves != c.Par || grade.Hints != c.Par {
 			t.Errorf("the solution is graded as %+v", grade)
 		}

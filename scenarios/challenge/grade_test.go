@@ -9,7 +9,7 @@ import (
 const solution = "#challenge=async-failover&hints=2&moves=request.alice,timeout.n2.takeover,request.bob"
 
 func TestGrade(t *testing.T) {
-	grader := NewGrader(must(testLab()), builtin)
+	grader := NewGrader(must(testLab()), builtinSet)
 	for _, test := range []struct {
 		name, text string
 		solved     bool
@@ -47,7 +47,7 @@ func TestGrade(t *testing.T) {
 func FuzzGrade(f *testing.F) {
 	f.Add(solution)
 	f.Add("#challenge=zab-early-ack&moves=crash.n3,restart.n1,timeout.n1.finalize,\x1b[2J")
-	grader := NewGrader(must(testLab()), builtin)
+	grader := NewGrader(must(testLab()), builtinSet)
 	f.Fuzz(func(t *testing.T, text string) {
 		grade := grader.Grade(strings.NewReader(text))[0]
 		if grade.Solved && (grade.Err != nil || grade.Moves < grade.Challenge.Par) || grade.Err != nil && strings.Contains(grade.Err.Error(), "\x1b") {

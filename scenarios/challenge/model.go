@@ -146,9 +146,9 @@ func (c *Challenge) parseScenario(lab *scenarios.Lab, overrides []string) (*spec
 // that the other invariants keep.
 func withOnlyInvariants(lab *scenarios.Lab, names []string) *runner.Runner {
 	reduced := *lab.Runner
-	reduced.Catalog = slices.Clone(reduced.Catalog)
-	for i := range reduced.Catalog {
-		invariants := &reduced.Catalog[i].Lab.Invariants
+	reduced.Catalog.Protocols = slices.Clone(reduced.Catalog.Protocols)
+	for i := range reduced.Catalog.Protocols {
+		invariants := &reduced.Catalog.Protocols[i].Lab.Invariants
 		*invariants = slices.DeleteFunc(slices.Clone(*invariants), func(i protocols.Invariant) bool { return !slices.Contains(names, i.Name) })
 	}
 	return &reduced

@@ -23,7 +23,7 @@ func solutionOf(t *testing.T, g *Game) string {
 
 // A student's variant has the same par, and its solution is of no use to another student.
 func TestSolutionCannotBePassedOn(t *testing.T) {
-	lab, personal := must(testLab()), &Set{Challenges: builtin.Challenges, IsPersonal: true}
+	lab, personal := must(testLab()), &Set{Challenges: builtinSet.Challenges, IsPersonal: true}
 	forEachChallenge(t, func(t *testing.T, c *Challenge) {
 		skipUnlessEasy(t, c)
 		link := solutionOf(t, must(personal.Start(lab, c.Name, "Kim.Lee")))
@@ -83,8 +83,8 @@ func TestCheck(t *testing.T) {
 
 // The course lists every built-in challenge, from the shortest to the longest.
 func TestAllAreListed(t *testing.T) {
-	isSorted := slices.IsSortedFunc(builtin.Challenges, func(a, b *Challenge) int { return a.Par - b.Par })
-	if all := must(files.ReadDir("library")); len(all) != len(builtin.Challenges) || !isSorted {
-		t.Errorf("the course lists %d of %d challenges; by par: %v", len(builtin.Challenges), len(all), isSorted)
+	isSorted := slices.IsSortedFunc(builtinSet.Challenges, func(a, b *Challenge) int { return a.Par - b.Par })
+	if all := must(files.ReadDir("library")); len(all) != len(builtinSet.Challenges) || !isSorted {
+		t.Errorf("the course lists %d of %d challenges; by par: %v", len(builtinSet.Challenges), len(all), isSorted)
 	}
 }

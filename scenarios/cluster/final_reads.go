@@ -24,11 +24,11 @@ import (
 // so it gets further keys to lose. Our own nodes also show it in their traces, and by a comparison of their replicas.
 // They get the reads only after drawn faults, because a lesson may end with a cluster that cannot serve.
 func (p *Plan) planFinalReads(run *spec.Run) {
-	if run.Foreign == nil && (!run.Episodic || !new(runner.Expectations(run)).IsStrict() || len(run.Applications["fuzzer"]) > 0) {
+	if p.selection.Server == nil && (!run.Episodic || !new(runner.Expectations(run)).IsStrict() || len(run.Applications["fuzzer"]) > 0) {
 		return
 	}
 	*run = workload.Generate(*run, p.selection.Seed)
-	if run.Foreign != nil {
+	if p.selection.Server != nil {
 		workload.AddUniqueKeys(run, min(runner.LastFaultEnd(run), run.Until))
 	}
 	p.runner.AddFinalReads(run, runner.FinalReadsTime(run))

@@ -14,8 +14,8 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/sweep"
@@ -35,7 +35,7 @@ const MutantScenario = "deposed-leaders"
 // DefaultScenario returns the name of the built-in scenario that a fault-injection test on real
 // processes runs by default. The choice depends on `mutant`, the name of a deliberately planted
 // bug, or "" for none.
-func DefaultScenario(known catalog.Catalog, mutant string) string {
+func DefaultScenario(known registry.Catalog, mutant string) string {
 	if mutant == "" {
 		return TortureScenario
 	}
@@ -153,7 +153,7 @@ func NewPlan(r *runner.Runner, scenario *spec.Scenario, s Selection) (*Plan, err
 
 // playableProtocols returns the names of the protocols that can run on real processes with the
 // named deliberate bug (mutant), which may be "". It returns an error if the bug is unknown.
-func playableProtocols(known catalog.Catalog, mutant string) ([]string, error) {
+func playableProtocols(known registry.Catalog, mutant string) ([]string, error) {
 	if mutant == "" {
 		return known.ServableNames(), nil
 	}
@@ -183,7 +183,7 @@ func (p *Plan) addRun(run spec.Run) {
 	}
 	if s.Server != nil {
 		drawsCrashes := s.drawsFaults(&run) && slices.Contains(run.Swarm.Faults, sim.FaultCrash)
-		run.Foreign = &spec.Foreign{KnowsLeader: s.Server.KnowsLeader(), DrawsCrashes: drawsCrashes}
+		run.Subject = foreignSubject{runner.SubjectOf(&run), s.Server.KnowsLeader(), drawsCrashes}
 		run.Links.Kind = protocols.Stream
 	}
 	if s.drawsFaults(&run) {

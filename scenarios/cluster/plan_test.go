@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -14,7 +14,7 @@ import (
 // TestPlanWithoutSwarm: what has neither faults nor a swarm is played as it is, and held
 // against all that it expects.
 func TestPlanWithoutSwarm(t *testing.T) {
-	made, err := scenarios.NewLab()
+	made, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestPlanWithoutSwarm(t *testing.T) {
 
 func planForEtcd(t *testing.T, seed uint64, overrides ...string) *spec.Run {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -107,6 +107,16 @@ func (c *Course) HasLesson(name string, sets []string) bool {
 	return slices.ContainsFunc(c.Outline.Chapters, func(chapter ChapterOutline) bool { return slices.Contains(chapter.Lessons, item) })
 }
 
+// Scenarios returns those of all lessons, in order.
+func Scenarios(course []Chapter) (all []*spec.Scenario) {
+	for _, chapter := range course {
+		for _, lesson := range chapter.Lessons {
+			all = append(all, lesson.Scenario)
+		}
+	}
+	return all
+}
+
 // FindLesson returns the lesson with the given name and the lesson that follows it. Each is nil if
 // the course has no such lesson.
 func FindLesson(course []Chapter, name string) (lesson, next *Lesson) {

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"testing"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // Every chapter has lessons, no lesson occurs twice, and every scenario with a topic is a lesson.
 func TestChapters(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

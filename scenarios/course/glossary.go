@@ -50,7 +50,7 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 		}
 		terms = append(terms, term)
 	}
-	for _, d := range append(invariant.All(l.Catalog...), property.All()...) {
+	for _, d := range append(invariant.All(l.Catalog.Protocols...), property.All()...) {
 		if !slices.ContainsFunc(terms, func(t Term) bool { return slices.Contains(t.Names, d.Name) }) {
 			terms = append(terms, Term{[]string{d.Name}, d.Describe()})
 		}

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -30,7 +31,7 @@ var outsideReference = regexp.MustCompile(`(?i)lecture|\bthe (notes|text|slides)
 // Every lesson is short, says only what its runs show, and asks for a prediction. TestTranslations
 // checks that it is translated.
 func TestLessons(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

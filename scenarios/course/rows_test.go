@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -38,7 +39,7 @@ func TestRows(t *testing.T) {
 // why it could not. The short test run explores few states, and only verifies that no such property
 // is reported to hold.
 func TestRowsExplored(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +108,7 @@ func findMissedViolations(t *testing.T, lab *scenarios.Lab, entry *explore.Defin
 // libraryRows returns the rows of the built-in scenarios. Parsing those takes seconds, so the tests
 // share the result.
 var libraryRows = sync.OnceValues(func() ([]Row, error) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		return nil, err
 	}

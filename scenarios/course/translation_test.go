@@ -14,6 +14,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -25,7 +26,7 @@ var hasWords = regexp.MustCompile(`\pL\pL`)
 // Every line of the lessons and of the scenarios with a topic has a Chinese translation,
 // and every translation belongs to an existing line.
 func TestTranslations(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +94,7 @@ func TestTranslations(t *testing.T) {
 
 // Translate changes only the narration, and leaves the original scenario as it is.
 func TestTranslate(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +149,7 @@ func narration(s *spec.Scenario) []string {
 
 // TestEveryTermIsDefined checks that no definition is empty, and that the Chinese ones are in Chinese.
 func TestEveryTermIsDefined(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,7 +168,7 @@ func TestEveryTermIsDefined(t *testing.T) {
 
 // A trace does not depend on the language in which its scenario was shown, so it can be replayed.
 func TestTraceOfTranslatedScenarioReplays(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,11 +190,11 @@ func TestTraceOfTranslatedScenarioReplays(t *testing.T) {
 
 // The statement of every built-in invariant and property has a Chinese translation.
 func TestEveryStatementIsTranslated(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, d := range append(invariant.All(lab.Catalog...), property.All()...) {
+	for _, d := range append(invariant.All(lab.Catalog.Protocols...), property.All()...) {
 		if english := render.English(d.Describe()); english != d.Statement {
 			t.Errorf("%s: the English statement is %q, want %q", d.Name, english, d.Statement)
 		}

@@ -45,7 +45,12 @@ type Space struct {
 func Check(t rapid.TB, space Space) {
 	t.Helper()
 	defer watchdog.InTest(&space.Protocol)()
-	p := &propertyTest{lab: newLab(t, space.Protocol), space: &space, folder: failureFolder("rapid", t.Name())}
+	checkIn(t, newLab(t, space.Protocol), space)
+}
+
+func checkIn(t rapid.TB, lab *scenarios.Lab, space Space) {
+	t.Helper()
+	p := &propertyTest{lab: lab, space: &space, folder: failureFolder("rapid", t.Name())}
 	p.runs = sweep.NewSeries(p.lab.Runner, space.Protocol.Name, space.Mutant)
 	faults, err := space.faultOverrides()
 	must(t, err)

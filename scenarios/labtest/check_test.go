@@ -21,7 +21,7 @@ import (
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/protocols/zab"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
@@ -101,7 +101,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 			}
 		}
 	}
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,15 +3,15 @@ package labtest
 import (
 	"context"
 	"runtime"
-	"slices"
 	"strings"
 
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/watchdog"
 )
@@ -24,14 +24,12 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// newLab returns a Lab that can run protocol and the built-in protocols. protocol replaces a
-// built-in one of the same name.
+// newLab returns a Lab that knows only protocol, so that a test compiles no other.
 func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	t.Helper()
-	others := slices.DeleteFunc(catalog.All(), func(p protocols.Protocol) bool { return p.Name == protocol.Name })
-	lab, err := runner.New(append(others, protocol))
+	r, err := runner.New(runner.Kit{Catalog: registry.Of(protocol), Scenarios: library.Files})
 	must(t, err)
-	return &scenarios.Lab{Runner: lab}
+	return &scenarios.Lab{Runner: r.Only(protocol.Name)}
 }
 
 // Explore model-checks the protocol, like the command `check`, and fails the test if a property is

@@ -1,5 +1,5 @@
 // Package maelstrom turns the options of `maelstrom test` into a scenario, whose nodes are an external
-// program. Package protocols/external/maelstrom has the messages that such a program speaks.
+// program. Package protocols/support/maelstrom has the messages that such a program speaks.
 package maelstrom
 
 import (

@@ -158,7 +158,7 @@ func Parse(lab *scenarios.Lab, text string) (*Question, error) {
 
 // Protocols returns the protocols about which questions can be asked.
 func Protocols(lab *scenarios.Lab) []protocols.Protocol {
-	return slices.DeleteFunc(slices.Clone(lab.Catalog), func(p protocols.Protocol) bool { return p.Lab.Blackboard == nil })
+	return slices.DeleteFunc(slices.Clone(lab.Catalog.Protocols), func(p protocols.Protocol) bool { return p.Lab.Blackboard == nil })
 }
 
 // FindProtocol returns the protocol with the given name, if questions can be asked about it. It accepts the

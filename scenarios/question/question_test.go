@@ -13,12 +13,13 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
 
-var builtinLab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab() })
+var builtinLab = sync.OnceValues(func() (*scenarios.Lab, error) { return builtin.NewLab() })
 
 func testLab(t testing.TB) *scenarios.Lab {
 	t.Helper()

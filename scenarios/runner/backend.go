@@ -11,6 +11,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/guest"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -149,7 +150,7 @@ func recordProcessFault(node *sim.Machine, kind sim.FaultKind, step *sim.Step) {
 		step.Choice.Kind, step.Stopped, step.Refusal = sim.Restart, node.ID, "its disk is another node's"
 	case kind == sim.RestartNode && !node.Up:
 		step.Choice.Kind, step.Node, step.Event, node.Up = sim.Restart, node.ID, protocols.Recovered{}, true
-		node.Node = remoteNode{}
+		node.Node = RemoteNode{}
 	case kind == sim.PauseNode && node.Up && !node.Paused:
 		step.Choice.Kind, node.Paused = sim.Pause, true
 	case kind == sim.ResumeNode && node.Paused:
@@ -159,16 +160,16 @@ func recordProcessFault(node *sim.Machine, kind sim.FaultKind, step *sim.Step) {
 	}
 }
 
-// remoteNode is a placeholder for a node that runs in another process. Its presence in the table of
+// RemoteNode is a placeholder for a node that runs in another process. Its presence in the table of
 // node statuses (FaultTable) means that the process is up.
-type remoteNode struct{}
+type RemoteNode struct{}
 
 // Step does nothing, and is never called. It exists to satisfy protocols.Node.
-func (remoteNode) Step(time.Duration, protocols.Event, *protocols.Effects) {}
+func (RemoteNode) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
 // Repaired always reports false. Whether a real node has recovered the data that its disk lost is
 // known only from its trace, after the run.
-func (remoteNode) Repaired() bool { return false }
+func (RemoteNode) Repaired() bool { return false }
 
 // simulatorBackend adapts the simulator to the Backend interface, through which a scenario's faults
 // are injected. It also tracks which node is the leader.
@@ -181,7 +182,7 @@ type simulatorBackend struct {
 // word does not count, it returns the node that has last begun to behave like a leader.
 func (s simulatorBackend) Leader() protocols.NodeID {
 	x := s.execution
-	if x.programs == nil || !x.programs.PresumesLeader {
+	if guest.LeaderNote(&s.World.Setup().Protocol) != guest.PresumedLeader {
 		return x.recorder.Leader()
 	}
 	if x.presumedLeader == 0 || !s.World.Nodes[x.presumedLeader-1].Up {

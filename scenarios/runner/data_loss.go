@@ -17,7 +17,7 @@ import (
 // A swarm has at most one node that loses data regardless of the others. If a write has several copies,
 // that loss is made conditional too, so that one copy remains. If it has only one, the faults stay,
 // because the nodes must still recover and converge, and linearizability is waived.
-func FitDataLoss(run *spec.Run, protocol protocols.Protocol, guarantees protocols.Guarantees) {
+func (r *Runner) FitDataLoss(run *spec.Run, protocol protocols.Protocol, guarantees protocols.Guarantees) {
 	var waived []string
 	for i, entry := range run.Timeline {
 		fault, _ := entry.Action.(spec.DiskFault)
@@ -34,7 +34,7 @@ func FitDataLoss(run *spec.Run, protocol protocols.Protocol, guarantees protocol
 		}
 		if guarantees.CopiesMin == 1 {
 			waived = append(waived, property.Linearizable)
-			waived = append(waived, NoteRulesOf(protocol)...)
+			waived = append(waived, r.NoteRulesOf(protocol)...)
 		} else if guarantees.CopiesMin > 1 {
 			fault.IfRecoverable = true
 			run.Timeline[i].Action = fault
@@ -79,8 +79,8 @@ func safetyProperties(protocol protocols.Protocol, guarantees protocols.Guarante
 }
 
 // NoteRulesOf returns the names of the rules that a protocol may have got for its notes. A run that waives linearizability waives them too.
-func NoteRulesOf(protocol protocols.Protocol) []string {
-	if ReliesOnStepRules(protocol) {
+func (r *Runner) NoteRulesOf(protocol protocols.Protocol) []string {
+	if r.ReliesOnStepRules(protocol) {
 		return nil
 	}
 	return slices.DeleteFunc(invariant.NoteRuleNames(), func(name string) bool { return !protocol.HasInvariant(name) })

@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"quorumlab/checker/expect"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 )
 
 // A swarm waives a property exactly if it has drawn a fault that the protocol need not survive.
 func TestSwarmWaivesWhatADataLossMayViolate(t *testing.T) {
-	r, err := New(catalog.All())
+	r, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

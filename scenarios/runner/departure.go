@@ -35,8 +35,8 @@ type departure struct {
 }
 
 // hashSteps returns an observer that hashes the steps of x.
-func (r *Runner) hashSteps(x *Execution) (*stepHashes, error) {
-	recorder, err := trace.NewRecorder(nil, r.codec(), trace.Header{})
+func hashSteps(x *Execution) (*stepHashes, error) {
+	recorder, err := trace.NewRecorder(nil, x.World().Setup().Codec, trace.Header{})
 	h := &stepHashes{recorder: recorder}
 	x.Watch(h)
 	return h, err
@@ -45,7 +45,7 @@ func (r *Runner) hashSteps(x *Execution) (*stepHashes, error) {
 // watchDeparture prepares the comparison of x with the run that its narration describes, if the two may differ.
 func (r *Runner) watchDeparture(x *Execution, scenario *spec.Scenario, run *spec.Run, options Options) (err error) {
 	isChanged := options.Mutant != "" || run.Described != nil
-	if !isChanged || options.SkipEvents || options.NewBackend != nil || run.Program != nil || !run.HasNarration() {
+	if !isChanged || options.SkipEvents || options.NewBackend != nil || run.Capabilities().IsSlow || !run.HasNarration() {
 		return nil
 	}
 	d := &departure{}
@@ -53,10 +53,10 @@ func (r *Runner) watchDeparture(x *Execution, scenario *spec.Scenario, run *spec
 	if err != nil {
 		return err
 	}
-	if d.original, err = r.hashSteps(d.described); err != nil {
+	if d.original, err = hashSteps(d.described); err != nil {
 		return err
 	}
-	d.found, err = r.hashSteps(x)
+	d.found, err = hashSteps(x)
 	x.departure = d
 	return err
 }

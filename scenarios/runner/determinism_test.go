@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/sim/watchdog"
 )
 
@@ -32,7 +33,7 @@ func TestNondeterminismOfAUsersProtocolIsFoundAtItsStep(t *testing.T) {
 			}
 			return &fickleNode{}, nil
 		}
-		r, err := New([]protocols.Protocol{watchdog.Watched(p)})
+		r, err := New(Kit{Catalog: registry.Of(watchdog.Watched(p))})
 		if err != nil {
 			t.Fatal(err)
 		}

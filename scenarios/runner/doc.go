@@ -1,6 +1,8 @@
 // Package runner executes one run of a scenario and has it checked. Most programs use it through
 // scenarios.Lab; the commands, the stepper and the reports also use it directly.
 //
+// It knows no protocol: each product gives [New] a [Kit], and each run has a [Subject].
+//
 // A run goes through three calls:
 //
 //  1. [Runner.Prepare] draws the random operations, builds the cluster, and attaches the observers:

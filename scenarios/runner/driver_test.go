@@ -7,7 +7,6 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -84,7 +83,7 @@ func TestEditedQuorumsAreRefused(t *testing.T) {
 
 // An unknown field in every message, as a newer version might send, does not change a run.
 func TestMessagesOfOtherVersions(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +101,7 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 					for _, f := range step.Sent {
 						link := w.Network.Link(f.From, f.To)
 						if at, found := link.Index(f.ID); found && !f.Marker {
-							if link.Queue[at].Message, err = lab.codec().FromNewer(link.Queue[at].Message); err != nil {
+							if link.Queue[at].Message, err = must(lab.codec()).FromNewer(link.Queue[at].Message); err != nil {
 								t.Fatal(err)
 							}
 							renewed++

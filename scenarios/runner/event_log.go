@@ -7,10 +7,8 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/recipes"
-	"quorumlab/protocols/support/display"
+	"quorumlab/protocols/support/guest"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -96,7 +94,6 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	brief := func(term uint64) i18n.Message {
 		return l.narrator.NodeNote(step.Node, &protocols.Note{Kind: note.Kind, Text: note.Text, Term: term})
 	}
-	name := w.Setup().Name(step.Node)
 	switch note.Kind {
 	case protocols.Synchronized:
 		if w.Setup().Protocol.Lab.Applications == 0 { // Otherwise the run is about the applications, not the servers.
@@ -110,7 +107,7 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 			event.routineNote = note.Kind
 		}
 		l.events = append(l.events, event)
-	case external.Preempted:
+	case guest.Preempted:
 		l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: l.narrator.NodeNote(step.Node, note), routineNote: note.Kind})
 	case protocols.Halted:
 		l.add(step, NoteEvent, brief(0))
@@ -120,15 +117,6 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 			text = i18n.New("run.event.with-sender", "Event", text, "Sender", l.narrator.NodeName(e.From))
 		}
 		l.add(step, NoteEvent, text)
-	case recipes.TokenRejected:
-		l.add(step, NoteEvent, i18n.New("run.event.token-refused", "Node", name, "Token", note.Term))
-	case recipes.MissingPostingFound:
-		l.add(step, NoteEvent, i18n.New("run.event.half-transfer", "Node", name, "Transfer", display.Slot(note.Slot)))
-	case recipes.Alerted:
-		due := time.Duration(note.Slot) * time.Millisecond
-		l.add(step, NoteEvent, i18n.New("run.event.job-alert", "Node", name, "Job", note.Term, "Due", due, "Text", narrate.Phrase(note.Text)))
-	case recipes.CommandApplied:
-		l.add(step, NoteEvent, i18n.New("run.event.job-row", "Job", note.Term, "Text", narrate.Phrase(note.Text)))
 	}
 }
 
@@ -164,6 +152,17 @@ func (l *eventLog) condensed(citedSteps []uint64) (events []Event) {
 		}
 	}
 	return events
+}
+
+// Pause says that a goroutine of a program has been preempted.
+type Pause struct {
+	guest.Pause
+	// Node is the node at which that has happened.
+	Node protocols.NodeID
+	// At is the virtual time.
+	At time.Duration
+	// Step is the number of the step.
+	Step uint64
 }
 
 // listedPausesMax is the most pauses of goroutines that count as main events of a run.
@@ -224,16 +223,16 @@ func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64, paus
 		if isNarrated && event.isElection {
 			event.routineNote = protocols.Leading
 		}
-		if event.routineNote == external.Preempted && slices.ContainsFunc(pauses, func(p Pause) bool { return p.Step == event.Step }) {
+		if event.routineNote == guest.Preempted && slices.ContainsFunc(pauses, func(p Pause) bool { return p.Step == event.Step }) {
 			event.routineNote = ""
 		} else if event.isPreemption && len(pauses) > 0 {
-			event.routineNote = external.Preempted
+			event.routineNote = guest.Preempted
 		}
 		event.IsDetail = event.routineNote != "" && !slices.Contains(citedSteps, event.Step) && !x.expectsNote(event.routineNote)
 		events = append(events, event)
 	}
 	if x.applications != nil {
-		events = append(events, x.applications.summary(x.World().Now)...)
+		events = append(events, x.applications.Summary(x.World().Now)...)
 	}
 	SortEvents(x.run, events)
 	return events

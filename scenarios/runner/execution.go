@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"quorumlab/checker"
-	"quorumlab/checker/builtin"
 	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/property"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/guest"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
@@ -30,24 +31,21 @@ type Execution struct {
 	sim     *sim.Simulator
 	table   *FaultTable
 	nemesis *nemesis.Nemesis
-	// programs is nil unless the nodes run an external program.
-	programs *external.Cluster
-	// presumedLeader is the node of the last note external.PresumedLeader, or 0.
+	host    Host
+	// presumedLeader is the node of the last note guest.PresumedLeader, or 0.
 	presumedLeader protocols.NodeID
-	// pauses lists the pauses of its goroutines so far.
+	// pauses lists the pauses of goroutines so far.
 	pauses []Pause
-	// stepNodes is nil unless the run has both a program and a log.
+	// stepNodes is nil unless the run has a log, and its subject can be preempted.
 	stepNodes stepNodes
 
 	members  *nemesis.Membership
 	recorder *checker.Recorder
 	// The following observers are nil unless the run or the options call for them.
 	log          *eventLog
-	applications *applicationMeter
+	applications ApplicationMeter
 	trace        *trace.Recorder
 	cost         *cost.Meter
-	traffic      *trafficMeter
-	replies      *ignoredReplyCounter
 	hasher       *stepHasher
 
 	departure *departure
@@ -101,29 +99,28 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		return nil, err
 	}
 	if wrap != nil {
-		m, _ := r.findMutant(options.Mutant)
+		m, _ := r.Catalog.Mutant(options.Mutant)
 		setup.SkipConfigCheck = m.SkipConfigCheck
 	}
 	waiveChangedTimeline(run, options)
 	x := &Execution{run: run, expect: Expectations(run), members: nemesis.NewMembership(run)}
 	x.expect.MaxSearchSteps, x.expect.Waived = options.MaxSearchSteps, options.IgnoreExpectations
-	if x.programs, err = r.hostProgram(run, setup, options); err != nil {
+	if x.host, err = SubjectOf(run).Host(run, setup, options); err != nil {
 		return nil, err
 	}
-	messages := newMessageReporter(x.programs, options)
 	clients := setup.Clients[:len(run.Clients)]
 	service, _ := r.Catalog.Lookup(run.Protocol) // A run with only applications has no such protocol.
 	if err := x.createBackend(setup, service, options); err != nil {
 		return nil, err
 	}
-	if err := x.addObservers(clients, options); err != nil {
+	if err := x.addObservers(r, clients, options); err != nil {
 		return nil, err
 	}
-	if x.programs != nil {
-		x.watchPrograms(messages)
+	if x.sim != nil {
+		x.host.Watch(x.sim)
 	}
 	if options.Cost {
-		x.cost = cost.NewMeter(r.codec())
+		x.cost = cost.NewMeter(setup.Codec)
 		x.Watch(x.cost)
 	}
 	if options.HashSteps && setup.Protocol.Lab.RunStep != nil || options.Repeats != nil {
@@ -131,7 +128,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.Watch(x.hasher)
 	}
 	if !options.SkipHash && options.NewBackend == nil {
-		if x.trace, err = trace.NewRecorder(options.Trace, r.codec(), traceHeader(scenario, run, options)); err != nil {
+		if x.trace, err = trace.NewRecorder(options.Trace, setup.Codec, r.traceHeader(scenario, run, options)); err != nil {
 			return nil, err
 		}
 		x.Watch(x.trace)
@@ -143,31 +140,14 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	return x, x.startNemesis(options)
 }
 
-// watchPrograms registers the observers of a run whose nodes are an external program. messages may
-// be nil.
-func (x *Execution) watchPrograms(messages *messageReporter) {
-	x.traffic, x.replies = newTrafficMeter(x.sim, len(x.programs.Names)), newIgnoredReplyCounter()
-	x.Watch(x.traffic)
-	x.Watch(x.replies)
-	x.Watch(processSuspender{x.programs})
-	if x.log != nil {
-		x.stepNodes = stepNodes{}
-		x.Watch(x.stepNodes)
-	}
-	if messages != nil {
-		messages.simulator = x.sim
-		x.Watch(messages)
-	}
-}
-
 // addObservers registers the observers that are called after each step of the run. Some record the
 // run, including the operations of the given clients, so that its properties can be checked. Others
 // write the run's human-readable log.
-func (x *Execution) addObservers(clients []sim.Client, options Options) (err error) {
-	plan := planOf(x.run)
+func (x *Execution) addObservers(r *Runner, clients []sim.Client, options Options) (err error) {
+	plan := r.planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
 	config := checker.RecorderConfig{
-		Plan: plan, Expect: x.expect, Monitors: builtin.Monitors(), Links: initialLinks(x.run),
+		Plan: plan, Expect: x.expect, Monitors: r.Monitors, Links: initialLinks(x.run),
 		Fsync: x.run.Cluster.Disk.Latency, ClientDelay: x.run.Links.ClientDelay,
 		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote, Membership: x.membership,
 	}
@@ -183,8 +163,12 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 	}
 	x.Watch(x.recorder)
 	if plan.HasApplications && !options.SkipEvents {
-		x.applications = newApplicationMeter()
+		x.applications = r.Applications.NewMeter()
 		x.Watch(x.applications)
+	}
+	if !options.SkipEvents && x.run.Capabilities().IsPreemptible {
+		x.stepNodes = stepNodes{}
+		x.Watch(x.stepNodes)
 	}
 	return nil
 }
@@ -201,31 +185,33 @@ func (x *Execution) membership() checker.Membership {
 // observers that track notes.
 func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	x.members.Heard(w, step, note)
-	if note.Kind == external.PresumedLeader {
+	if note.Kind == guest.PresumedLeader {
 		x.presumedLeader = step.Node
 	}
-	if note.Kind == external.Preempted {
-		x.pauses = append(x.pauses, Pause{Pause: note.Value.(external.Pause), Node: step.Node, At: step.Time, Step: step.Number})
+	if note.Kind == guest.Preempted {
+		x.pauses = append(x.pauses, Pause{Pause: note.Value.(guest.Pause), Node: step.Node, At: step.Time, Step: step.Number})
 	}
 	if x.log != nil {
 		x.log.observeNote(w, step, note)
 	}
 	if x.applications != nil {
-		x.applications.observeNote(w, step, note)
+		if line := x.applications.ObserveNote(w, step, note); !line.IsZero() {
+			x.log.add(step, NoteEvent, line)
+		}
 	}
 }
 
 // planOf returns the settings of run that the property checker needs before the run starts, such as
 // its length and the keys' initial values. The caller must fill in the clients.
-func planOf(run *spec.Run) checker.Plan {
+func (r *Runner) planOf(run *spec.Run) checker.Plan {
+	can := run.Capabilities()
 	plan := checker.Plan{
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
-		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic, IsForeign: run.Foreign != nil,
-		DrawsCrashes: run.Foreign != nil && run.Foreign.DrawsCrashes,
+		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic, IsForeign: can.IsRemote, DrawsCrashes: can.DrawsCrashes,
 		FinalReadsAt: finalReadsAt(run),
 	}
 	if plan.HasApplications {
-		plan.ApplicationProperties = builtin.ApplicationProperties()
+		plan.ApplicationProperties = r.Applications.Properties
 	}
 	return plan
 }
@@ -269,12 +255,37 @@ func (x *Execution) Execute(ctx context.Context) error {
 	if x.hasher != nil {
 		x.failure = x.hasher.failureOf(x.failure)
 	}
-	if x.programs != nil {
-		x.stopProgram()
-	}
+	x.host.Stop()
 	var stopErr error
 	x.backendReport, stopErr = x.backend.Finish(ctx)
 	return errors.Join(err, stopErr, x.departure.execute(ctx))
+}
+
+// finalReplyInterval is the time between two checks whether the final requests have been answered.
+const finalReplyInterval = 10 * time.Millisecond
+
+// runToEnd executes the run until its last moment, unless its subject lets it end earlier.
+func (x *Execution) runToEnd(ctx context.Context) error {
+	at, can := x.run.Until, x.run.Capabilities()
+	isBusy := func() bool {
+		return slices.ContainsFunc(x.World().Clients, func(c sim.Client) bool { return c.Open || c.Next < len(c.Script) })
+	}
+	if can.EndsAtRecovery && x.expect.Names(property.Liveness) && !x.run.IsAnchored() {
+		at = min(at, LastFaultEnd(x.run))
+		isBusy = func() bool { return !x.recorder.HasRecovered() }
+	}
+	if can.FinalRequestLead > 0 {
+		final := max(0, at-can.FinalRequestLead)
+		if !slices.ContainsFunc(x.run.Timeline, func(e spec.Entry) bool { return e.At >= final }) {
+			at = final
+		}
+	}
+	for {
+		if err := x.nemesis.RunUntil(ctx, at); err != nil || at == x.run.Until || !isBusy() {
+			return err
+		}
+		at = min(at+finalReplyInterval, x.run.Until)
+	}
 }
 
 // Check checks the properties of the executed run, such as linearizability, and appends the
@@ -291,20 +302,13 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	if recording.Real && x.failure == nil {
 		recording.PlannedFaults = x.plannedFaults()
 	}
-	if x.programs != nil {
-		recording.HandshakeMessages, recording.ServerMessages = x.programs.StartupMessages()
-		recording.ServerMessages += x.traffic.total
-		recording.IgnoredReplies = x.replies.found
-	}
+	transcript := x.host.Report(recording)
 	result := &Result{
-		Recording: *recording, Assessment: checker.Check(ctx, recording, x.expect), Run: *x.run,
+		Recording: *recording, Assessment: checker.Check(ctx, recording, x.expect), Run: *x.run, Pauses: x.pauses, Transcript: transcript,
 		Unplayed: x.nemesis.Skipped(), Unchecked: slices.Concat(x.run.Unchecked, x.backendReport.Unchecked), Maintenance: x.backendReport.Maintenance,
 	}
 	if recording.IsForeign {
 		result.Unchecked = append(result.Unchecked, uncheckedFailover(x.run, recording)...)
-	}
-	if x.programs != nil {
-		result.Pauses, result.Transcript = x.pauses, x.programs.Transcript
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err // Some verdicts may be unknown only because their search was canceled.

@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/history"
 	"quorumlab/scenarios/spec"
 )
 
@@ -17,20 +16,15 @@ func Expectations(run *spec.Run) checker.Expectations {
 		Properties: maps.Clone(section.Properties), Liveness: run.Liveness, Availability: section.Availability,
 		Waits: section.Waits, InDoubt: section.InDoubt, Happens: section.Happens, Sometimes: run.Sometimes,
 	}
-	if run.Program != nil {
-		e.Workload, e.WorkloadSettleTime = run.Program.Workload, run.Program.Settle
-		e.Stats = section.Stats
-		e.Allow, _ = history.ParseAnomalies(run.Program.Allow) // The parser has validated both.
-		e.Forbid, _ = history.ParseAnomalies(run.Program.Forbid)
-	}
+	SubjectOf(run).Expect(run, &e)
 	return e
 }
 
 // Exploration describes the given run for the checker that turns model-checking results into
 // verdicts. The description holds the run's name, its latency limit for operations, its expected
 // results, and whether it has faults.
-func Exploration(run *spec.Run) nodes.Exploration {
-	return nodes.Exploration{Plan: planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
+func (r *Runner) Exploration(run *spec.Run) nodes.Exploration {
+	return nodes.Exploration{Plan: r.planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
 }
 
 // HasTransactions reports whether the clients of a run issue list-append transactions.

@@ -5,16 +5,11 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
-	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/external"
-	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/internal/workload"
@@ -24,17 +19,6 @@ import (
 
 // Final reads are part of a run's script, like the random operations. A saved failure therefore has them, and shrinking removes
 // those that it does not need.
-
-// ReliesOnStepRules reports whether a protocol's first wrong step is caught. Otherwise a run must go on until it does harm, and a
-// client must see that. A user's rules may cover only some steps, and so never make the search weaker.
-func ReliesOnStepRules(protocol protocols.Protocol) bool {
-	if _, isBuiltin := protocols.Find(builtinProtocols(), protocol.Name); !isBuiltin {
-		return false
-	}
-	return slices.ContainsFunc(steprule.Invariants(), func(rule protocols.Invariant) bool { return protocol.HasInvariant(rule.Name) })
-}
-
-var builtinProtocols = sync.OnceValue(catalog.All)
 
 // NeedsFinalReads reports whether a simulated run with random operations should end with reads of all keys. It need not
 // if the lab sees at each step what the nodes keep, if they do not promise to keep it, or if the run is meant to show a violation.
@@ -47,10 +31,10 @@ func (r *Runner) NeedsFinalReads(run *spec.Run) bool {
 		return run.Expect.Properties[property.FinalReads] != expect.Any
 	case slices.Contains(slices.Collect(maps.Values(run.Expect.Properties)), expect.Violated):
 		return false
-	case run.Program != nil:
-		return !run.Program.Raft && !external.IsBuiltin(run.Program.Path)
+	case run.Capabilities().IsOpaque:
+		return !run.Capabilities().ReportsLog
 	}
-	return !ReliesOnStepRules(protocol) && new(Expectations(run)).IsStrict()
+	return !r.ReliesOnStepRules(protocol) && new(Expectations(run)).IsStrict()
 }
 
 // FinalReadsTime returns the time after a run's planned end at which its last operation must be visible at every node. A fault
@@ -74,7 +58,8 @@ func FinalReadsTime(run *spec.Run) time.Duration {
 // operations must have been generated. It reports false if there is no such key.
 func (r *Runner) AddFinalReads(run *spec.Run, at time.Duration) bool {
 	protocol, _ := r.ProtocolOf(run)
-	mayBeReferred := run.Program == nil && run.Foreign == nil && !swarm.CapabilitiesOf(run, protocol).Forwarding
+	can := run.Capabilities()
+	mayBeReferred := !can.IsOpaque && !can.IsRemote && !swarm.CapabilitiesOf(run, protocol).Forwarding
 	return workload.AddFinalReads(run, run.Cluster.IDs()[:len(run.Servers())], mayBeReferred, at)
 }
 

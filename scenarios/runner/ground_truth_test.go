@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/sim"
 )
 
@@ -33,7 +32,7 @@ workload:
 `
 
 func TestGroundTruth(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,6 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -129,7 +128,7 @@ func parseScenario(t testing.TB, lab *Runner, text string) []*spec.Scenario {
 }
 
 // sharedLab makes one runner for all tests, because building its codecs takes milliseconds.
-var sharedLab = sync.OnceValues(func() (*Runner, error) { return New(catalog.All()) })
+var sharedLab = sync.OnceValues(func() (*Runner, error) { return New(BuiltinKits()...) })
 
 // newTestLab returns a runner for the built-in protocols, which the caller must not modify.
 func newTestLab(t testing.TB) *Runner {
@@ -143,3 +142,10 @@ func newTestLab(t testing.TB) *Runner {
 
 // recording returns what the recorder has observed so far.
 func (s *testRun) recording() *checker.Recording { return s.recorder.Finish(s.sim.Steps, nil) }
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}

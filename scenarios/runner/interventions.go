@@ -37,7 +37,7 @@ func planInterventions(run *spec.Run, interventions []trace.Intervention) error 
 		if intervention.Request == nil {
 			continue
 		}
-		if run.Program != nil || run.Service != nil {
+		if run.Capabilities().HasOwnWorkload || run.Service != nil {
 			return errors.New("only a key-value store takes requests by hand")
 		}
 		if err := intervention.Check(len(run.Cluster.Nodes), len(run.Clients), len(run.Timeline)); err != nil {

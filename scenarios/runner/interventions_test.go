@@ -12,7 +12,6 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -22,7 +21,7 @@ import (
 // returns the runner, the result and the trace.
 func runCAPScenario(t *testing.T, interventions ...trace.Intervention) (*Runner, *Result, []byte) {
 	t.Helper()
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,14 +11,9 @@ import (
 	"strings"
 
 	"quorumlab/checker/property"
-	"quorumlab/network/server/simulated/realserver"
-	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/external"
-	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/internal/swarm"
-	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 )
 
@@ -33,6 +28,17 @@ type LibraryEntry struct {
 // BuiltinNames returns the sorted names of the built-in scenarios, including those that the
 // protocols in r.Catalog bring with them.
 func (r *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(r.scenarioFolders)) }
+
+// SubjectNames returns the names for which runs can be generated: those of the protocols, and those that a kit adds.
+func (r *Runner) SubjectNames() []string {
+	names := r.Catalog.Names()
+	for _, generator := range r.Generators {
+		if generator.Subject.Name != "" {
+			names = append(names, generator.Subject.Name)
+		}
+	}
+	return names
+}
 
 // titleLine matches the line of a built-in scenario that holds its title.
 var titleLine = regexp.MustCompile(`(?m)^title: .*`)
@@ -60,17 +66,18 @@ func (r *Runner) Library() ([]LibraryEntry, error) {
 }
 
 // indexScenarios maps the name of each built-in scenario to the folder that contains its file. That
-// is either the shared scenario library or a protocol's own folder of scenarios. It returns an
+// is either a kit's or a protocol's own folder of scenarios. It returns an
 // error if a name occurs twice.
-func indexScenarios(known catalog.Catalog) (map[string]fs.FS, error) {
-	folders := []fs.FS{library.Files}
-	for i := range known {
-		if own := known[i].Lab.Scenarios; own != nil {
-			folders = append(folders, own)
+func indexScenarios(kits []Kit) (map[string]fs.FS, error) {
+	var folders []fs.FS
+	for _, kit := range kits {
+		folders = append(folders, kit.Scenarios)
+		for _, protocol := range kit.Catalog.Protocols {
+			folders = append(folders, protocol.Lab.Scenarios)
 		}
 	}
 	byName := map[string]fs.FS{}
-	for _, folder := range folders {
+	for _, folder := range slices.DeleteFunc(folders, func(folder fs.FS) bool { return folder == nil }) {
 		files, err := fs.Glob(folder, "*.yaml")
 		if err != nil {
 			return nil, fmt.Errorf("scenarios: %w", err)
@@ -122,12 +129,11 @@ func (r *Runner) Parse(file string, reader io.Reader, overrides ...string) (*spe
 	return scenario, nil
 }
 
-// vocabularyOf returns the names of protocols, properties and applications that a scenario may use,
-// given the known protocols.
-func vocabularyOf(known catalog.Catalog) spec.Vocabulary {
-	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications, ApplicationTypes: recipes.Types()}
-	v.Patterns, v.CheckPattern = swarm.PatternNames(), swarm.CheckPattern
-	v.Builtins = []external.Builtin{realserver.Builtin()}
+func (r *Runner) newVocabulary() spec.Vocabulary {
+	v := spec.Vocabulary{Protocols: r.Catalog.Protocols, Programs: r.Programs, Patterns: swarm.PatternNames(), CheckPattern: swarm.CheckPattern}
+	if a := r.Applications; a != nil {
+		v.Applications, v.WithApplications, v.ApplicationTypes = a.Names, a.Add, a.Types
+	}
 	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)
 	}

@@ -1,9 +1,14 @@
-package runner
+package runner_test
 
 import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/scenarios/builtin"
+	"quorumlab/scenarios/runner"
 )
 
-func TestMain(m *testing.M) { effort.Main(m, 30) }
+func TestMain(m *testing.M) {
+	runner.BuiltinKits = builtin.Kits
+	effort.Main(m, 30)
+}

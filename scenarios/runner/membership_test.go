@@ -77,7 +77,7 @@ func (c *trivialNode) adopt(d membersUpdate, out *protocols.Effects) {
 // "council".
 func newTrivialRunner(t testing.TB) *Runner {
 	t.Helper()
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,11 +100,7 @@ func newTrivialRunner(t testing.TB) *Runner {
 	}
 	lab.vocabulary.Protocols = append(slices.Clone(lab.vocabulary.Protocols), protocol)
 	types := catalog.All().Types().With(protocol.Types, sim.Types())
-	c, err := codec.NewCodec(types)
-	if err != nil {
-		t.Fatal(err)
-	}
-	lab.codec = func() *codec.Codec { return c }
+	lab.codec = func() (*codec.Codec, error) { return codec.NewCodec(types) }
 	return lab
 }
 
@@ -306,7 +302,7 @@ liveness: {within: 8s}
 // TestLeadershipTransfer checks that the named node becomes leader, even during a membership
 // change, and that the cluster continues after a transfer to a crashed node.
 func TestLeadershipTransfer(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

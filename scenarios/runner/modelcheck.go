@@ -3,6 +3,7 @@ package runner
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -29,12 +30,12 @@ func (r *Runner) ProtocolModels(mutant string) ([]explore.Definition, error) {
 	var m protocols.Mutant
 	if mutant != "" {
 		var err error
-		if m, err = r.findMutant(mutant); err != nil {
+		if m, err = r.Catalog.Mutant(mutant); err != nil {
 			return nil, err
 		}
 	}
 	var entries []explore.Definition
-	for _, protocol := range r.Catalog {
+	for _, protocol := range r.Catalog.Protocols {
 		entry, err := r.protocolModel(protocol, m)
 		if err != nil {
 			return nil, err
@@ -57,7 +58,7 @@ func (r *Runner) ColdModel(name, mutant string) (*explore.Definition, error) {
 		return nil, err
 	}
 	if m.Wrap != nil {
-		known, _ := r.findMutant(mutant) // mutantWrapper has found it.
+		known, _ := r.Catalog.Mutant(mutant) // mutantWrapper has found it.
 		m.Name, m.SkipConfigCheck = known.Name, known.SkipConfigCheck
 	}
 	return r.protocolModel(protocol, m)
@@ -81,8 +82,8 @@ func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 		if err != nil {
 			return nil, err
 		}
-		checks := func(config protocols.Config) *nodes.HistoryChecks { return protocolHistoryChecks(protocol, config) }
-		return search.ProtocolModel(search.Subject{Protocol: withUsers(protocol), Mutant: m, Codec: codec, History: checks}), nil
+		checks := func(config protocols.Config) *nodes.HistoryChecks { return r.protocolHistoryChecks(protocol, config) }
+		return search.ProtocolModel(search.Subject{Protocol: r.withUsers(protocol), Mutant: m, Codec: codec, Specification: r.SpecificationOf(protocol.Name), History: checks}), nil
 	}
 	scenario, err := r.Parse(m.Name, strings.NewReader(fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.Check.Scenario)))
 	if err != nil {
@@ -97,6 +98,20 @@ func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 	}
 	return entry, err
 }
+
+// withUsers adds applications to a coordination service, which does nothing unless they use it. It returns any
+// other protocol unchanged.
+func (r *Runner) withUsers(protocol protocols.Protocol) protocols.Protocol {
+	if protocol.NewMachine == nil || protocol.Lab.Service != nil || r.Applications == nil {
+		return protocol
+	}
+	combined := r.Applications.Add(protocol, r.Applications.Users)
+	combined.Name = protocol.Name
+	return combined
+}
+
+// ErrSimulatorOnly is the error for an attempt to model-check an opaque subject, or to run it on a cluster of real processes.
+var ErrSimulatorOnly = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
 
 // ModelConfig returns the part of a model's configuration that follows from a protocol and a known bug to plant
 // in its nodes, which may be "". The history is checked for linearizability.
@@ -117,8 +132,8 @@ func (r *Runner) ModelConfig(name, mutant string) (config nodes.Config, err erro
 // and the search starts from the resulting state. If mutant is not "", it names a known bug to
 // plant in all nodes.
 func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*explore.Definition, error) {
-	if run.Program != nil {
-		return nil, errProgram
+	if run.Capabilities().IsOpaque {
+		return nil, ErrSimulatorOnly
 	}
 	wrap, err := r.mutantWrapper(mutant, run.Protocol)
 	if err != nil {
@@ -132,9 +147,12 @@ func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 	if err != nil {
 		return nil, err
 	}
-	subject := search.Subject{Protocol: setup.Protocol, Codec: codec, History: func(protocols.Config) *nodes.HistoryChecks { return historyChecks(run) }}
+	subject := search.Subject{
+		Protocol: setup.Protocol, Codec: codec, Specification: r.SpecificationOf(setup.Protocol.Name),
+		History: func(protocols.Config) *nodes.HistoryChecks { return historyChecks(run) },
+	}
 	if wrap != nil {
-		subject.Mutant, _ = r.findMutant(mutant) // mutantWrapper has already found the mutant.
+		subject.Mutant, _ = r.Catalog.Mutant(mutant) // mutantWrapper has already found the mutant.
 	}
 	simulator := searchSimulator{r, Options{Seed: searchSeed, Mutant: mutant, SkipHash: true}, r.suffixProperties(run)}
 	return search.ScenarioModel(subject, search.Scenario{

@@ -77,7 +77,7 @@ func countNodes(parts map[[2]int]bool) int {
 // TestLimitedModelsMatchTheSimulator takes random walks through models with all limits, and repeats
 // them in the simulator.
 func TestLimitedModelsMatchTheSimulator(t *testing.T) {
-	for _, protocol := range catalog.All() {
+	for _, protocol := range catalog.All().Protocols {
 		for _, start := range []string{"boot", "rest", "leader"} {
 			if start == "leader" && protocol.Name != "zab" && protocol.Name != "paxos" {
 				continue

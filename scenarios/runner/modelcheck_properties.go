@@ -22,12 +22,12 @@ import (
 
 // protocolHistoryChecks returns the historyChecks of a protocol's own model. A user's protocol is asked only for what it
 // promises with that configuration. The built-in stores are also checked for what they waive, to show where they break it.
-func protocolHistoryChecks(protocol protocols.Protocol, config protocols.Config) *nodes.HistoryChecks {
+func (r *Runner) protocolHistoryChecks(protocol protocols.Protocol, config protocols.Config) *nodes.HistoryChecks {
 	var run spec.Run
 	if search.UsesTransactions(protocol) {
 		run.Script = []spec.Operation{{Kind: spec.Transaction}, {Kind: spec.Read}}
 	}
-	if protocol.Lab.Guarantees == nil || ReliesOnStepRules(protocol) {
+	if protocol.Lab.Guarantees == nil || r.ReliesOnStepRules(protocol) {
 		return historyChecks(&run)
 	}
 	guarantees := protocol.Lab.Guarantees(config)
@@ -110,7 +110,7 @@ func (r *Runner) suffixProperties(run *spec.Run) (properties []explore.Property)
 // expected property that the search could not check, and another if the search exercised no
 // property.
 func (r *Runner) CheckFindings(run *spec.Run, findings []explore.Finding) []verdict.Verdict {
-	return nodes.CheckFindings(Exploration(run), findings, func(name string) i18n.Message { return r.whyNotSearched(run, name) })
+	return nodes.CheckFindings(r.Exploration(run), findings, func(name string) i18n.Message { return r.whyNotSearched(run, name) })
 }
 
 // whyNotSearched explains why the model checker has no result for the named property of a run. It

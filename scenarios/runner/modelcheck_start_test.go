@@ -95,7 +95,7 @@ func TestCheckStartsWhereRunIs(t *testing.T) {
 			want.Nodes[i].Paused = false // In the search, a paused node may continue at any time.
 		}
 		got.Clients, want.Clients = nil, nil // No partition affects the clients of the search.
-		if !bytes.Equal(lab.codec().Canonical(got.State), lab.codec().Canonical(want.State)) {
+		if !bytes.Equal(must(lab.codec()).Canonical(got.State), must(lab.codec()).Canonical(want.State)) {
 			t.Fatalf("check and run differ at %v: %v", from, codec.Diff(want.State, got.State))
 		}
 		stepper := explore.NewStepper(model)

@@ -29,7 +29,7 @@ func unlimitedModel(t *testing.T, protocol, mutant string, set map[string]string
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, parameter := range search.AllSettings(p) {
+	for _, parameter := range search.AllSettings(p, nil) {
 		all[parameter.Name] = parameter.Default
 	}
 	maps.Copy(all, set)
@@ -102,7 +102,7 @@ func isClean(f explore.Finding) bool {
 // TestModelsMatchTheSimulator takes random walks through the model of every protocol, and repeats
 // them in the simulator.
 func TestModelsMatchTheSimulator(t *testing.T) {
-	for _, protocol := range catalog.All() {
+	for _, protocol := range catalog.All().Protocols {
 		set := map[string]string{
 			"nodes": "3", "clients": "2", "operations": "2", "timers": "15", "crashes": "3", "losses": "2", "damage": "2", "edits": "2", "expirations": "2", "cuts": "3",
 			"ticks": "15", "skew": "30%",

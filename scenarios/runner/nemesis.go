@@ -43,7 +43,7 @@ func (r *Runner) DrawFaults(run spec.Run, seed uint64) spec.Run {
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
 	drawn := swarm.Draw(run, protocol, seed)
 	waiveUnderDrawnParameters(&drawn, protocol, run.Parameters)
-	FitDataLoss(&drawn, protocol, swarm.GuaranteesOf(&drawn, protocol, drawn.Parameters))
+	r.FitDataLoss(&drawn, protocol, swarm.GuaranteesOf(&drawn, protocol, drawn.Parameters))
 	return drawn
 }
 
@@ -128,6 +128,14 @@ func (f faultLog) RecordAdminRequest(kind sim.FaultClass, at time.Duration) {
 
 // HasFaults reports whether a run has any scheduled fault.
 func HasFaults(run *spec.Run) bool { return nemesis.HasFaults(run) }
+
+// LastFaultEnd returns the time after which no fault of the run begins or ends.
+func LastFaultEnd(run *spec.Run) (last time.Duration) {
+	for _, entry := range run.Timeline {
+		last = max(last, entry.At+entry.Within+nemesis.LengthOf(entry.Action))
+	}
+	return last
+}
 
 // LengthOf returns for how long a fault lasts, or 0 if it does not say.
 func LengthOf(action spec.Action) time.Duration { return nemesis.LengthOf(action) }

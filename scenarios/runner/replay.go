@@ -44,7 +44,7 @@ func (r *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, header
 	if err != nil {
 		return nil, nil, reader.BadHeader(err)
 	}
-	if _, err := r.openProgram(run); err != nil {
+	if err := SubjectOf(run).Open(run); err != nil {
 		return nil, nil, err // The trace itself is valid.
 	}
 	options := Options{Seed: header.Seed, Mutant: header.Mutant, Interventions: header.Interventions, Refine: header.Refine}
@@ -52,7 +52,7 @@ func (r *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, header
 	if err := planInterventions(&planned, header.Interventions); err != nil {
 		return nil, nil, reader.BadHeader(err)
 	}
-	expected := traceHeader(scenario, &planned, options)
+	expected := r.traceHeader(scenario, &planned, options)
 	expected.Document, expected.Code = header.Document, header.Code // Another version may have written the trace.
 	if !reflect.DeepEqual(header, expected) {
 		return nil, nil, reader.BadHeader(errors.New("the names in the header do not match the scenario that it contains"))

@@ -3,19 +3,13 @@ package runner
 import (
 	"fmt"
 	"hash/fnv"
-	"io"
 	"slices"
-	"strings"
-	"time"
 
 	"quorumlab/checker"
 	"quorumlab/checker/expect"
-	"quorumlab/checker/history/historyfile"
-	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
@@ -49,8 +43,8 @@ type Result struct {
 	Unchecked []spec.Unchecked
 	// Pauses lists the pauses that the fault preempt has caused in a program's goroutines.
 	Pauses []Pause
-	// Transcript holds what the processes of a native program have done. It is nil for other nodes.
-	Transcript *external.Transcript
+	// Transcript is nil unless no seed can repeat the run. Saved as JSON, it takes the place of the subject's file.
+	Transcript any
 	// Maintenance summarizes the maintenance jobs on a real cluster, such as rolling restarts. It
 	// is empty for a simulated run.
 	Maintenance i18n.Message
@@ -70,35 +64,6 @@ func (r *Result) CitedSteps() (steps []uint64) {
 // unavailable.
 func (r *Result) Tradeoffs(maxSides int) []i18n.Message {
 	return checker.Tradeoffs(&r.Recording, &r.Assessment, maxSides)
-}
-
-// WriteHistory saves the history of the run's client operations under the path given by file. The
-// history begins with writes of the keys' initial values. List-append transactions, if there are
-// any, go to transactionsFile instead. The callback createFile must create the named file and pass
-// it to its argument write.
-//
-// Maelstrom's workloads other than lin-kv are written to file in Jepsen's form: as EDN if its name
-// ends in .edn, and otherwise as JSON.
-func (r *Result) WriteHistory(createFile func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
-	if r.Run.Service != nil {
-		return fmt.Errorf("a history file cannot hold the requests of %s, which has a Service of its own\n  hint: a trace holds them", r.Run.Protocol)
-	}
-	if p := r.Run.Program; p != nil && p.Workload != workloads.Registers {
-		recording := workloads.Recording{History: r.History, FaultsEnd: time.Duration(r.FaultsEnd()), SettleTime: p.Settle}
-		return createFile(file, func(w io.Writer) error {
-			return workloads.ByName(p.Workload).WriteHistory(w, recording, r.HistoryFaults(), strings.HasSuffix(file, ".edn"))
-		})
-	}
-	single, transactions := r.History.SplitTransactions()
-	err := createFile(file, func(w io.Writer) error {
-		return historyfile.Encode(w, append(checker.InitialWrites(r.Initial), single...), r.HistoryFaults()...)
-	})
-	if err != nil || len(transactions) == 0 {
-		return err
-	}
-	return createFile(transactionsFile, func(w io.Writer) error {
-		return historyfile.Encode(w, transactions, r.HistoryFaults()...)
-	})
 }
 
 // ReportVersion is the version of the JSON format in which the results of scenarios are reported,

@@ -8,22 +8,20 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"slices"
-	"strings"
 	"sync"
 
+	"quorumlab/checker"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
-	"quorumlab/checker/refine"
-	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/version"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/external"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
+	"quorumlab/protocols/support/registry"
+	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/spec"
@@ -37,43 +35,112 @@ var ErrNotRepeated = errors.New("does not fail again")
 
 // Runner executes scenarios. It never changes after New, and is safe for concurrent use.
 type Runner struct {
-	// Catalog lists the protocols that scenarios can name.
-	Catalog catalog.Catalog
-	// codec returns a codec that knows the types of all nodes, messages and records of those protocols.
-	codec func() *codec.Codec
+	// Kit is the sum of the kits, with the engine's own monitors.
+	Kit
+	kits []Kit
+	// hasStepRules holds the names of the protocols for which ReliesOnStepRules is true.
+	hasStepRules map[string]bool
+	// codec knows the types of all nodes, messages and records, and modelCodec those in the states of a model too.
+	// They are made when a run needs them, which saves a quarter of the time in which a command starts.
+	codec, modelCodec func() (*codec.Codec, error)
 	// scenarioFolders maps the name of each built-in scenario to the folder that contains it.
 	scenarioFolders map[string]fs.FS
-	// modelCodec returns the codec for the model checker, which knows every type that occurs in a
-	// model state of any protocol.
-	modelCodec func() (*codec.Codec, error)
-	// vocabulary lists the names of protocols, properties and applications that scenarios may use.
-	vocabulary spec.Vocabulary
-	findMutant func(name string) (protocols.Mutant, error)
-	// open loads an external program. It is nil unless the runner was made by WithPrograms.
-	open func(path string) (external.Program, error)
+	vocabulary      spec.Vocabulary
 }
 
-// New returns a Runner that can execute scenarios with the protocols in `known`. It returns an
+// New returns a Runner that can execute scenarios with what the kits bring. It returns an
 // error if the description of a protocol is incomplete, or if two protocols or scenarios have the
 // same name.
-func New(known catalog.Catalog) (*Runner, error) {
-	if err := known.Validate(); err != nil {
-		return nil, err
+func New(kits ...Kit) (*Runner, error) {
+	r := &Runner{kits: kits, hasStepRules: map[string]bool{}}
+	needsValidation := false
+	for _, kit := range kits {
+		r.add(kit)
+		needsValidation = needsValidation || !kit.IsBuiltin && len(kit.Catalog.Protocols) > 0
 	}
-	known = slices.Clone(known)
-	for i, protocol := range known {
-		if err := cmp.Or(search.ValidateCheckBounds(protocol), validateGuarantees(protocol)); err != nil {
+	r.Monitors = append(r.Monitors, liveness.Monitor(), checker.BoundedCost())
+	types := sync.OnceValue(r.Catalog.Types)
+	r.codec = sync.OnceValues(func() (*codec.Codec, error) { return codec.NewCodec(types(), sim.Types()) })
+	r.modelCodec = sync.OnceValues(func() (*codec.Codec, error) {
+		return codec.NewCodec(types(), sim.Types(), nodes.Types(), cmp.Or(r.Specification, &search.Specification{}).Types)
+	})
+	if needsValidation {
+		if err := r.Validate(); err != nil {
 			return nil, err
 		}
-		if !ReliesOnStepRules(protocol) {
-			known[i].Lab.Invariants = slices.Concat(protocol.Lab.Invariants, invariant.NoteRules(&protocol))
+	}
+	r.vocabulary = r.newVocabulary()
+	var err error
+	r.scenarioFolders, err = indexScenarios(kits)
+	return r, err
+}
+
+// With returns a Runner that has one more kit.
+func (r *Runner) With(kit Kit) (*Runner, error) { return New(append(slices.Clip(r.kits), kit)...) }
+
+// Only returns a copy of r that leaves out the runs of other protocols when it parses a scenario.
+func (r *Runner) Only(protocol string) *Runner {
+	only := *r
+	only.vocabulary.OnlyProtocol = protocol
+	return &only
+}
+
+func (r *Runner) add(kit Kit) {
+	kit.Catalog.Protocols = slices.Clone(kit.Catalog.Protocols)
+	for i, protocol := range kit.Catalog.Protocols {
+		if !kit.IsBuiltin {
+			kit.Catalog.Protocols[i].Lab.Invariants = slices.Concat(protocol.Lab.Invariants, invariant.NoteRules(&protocol))
+		} else if slices.ContainsFunc(steprule.Invariants(), func(rule protocols.Invariant) bool { return protocol.HasInvariant(rule.Name) }) {
+			r.hasStepRules[protocol.Name] = true
 		}
 	}
-	c, err := newCodec(known)
-	if err != nil {
-		return nil, fmt.Errorf("scenarios: %w", err)
+	r.Catalog = r.Catalog.With(kit.Catalog)
+	r.Monitors = append(r.Monitors, kit.Monitors...)
+	r.Generators = append(r.Generators, kit.Generators...)
+	r.Specification = cmp.Or(kit.Specification, r.Specification)
+	r.Applications = cmp.Or(kit.Applications, r.Applications)
+	if kit.Programs != nil {
+		r.Programs = kit.Programs
 	}
-	return newRunner(known, func() *codec.Codec { return c })
+}
+
+// Validate returns an error if the description of a protocol is incomplete or wrong.
+func (r *Runner) Validate() error {
+	var declared registry.Catalog
+	for _, kit := range r.kits {
+		declared = declared.With(kit.Catalog)
+	}
+	if err := declared.Validate(); err != nil {
+		return err
+	}
+	for _, protocol := range declared.Protocols {
+		if err := cmp.Or(search.ValidateCheckBounds(protocol, r.SpecificationOf(protocol.Name)), validateGuarantees(protocol)); err != nil {
+			return err
+		}
+	}
+	if _, err := r.codec(); err != nil {
+		return fmt.Errorf("scenarios: %w", err)
+	}
+	return nil
+}
+
+// ReliesOnStepRules reports whether a protocol's first wrong step is caught. Otherwise a run must go on until it does harm, and a
+// client must see that. A user's rules may cover only some steps, and so never make the search weaker.
+func (r *Runner) ReliesOnStepRules(protocol protocols.Protocol) bool {
+	return r.hasStepRules[protocol.Name]
+}
+
+// SpecificationOf returns nil unless the named protocol has a specification.
+func (r *Runner) SpecificationOf(protocol string) *search.Specification {
+	if r.Specification == nil || !slices.Contains(r.Specification.Protocols, protocol) {
+		return nil
+	}
+	return r.Specification
+}
+
+// NeedsRefine reports whether only a run with Options.Refine checks a property.
+func (r *Runner) NeedsRefine(property string) bool {
+	return r.Specification != nil && r.Specification.Property == property
 }
 
 // DefaultGuarantees returns what three nodes of a protocol promise with its default parameters.
@@ -99,31 +166,6 @@ func validateGuarantees(protocol protocols.Protocol) error {
 		}
 	}
 	return nil
-}
-
-// NewBuiltin is New for the built-in protocols. It does not validate them, and analyses their types only when a run
-// needs them. That saves a quarter of the time in which a command starts.
-func NewBuiltin() (*Runner, error) {
-	known := catalog.All()
-	return newRunner(known, sync.OnceValue(func() *codec.Codec {
-		c, err := newCodec(known)
-		if err != nil {
-			panic(err) // Tests pass the same protocols to New.
-		}
-		return c
-	}))
-}
-
-func newCodec(known catalog.Catalog) (*codec.Codec, error) {
-	return codec.NewCodec(known.Types(), realserver.Description().Types, sim.Types())
-}
-
-func newRunner(known catalog.Catalog, runCodec func() *codec.Codec) (*Runner, error) {
-	modelCodec := sync.OnceValues(func() (*codec.Codec, error) {
-		return codec.NewCodec(known.Types(), sim.Types(), nodes.Types(), refine.Types())
-	})
-	folders, err := indexScenarios(known)
-	return &Runner{Catalog: known, codec: runCodec, modelCodec: modelCodec, scenarioFolders: folders, vocabulary: vocabularyOf(known), findMutant: known.Mutant}, err
 }
 
 // Options says how to execute a run. The zero value executes it in the simulator with seed 0.
@@ -206,7 +248,7 @@ func (r *Runner) mutantWrapper(mutant, protocol string) (func(protocols.Node) pr
 	if mutant == "" {
 		return nil, nil
 	}
-	m, err := r.findMutant(mutant)
+	m, err := r.Catalog.Mutant(mutant)
 	if err != nil {
 		return nil, err
 	}
@@ -219,10 +261,10 @@ func (r *Runner) mutantWrapper(mutant, protocol string) (func(protocols.Node) pr
 
 // traceHeader returns the first line of a run's trace, which holds all that is needed to repeat the
 // run.
-func traceHeader(scenario *spec.Scenario, run *spec.Run, options Options) trace.Header {
+func (r *Runner) traceHeader(scenario *spec.Scenario, run *spec.Run, options Options) trace.Header {
 	h := trace.Header{
 		Trace: trace.Version, Scenario: scenario.Name, Run: run.Name, Seed: options.Seed, Mutant: options.Mutant, Interventions: options.Interventions,
-		Refine:   options.Refine && refine.HasSpec(run.Protocol),
+		Refine:   options.Refine && r.SpecificationOf(run.Protocol) != nil,
 		Document: json.RawMessage(scenario.Canonical), Code: version.Commit(), Nodes: NodeNames(run),
 	}
 	for _, client := range run.Clients {
@@ -232,18 +274,4 @@ func traceHeader(scenario *spec.Scenario, run *spec.Run, options Options) trace.
 		h.Clients = append(h.Clients, spec.Operator)
 	}
 	return h
-}
-
-// RequireSpec returns an error unless some run of the scenario uses a protocol that has a
-// specification to compare it with (package checker/refine).
-func RequireSpec(s *spec.Scenario) error {
-	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.HasSpec(r.Protocol) }) {
-		return nil
-	}
-	protocols := map[string]bool{}
-	for i := range s.Runs {
-		protocols[s.Runs[i].Protocol] = true
-	}
-	return fmt.Errorf("%s uses only %s, but only zab, also under zookeeper, has a specification to check against (zab-spec)\n  hint: try the scenario zab-leader-crash",
-		s.Name, strings.Join(slices.Sorted(maps.Keys(protocols)), ", "))
 }

@@ -38,9 +38,13 @@ func (r *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Nod
 	if err != nil {
 		return nil, err
 	}
+	codec, err := r.codec()
+	if err != nil {
+		return nil, err
+	}
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
-		Wrap: wrap, Links: run.Links.Kind, Codec: r.codec(), Clients: newClients(run),
+		Wrap: wrap, Links: run.Links.Kind, Codec: codec, Clients: newClients(run),
 		NewStateMachine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }
@@ -62,12 +66,7 @@ func newClients(run *spec.Run) []sim.Client {
 		all = append(all, client)
 	}
 	all = append(all, nemesis.OperatorClients(run)...)
-	command := kvCommand
-	if run.Program != nil {
-		command = programRequest
-	} else if run.Service != nil {
-		command = func(o *spec.Operation) protocols.Command { return serviceRequest(run.Service, o) }
-	}
+	subject := SubjectOf(run)
 	counts := make([]int, len(all))
 	for i := range run.Script {
 		counts[run.Script[i].Client-1]++
@@ -79,7 +78,7 @@ func newClients(run *spec.Run) []sim.Client {
 		operation := &run.Script[i]
 		client := &all[operation.Client-1]
 		client.Script = append(client.Script, sim.Operation{
-			Number: i + 1, At: operation.At, Command: command(operation),
+			Number: i + 1, At: operation.At, Command: subject.Command(run, operation),
 		})
 	}
 	return all
@@ -154,4 +153,15 @@ func listTransaction(steps []spec.ListStep) kv.Transaction {
 		t.Commands = append(t.Commands, c)
 	}
 	return t
+}
+
+// initialLinks returns a function that gives the delay, loss and other conditions of each link
+// before any fault. Links to the extra nodes of a subject have only a delay.
+func initialLinks(run *spec.Run) func(from, to protocols.NodeID) network.Conditions {
+	return func(from, to protocols.NodeID) network.Conditions {
+		if int(max(from, to)) > len(run.Cluster.Nodes) {
+			return network.Conditions{Delay: run.Links.Default.Delay}
+		}
+		return run.Links.ConditionsOf(from, to)
+	}
 }

@@ -8,14 +8,13 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 )
 
 // loadLongSwarm returns a runner and a scenario whose swarm can be stretched to any length.
 func loadLongSwarm(t *testing.T) (*Runner, *spec.Scenario) {
 	t.Helper()
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

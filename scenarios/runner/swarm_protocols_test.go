@@ -12,7 +12,7 @@ import (
 // TestSwarmsCoverEveryProtocol checks that the built-in swarms of each protocol together draw every
 // variant of fault that requiredVariants lists.
 func TestSwarmsCoverEveryProtocol(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func TestSwarmsCoverEveryProtocol(t *testing.T) {
 	}
 	drawn := map[string]map[string]bool{}
 	missing := map[string][]string{} // the variants that have not been drawn yet, by protocol
-	for _, protocol := range catalog.All() {
+	for _, protocol := range catalog.All().Protocols {
 		drawn[protocol.Name], missing[protocol.Name] = map[string]bool{}, requiredVariants(protocol)
 	}
 	delete(missing, "zookeeper-primarybackup") // Its two parts have swarms of their own.

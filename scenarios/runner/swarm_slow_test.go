@@ -7,7 +7,6 @@ import (
 
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -15,7 +14,7 @@ import (
 // TestSlowClustersAreStable runs every replicated protocol and the service at the slowest
 // conditions that a sweep draws, from the written-out scenario that a failure would leave.
 func TestSlowClustersAreStable(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +72,7 @@ func TestElectionsWithACause(t *testing.T) {
 		{"lost heartbeats are a cause", `protocol: raft, parameters: {electionTimeout: 3}, links: {loss: 20%}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			lab, err := New(catalog.All())
+			lab, err := New(BuiltinKits()...)
 			if err != nil {
 				t.Fatal(err)
 			}

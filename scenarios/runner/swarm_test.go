@@ -13,7 +13,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -59,7 +58,7 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 // TestSwarmsRender checks that a drawn run is unchanged after being written as YAML and parsed
 // again, and that it respects the swarm's limits.
 func TestSwarmsRender(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -248,7 +247,7 @@ func countDown(down []time.Duration, at time.Duration) int {
 // TestSwarmsDrawEverything checks that a few hundred seeds produce every kind of fault in each of
 // its variants.
 func TestSwarmsDrawEverything(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,14 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 )
 
 // TestSwarmsExtendTheWorkload checks that scripted clients keep issuing operations like their own
 // during the fault phase, and no others except deletes.
 func TestSwarmsExtendTheWorkload(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/catalog"
 	"quorumlab/sim"
 )
 
@@ -244,7 +243,7 @@ func TestCheckerRegressions(t *testing.T) {
 // A client has only one operation in flight. The operations queued behind a blocked one count as
 // unanswered.
 func TestAvailabilityCountsWhatIsQueued(t *testing.T) {
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

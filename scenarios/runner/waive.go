@@ -236,8 +236,8 @@ func uncheckedFailover(run *spec.Run, recording *checker.Recording) []spec.Unche
 }
 
 // UncheckedByExploration lists the expectations of a run that the model checker does not enforce.
-func UncheckedByExploration(run spec.Run) []spec.Unchecked {
-	exploration := Exploration(&run)
+func (r *Runner) UncheckedByExploration(run spec.Run) []spec.Unchecked {
+	exploration := r.Exploration(&run)
 	expected := exploration.Expected()
 	waive(&run, func(item expectationItem) i18n.Message {
 		switch {

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -12,10 +11,8 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
 )
 
 // expectingEverything sets every field of spec.Expectation; TestNoExpectationIsDroppedSilently
@@ -37,7 +34,7 @@ expect:
 
 func parseExpecting(t *testing.T, text string, overrides ...string) (*Runner, *spec.Scenario) {
 	t.Helper()
-	lab, err := New(catalog.All())
+	lab, err := New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,11 +74,11 @@ func TestNoExpectationIsDroppedSilently(t *testing.T) {
 				t.Errorf("%s in %s: kept is %v, and %v is reported", name, how, kept, derived.Unchecked)
 			}
 		}
-		explored := len(UncheckedByExploration(run)) == 0
-		exploration := Exploration(&run)
+		explored := len(lab.UncheckedByExploration(run)) == 0
+		exploration := lab.Exploration(&run)
 		demanded := slices.ContainsFunc(slices.Collect(maps.Values(exploration.Expected())), func(e string) bool { return e != expect.Any })
 		if explored != demanded {
-			t.Errorf("%s in check: demanded is %v, and %v is reported", name, demanded, UncheckedByExploration(run))
+			t.Errorf("%s in check: demanded is %v, and %v is reported", name, demanded, lab.UncheckedByExploration(run))
 		}
 	}
 }
@@ -134,21 +131,6 @@ func TestDrawnParametersMayGiveUpProgress(t *testing.T) {
 		waiveUnderDrawnParameters(&run, protocol, protocols.ParseSettings(test.written))
 		if (run.Liveness > 0) != test.expectsProgress || (len(run.Unchecked) == 0) != test.expectsProgress {
 			t.Errorf("%q drawn for %q: liveness is %v, and %v is unchecked", test.drawn, test.written, run.Liveness, run.Unchecked)
-		}
-	}
-}
-
-// A Maelstrom program's partitions only drop messages. A program with streams also gets held ones.
-func TestOnlyProgramsWithStreamsGetHeldMessages(t *testing.T) {
-	isHold := func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultHold }
-	for _, hasStreams := range []bool{false, true} {
-		lab, scenario := parseExpecting(t, fmt.Sprintf("{name: held, protocol: {program: node.wasm, streams: %t}, swarm: {faults: [partition]}}", hasStreams))
-		hasHold := false
-		for seed := range uint64(20) {
-			hasHold = hasHold || slices.ContainsFunc(lab.Swarm(scenario.Runs[0], seed).Timeline, isHold)
-		}
-		if hasHold != hasStreams {
-			t.Errorf("with streams: %t, holding messages is %t", hasStreams, hasHold)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -69,7 +68,9 @@ func newDamagedLab(t *testing.T, damage string) *Runner {
 		node, err := newServer(config)
 		return &DamagedServer{node, damage}, err
 	}
-	lab, err := New(catalog.Catalog{p})
+	kits := BuiltinKits()
+	kits[0].Catalog.Protocols = []protocols.Protocol{p}
+	lab, err := New(kits...)
 	if err != nil {
 		t.Fatal(err)
 	}

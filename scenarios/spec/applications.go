@@ -58,12 +58,12 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	protocol, known = protocols.Find(v.Protocols, run.Protocol)
 	switch {
 	case run.Program != nil:
-		return v.describeProgram(run.Program, &run.Cluster), true
+		return v.Programs.Describe(run.Program, &run.Cluster), true
 	case known:
 	case run.Protocol != NoProtocol || len(run.Applications) == 0:
 		return protocol, false
 	default:
-		protocol = protocols.Protocol{Name: NoProtocol, Links: protocols.Datagram, Sharded: len(run.Applications["bank"]) > 0} // Each account is stored at one bank.
+		protocol = protocols.Protocol{Name: NoProtocol, Links: protocols.Datagram}
 	}
 	if len(run.Applications) == 0 {
 		return protocol, true

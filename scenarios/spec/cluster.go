@@ -266,9 +266,11 @@ func reservedNames() []string {
 // validateProtocolConfig reports an error if the run's protocol does not accept its cluster and its
 // parameters.
 func (d *decoder) validateProtocolConfig() {
-	if len(d.problems) == 0 && d.run.Program != nil && d.builtin() != nil {
-		d.validateBuiltinSettings(d.builtin())
-		return
+	if len(d.problems) == 0 && d.run.Program != nil {
+		if builtin := d.vocabulary.Programs.Builtin(d.run.Program.Path); builtin != nil {
+			d.validateBuiltinSettings(builtin)
+			return
+		}
 	}
 	d.supplyRegions()
 	d.validateConfig(d.protocol, d.protocolConfig(nil), child(d.document, "parameters"))

@@ -13,7 +13,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/support/lazyregexp"
 )
 
@@ -32,17 +31,24 @@ func (s *Scenario) WithAbsolutePaths() (*Scenario, error) {
 	result := *s
 	result.Runs = slices.Clone(s.Runs)
 	for i, run := range result.Runs {
-		if run.Program == nil || external.IsBuiltin(run.Program.Path) {
+		file := run.Capabilities().File
+		if file == "" {
 			continue
 		}
-		path, err := filepath.Abs(run.Program.Path)
+		path, err := filepath.Abs(file)
 		if err != nil {
 			return nil, err
 		}
-		result.Runs[i].Program = new(*run.Program)
-		result.Runs[i].Program.Path = path
+		result.Runs[i] = run.WithFile(path)
 	}
 	return &result, nil
+}
+
+// WithFile returns a copy of a run that has a Capabilities.File, with another in its place.
+func (r Run) WithFile(path string) Run {
+	r.Program = new(*r.Program)
+	r.Program.Path = path
+	return r
 }
 
 // Mapping is a YAML mapping for code that builds a scenario document and leaves the defaults to the

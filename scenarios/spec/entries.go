@@ -225,7 +225,7 @@ var sourceLine = lazyregexp.New(`^[^/\n]+/[^/\n]+\.go:[1-9][0-9]*$`)
 
 // validate checks that the nodes of the `preempt` entry in the YAML node t are a program, and that its lines are well formed.
 func (p *Preempt) validate(d *decoder, t *tree) {
-	if d.run.Program == nil {
+	if !d.run.Capabilities().IsPreemptible {
 		d.report(t.position, onlyProgramsArePreempted, "")
 	}
 	if at := slices.IndexFunc(p.Lines, func(line string) bool { return !sourceLine().MatchString(line) }); at >= 0 {

@@ -164,7 +164,7 @@ func (e *Expectation) decode(d *decoder, t *tree) {
 			e.Properties[entry.key] = d.word(entry.value, verdictWords)
 		}
 	}
-	if d.resolving && d.run.Program == nil && t.entry("stats") != nil {
+	if d.resolving && !d.run.Capabilities().HasOwnWorkload && t.entry("stats") != nil {
 		d.report(t.at("stats"), "`stats` applies only to an external program", "use `availability` or `waits`")
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/support/lazyregexp"
 )
 
@@ -24,8 +23,10 @@ const MaxFileSize = 64 << 20
 type Vocabulary struct {
 	// Protocols holds the protocols that `protocol` may name.
 	Protocols []protocols.Protocol
-	// Builtins holds the programs that `program` may name in place of a file.
-	Builtins []external.Builtin
+	// Programs is nil if the lab cannot host programs.
+	Programs ProgramHost
+	// OnlyProtocol, unless it is "", makes a scenario lose the runs of other protocols, if it has a run of this one.
+	OnlyProtocol string
 	// Applications holds the names of the example programs that can run as clients of the cluster,
 	// such as "lock". A scenario selects them with the key `applications`.
 	Applications []string
@@ -148,13 +149,27 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	if len(runs) == 0 {
 		runs = []*entry{{key: MainRun, value: &tree{kind: kindMapping, position: root.position}}}
 	}
-	for _, run := range runs {
+	for _, run := range d.vocabulary.runsToDecode(root, runs) {
 		s.addRuns(d, root, run, failures, expect)
 	}
 	for i := range s.Runs {
 		s.Runs[i].Scenario = s.Name
 		s.Runs[i].resolveBeside(d, root, runs)
 	}
+}
+
+func (v *Vocabulary) runsToDecode(root *tree, runs []*entry) []*entry {
+	if v.OnlyProtocol == "" {
+		return runs
+	}
+	own := slices.DeleteFunc(slices.Clone(runs), func(run *entry) bool {
+		name := child(merge(root, run.value, true), "protocol")
+		return name != nil && name.text != v.OnlyProtocol
+	})
+	if len(own) == 0 {
+		return runs
+	}
+	return own
 }
 
 // resolveBeside checks that Beside names another of the runs. With `failures`, that run gets the same failure.
@@ -253,6 +268,9 @@ func (d *decoder) decodeRun(run Run, document *tree, expectEntries []*entry) Run
 	return run
 }
 
+// notLinked is the hint for a scenario that needs a product which the lab lacks.
+const notLinked = "run the scenario with the program quorumlab, or with command.Run"
+
 // resolveProtocol looks up the protocol that the scenario's key `protocol` names, stores it in
 // d.protocol, and validates the parameters that the scenario gives it.
 func (d *decoder) resolveProtocol() {
@@ -269,7 +287,10 @@ func (d *decoder) resolveProtocol() {
 		return
 	}
 	d.run.Protocol = name.text
-	if applications := child(d.document, "applications"); applications != nil {
+	if applications := child(d.document, "applications"); applications != nil && d.vocabulary.WithApplications == nil {
+		d.report(applications.position, "this lab has no applications", notLinked)
+		return
+	} else if applications != nil {
 		d.decodeInto(applications, &d.run.Applications)
 	}
 	if d.protocol, found = d.vocabulary.Protocol(d.run); !found {

@@ -12,9 +12,8 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
-	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/nodestate"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // Program describes an external program that speaks Maelstrom's protocol, which a scenario's nodes
@@ -76,46 +75,6 @@ type Program struct {
 	MemoryMiB int `yaml:"memory-mib,omitempty" above0:"a size"`
 }
 
-// describeProgram returns the name, the kind of links and the invariants of the protocol under which the
-// program runs on a cluster.
-func (v *Vocabulary) describeProgram(p *Program, cluster *Cluster) protocols.Protocol {
-	protocol := external.Description()
-	if builtin := external.FindBuiltin(v.Builtins, p.Path); builtin != nil {
-		protocol = builtin.Description()
-	}
-	if p.Streams {
-		protocol.Links = protocols.Stream
-	}
-	lab := &protocol.Lab
-	if p.Consensus {
-		lab.OtherNotes = append(lab.OtherNotes, protocols.Leading, protocols.Delivered, protocols.Restored)
-	}
-	switch voters := max(1, len(cluster.Nodes)); { // While a file is decoded, the cluster may be still to come.
-	case p.Raft:
-		if p.Reconfigure {
-			voters = 0
-		}
-		lab.Invariants = slices.Concat(lab.Invariants, []protocols.Invariant{nodestate.ElectionSafety(), external.NodeRules()}, nodestate.RaftInvariants(voters))
-		lab.OtherNotes = append(lab.OtherNotes, external.RuleBroken, external.Compacted)
-	case p.PresumesLeader(): // It need not report its state, and these then hold without having been exercised.
-		lab.Invariants = slices.Concat(lab.Invariants, []protocols.Invariant{nodestate.ElectionSafety(), nodestate.VoteRules(voters)}, nodestate.RaftInvariants(voters))
-		lab.Milestones = append(lab.Milestones, protocols.Milestones(external.PresumedLeader)...)
-	case p.Consensus:
-		lab.Invariants = append(lab.Invariants, protocols.StandardInvariants("one-leader-an-epoch", "prefix")...)
-	}
-	if p.Raft { // The course's Raft does not forward commands.
-		lab.Guarantees = func(protocols.Config) protocols.Guarantees { return protocols.Guarantees{ServesOnlyAtLeader: true} }
-	}
-	if p.Majority {
-		lab.CanProgress = nil
-	}
-	if p.Reconfigure {
-		protocol.SupportsLearners, protocol.SupportsReconfigure = true, true
-		lab.OtherNotes = append(lab.OtherNotes, protocols.MembershipChanged)
-	}
-	return protocol
-}
-
 // IsMaelstromNode reports whether the program is tested as in Maelstrom, where all nodes start
 // together and talk by messages. Otherwise it is a server that starts by itself.
 func (p *Program) IsMaelstromNode() bool { return !p.Streams && !p.Consensus }
@@ -145,7 +104,7 @@ const needsPower = "the files of a program lose writes only in a power failure: 
 const onlyProgramsArePreempted = "only a program has goroutines to preempt"
 
 // maxMemoryMiB is the highest limit on a program's memory.
-const maxMemoryMiB = external.MaxMemory >> 20
+const maxMemoryMiB = guest.MaxMemory >> 20
 
 // needsDisk is the hint for a disk fault in a scenario whose program has no disk.
 const needsDisk = "give the program a disk with `disk: true` under `protocol`, or with --disk"
@@ -202,6 +161,10 @@ const asProtocol = "protocol"
 // run's nodes execute. If the scenario has no workload, it adds a random one at 10 operations per
 // second.
 func (d *decoder) decodeProgram(t *tree) {
+	if d.vocabulary.Programs == nil {
+		d.report(t.position, "this lab cannot run a program", notLinked)
+		return
+	}
 	p := &Program{Workload: workloads.Registers, Topology: "grid", Settle: 10 * time.Second}
 	d.decodeStructs(t, p)
 	if p.Path == "" {
@@ -211,7 +174,7 @@ func (d *decoder) decodeProgram(t *tree) {
 		d.failUnknown(t.at("workload"), "workload", p.Workload, slices.Sorted(slices.Values(known)))
 		p.Workload = workloads.Registers
 	}
-	if external.IsBuiltin(p.Path) && (!p.Disk || !p.Streams || p.Workload != workloads.Registers) {
+	if guest.IsBuiltin(p.Path) && (!p.Disk || !p.Streams || p.Workload != workloads.Registers) {
 		d.report(t.position, p.Path+" needs a disk, streams and the workload "+workloads.Registers,
 			"write `protocol: {program: \""+p.Path+"\", disk: true, streams: true}`")
 	}
@@ -232,8 +195,8 @@ func (d *decoder) decodeProgram(t *tree) {
 	if p.Reconfigure && !p.Consensus {
 		d.report(t.at("reconfigure"), "`reconfigure` needs to know the leader", "add `consensus: true`")
 	}
-	d.protocol = d.vocabulary.describeProgram(p, &d.run.Cluster)
-	d.run.Program, d.run.Protocol = p, d.protocol.Name
+	d.protocol = d.vocabulary.Programs.Describe(p, &d.run.Cluster)
+	d.run.Program, d.run.Subject, d.run.Protocol = p, d.vocabulary.Programs, d.protocol.Name
 	for _, key := range []string{"applications", "parameters", "initial"} {
 		if given := child(d.document, key); given != nil && len(given.entries) > 0 {
 			d.report(given.position, "`"+key+"` is not allowed with an external program", "")
@@ -245,15 +208,10 @@ func (d *decoder) decodeProgram(t *tree) {
 	}
 }
 
-// builtin returns the description of the run's program if the lab builds it itself, and otherwise nil.
-func (d *decoder) builtin() *external.Builtin {
-	return external.FindBuiltin(d.vocabulary.Builtins, d.run.Program.Path)
-}
-
 // validateBuiltinSettings reports the settings of a built-in program that are unknown or invalid, among
 // them the parameters of its protocol. The program would refuse them too, but only by failing to
 // start in the run, which a sweep would report as a bug. The cluster must have been decoded.
-func (d *decoder) validateBuiltinSettings(program *external.Builtin) {
+func (d *decoder) validateBuiltinSettings(program *BuiltinProgram) {
 	given := child(child(d.document, "protocol"), "settings")
 	if given == nil {
 		return
@@ -399,7 +357,7 @@ func resolveProgramPaths(root *tree, file string) {
 	}
 	for _, section := range sections {
 		if protocol := child(section, "protocol"); protocol != nil {
-			if path := child(protocol, "program"); path != nil && path.kind == kindText && !external.IsBuiltin(path.text) && !filepath.IsAbs(path.text) && filepath.Dir(file) != "." {
+			if path := child(protocol, "program"); path != nil && path.kind == kindText && !guest.IsBuiltin(path.text) && !filepath.IsAbs(path.text) && filepath.Dir(file) != "." {
 				path.text = filepath.Join(filepath.Dir(file), path.text)
 			}
 		}
@@ -417,7 +375,7 @@ func (o override) forDocument(root *tree) override {
 	program := child(protocol, "program")
 	isParameter := len(o.path) == 2 && o.path[0] == "parameters"
 	isProtocolName := slices.Equal(o.path, []string{"protocol"}) && o.value.kind != kindMapping
-	if program != nil && external.IsBuiltin(program.text) && (isParameter || isProtocolName) {
+	if program != nil && guest.IsBuiltin(program.text) && (isParameter || isProtocolName) {
 		o.path = []string{"protocol", "settings", o.path[len(o.path)-1]}
 	}
 	return o

@@ -57,7 +57,7 @@ func TestMistakesWithRegions(t *testing.T) {
 func TestProtocolGetsTheRegionsOfTheRun(t *testing.T) {
 	const text = `{name: x, protocol: quorumstore, regions: {east: 2, west: 1}, round-trips: {east <-> west: 60ms},
 		runs: {regional: {parameters: {n: "east:2,west:1"}}, anywhere: {}}}`
-	vocabulary := Vocabulary{Protocols: catalog.All()}
+	vocabulary := Vocabulary{Protocols: catalog.All().Protocols}
 	source := text
 	for range 2 { // The rendered scenario states the parameter.
 		s, err := Parse("x", []byte(source), vocabulary)

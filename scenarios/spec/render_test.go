@@ -162,11 +162,3 @@ func TestNotation(t *testing.T) {
 		}
 	}
 }
-
-func TestCrashesOfAProgramWithADiskCanBeReadAgain(t *testing.T) {
-	text := Render(parse(t, `{name: x, protocol: {program: node.wasm, disk: true}, timeline: [
-		{at: 1s, crash: n1}, {at: 2s, crash: n2, keep: 1, torn: true, power: true}, {at: 3s, core: [n1, n2, n3], outside: crash}]}`))
-	if again := Render(parse(t, text)); again != text {
-		t.Errorf("the scenario\n%s\nhas become\n%s", text, again)
-	}
-}

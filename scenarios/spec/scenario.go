@@ -169,8 +169,8 @@ type Run struct {
 	// Episodic is true if random faults come in bursts, with pauses for recovery between them. It
 	// cannot be set in a scenario file.
 	Episodic bool
-	// Foreign is nil unless real servers that are not quorumlab's replace the nodes. It cannot be set in a scenario file.
-	Foreign *Foreign
+	// Subject is what the run tests. It is nil for a protocol in Go. A scenario file cannot set this field.
+	Subject Subject
 }
 
 // Level is a level of detail of the stepper.
@@ -187,14 +187,6 @@ func (Level) choices() []string { return toStrings(Values, Messages) }
 // RunIndex returns the index of the run with the given name, or -1.
 func (s *Scenario) RunIndex(name string) int {
 	return slices.IndexFunc(s.Runs, func(r Run) bool { return r.Name == name })
-}
-
-// Foreign says what the lab knows of a server that it tests from outside.
-type Foreign struct {
-	// KnowsLeader is true if faults can aim at the leader.
-	KnowsLeader bool
-	// DrawsCrashes is true if the faults are drawn from kinds that include crashes.
-	DrawsCrashes bool
 }
 
 // Unchecked records that one of a scenario's expected results was not checked, and why.

@@ -82,10 +82,10 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 	} else {
 		items := child(t, "faults").items
 		d.rejectDuplicates(items, "%s a second time", "each kind once")
-		if at := slices.Index(s.Faults, sim.FaultDisk); at >= 0 && d.run.Program != nil && !d.run.Program.Disk {
+		if at := slices.Index(s.Faults, sim.FaultDisk); at >= 0 && d.run.Capabilities().LacksDisk {
 			d.report(items[at].position, "the program has no disk", needsDisk)
 		}
-		if at := slices.Index(s.Faults, sim.FaultPreempt); at >= 0 && d.run.Program == nil {
+		if at := slices.Index(s.Faults, sim.FaultPreempt); at >= 0 && !d.run.Capabilities().IsPreemptible {
 			d.report(items[at].position, onlyProgramsArePreempted, "")
 		}
 		if at := slices.Index(s.Faults, sim.FaultMembership); at >= 0 {

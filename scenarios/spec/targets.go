@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
+	"quorumlab/protocols/support/guest"
 )
 
 // Target is the node to which a scheduled fault applies. It is either a fixed node, or a role such
@@ -59,7 +59,7 @@ func (d *decoder) target(t *tree) Target { return d.targetNamed(t.position, d.te
 // which is valid only in the groups of a partition.
 func (d *decoder) targetNamed(where position, name string) Target {
 	if slices.Contains(toStrings(Leader, Follower, AnyNode), name) {
-		if name == string(Leader) && d.protocol.Name != "" && external.LeaderNote(&d.protocol) == "" {
+		if name == string(Leader) && d.protocol.Name != "" && guest.LeaderNote(&d.protocol) == "" {
 			d.failIfResolving(where, quote(name), "a node or `any`, because "+d.protocol.Name+" has no leader", "")
 		}
 		return Target{Role: Role(name)}

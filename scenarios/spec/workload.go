@@ -373,7 +373,7 @@ func (k *keyList) decode(d *decoder, t *tree) {
 // numberedKeys returns count names of keys for random client operations to use: k1, k2 and so on.
 // If the nodes run an external, Maelstrom-style program, the names are 1, 2 and so on.
 func (d *decoder) numberedKeys(count int) keyList {
-	if d.run.Program != nil {
+	if d.run.Capabilities().HasOwnWorkload {
 		return numberedNames("", count)
 	}
 	return numberedNames("k", count)

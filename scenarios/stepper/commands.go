@@ -9,7 +9,6 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 )
 
@@ -274,7 +273,7 @@ func (c *Controller) next() []Task {
 	t := c.Tree
 	switch {
 	case c.NextLeavesLesson():
-		return c.OpenScenario(c.nextLesson().Scenario)
+		return c.OpenScenario(c.nextLesson())
 	case c.Narration().AwaitsPrediction:
 		c.predict(0)
 	case c.stopOnSameStep(1) > 0:
@@ -333,9 +332,11 @@ func (c *Controller) goToStop(number int) {
 }
 
 // nextLesson returns the lesson of the course that follows the open scenario, or nil.
-func (c *Controller) nextLesson() *course.Lesson {
-	_, next := course.FindLesson(c.Course, c.Tree.Scenario.Name)
-	return next
+func (c *Controller) nextLesson() *spec.Scenario {
+	if at := c.lessonIndex(); at >= 0 && at+1 < len(c.Lessons) {
+		return c.Lessons[at+1]
+	}
+	return nil
 }
 
 // goToViolation moves to the next step at which the current run violates a property, or else to the first.

@@ -9,7 +9,6 @@ import (
 
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
 )
@@ -20,15 +19,14 @@ type Config struct {
 	// Source is the scenario or trace to open first. Lessons that are opened later use the same
 	// protocols, seed and planted bug. Its Scenario is nil if the user has yet to choose one.
 	Source *Source
-	// Course lists the lessons, already translated. If it is empty, there is no next lesson.
-	Course []course.Chapter
+	// Lessons holds scenarios in the order in which they follow each other, already translated.
+	Lessons []*spec.Scenario
 	// CompletedLessons names the lessons that the user finished earlier.
 	CompletedLessons []string
 	// SaveProgress, if not nil, is called with all completed lessons whenever there is a new one.
 	SaveProgress func(completed []string) error
-	// Language is the code of the language into which the commentary of built-in scenarios is
-	// translated.
-	Language string
+	// Translate, if not nil, gives a built-in scenario the commentary of the user's language.
+	Translate func(*spec.Scenario) (*spec.Scenario, error)
 	// Render translates a message into the user's language. When the user searches for steps, the
 	// query is matched against the translated text.
 	Render func(i18n.Message) string
@@ -192,14 +190,14 @@ func (c *Controller) OpenScenario(scenario *spec.Scenario) []Task {
 // OpenFromLibrary returns the background tasks that load the named built-in scenario, translate it
 // into the user's language, and open it at its start.
 func (c *Controller) OpenFromLibrary(name string) []Task {
-	lab, language := c.Source.Lab, c.Language
+	lab, translate := c.Source.Lab, c.Translate
 	c.Close()
 	load := func(context.Context) (*spec.Scenario, error) {
 		scenario, err := lab.LoadBuiltin(name)
-		if err != nil {
-			return nil, err
+		if err != nil || translate == nil {
+			return scenario, err
 		}
-		return course.Translate(scenario, language)
+		return translate(scenario)
 	}
 	return StartTask(c, i18n.New("stepper.activity.executing", "Name", name), load, func(scenario *spec.Scenario, err error) []Task {
 		if c.setError(err) {
@@ -333,12 +331,14 @@ func (c *Controller) onChecked(b *Branch) {
 // recordProgress tracks the user's progress through the built-in course. It marks the current
 // lesson as completed once the user has seen the end of the lesson's last simulated run.
 func (c *Controller) recordProgress() {
-	if c.Tree == nil || !c.Tree.IsFinished() {
-		return
+	if c.Tree != nil && c.Tree.IsFinished() && c.lessonIndex() >= 0 {
+		c.Complete(c.Tree.Scenario.Name)
 	}
-	if lesson, _ := course.FindLesson(c.Course, c.Tree.Scenario.Name); lesson != nil {
-		c.Complete(lesson.Name)
-	}
+}
+
+// lessonIndex returns the position of the open scenario in c.Lessons, or -1.
+func (c *Controller) lessonIndex() int {
+	return slices.IndexFunc(c.Lessons, func(lesson *spec.Scenario) bool { return lesson.Name == c.Tree.Scenario.Name })
 }
 
 // Complete records that the user has finished the lesson with the given name, and saves the list of

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/network"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -14,7 +14,7 @@ import (
 // openChanged executes the first run of a built-in lesson with a planted bug or with overrides.
 func openChanged(t *testing.T, name, mutant string, sets ...string) *stepper.Tree {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
@@ -17,7 +17,7 @@ import (
 // A student may crash or isolate any server at any stop. If the remaining nodes include a majority with which
 // the protocol promises progress, the run must end with a leader among them that has brought them up to date.
 func TestMajorityRecoversFromEveryIntervention(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

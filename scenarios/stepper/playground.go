@@ -77,7 +77,7 @@ func (d *Design) name() i18n.Message { return i18n.Lookup("report.variant."+d.ID
 
 // Designs returns the designs that the playground offers, which are the variants that a report compares.
 func Designs(lab *scenarios.Lab) (designs []Design) {
-	for _, protocol := range lab.Catalog {
+	for _, protocol := range lab.Catalog.Protocols {
 		for _, v := range protocol.Lab.Variants {
 			designs = append(designs, Design{v, protocol})
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 
-	"quorumlab/checker/builtin"
 	"quorumlab/checker/nodetrace"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -75,7 +74,7 @@ func (r *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	recorder := branchRecorder{branch: b}
 	var w *sim.World
 	var worldErr error
-	report, err := nodetrace.Check(ctx, b.source.Lab.Catalog, builtin.Monitors(), sources, func(run *nodetrace.Run, step *sim.Step) {
+	report, err := nodetrace.Check(ctx, b.source.Lab.Catalog, b.source.Lab.Monitors, sources, func(run *nodetrace.Run, step *sim.Step) {
 		if w == nil {
 			if w, worldErr = sim.NewWorld(run.Setup()); worldErr != nil {
 				return

@@ -157,7 +157,7 @@ func (t *Tree) clientAt(node protocols.NodeID) string {
 
 // takesRequests reports whether the nodes of a run are a key-value store.
 func takesRequests(run *spec.Run) bool {
-	return run.Program == nil && run.Service == nil && len(run.Applications) == 0
+	return !run.Capabilities().HasOwnWorkload && run.Service == nil && len(run.Applications) == 0
 }
 
 // defaultNode returns the leader if it runs, or else the first node that does.

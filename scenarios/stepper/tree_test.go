@@ -14,6 +14,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
@@ -23,7 +24,7 @@ import (
 )
 
 // lab is shared by all tests, because creating it takes a while and nothing changes it.
-var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab() })
+var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return builtin.NewLab() })
 
 // openUnchecked returns a tree at the start of a run of a built-in scenario, without verdicts.
 func openUnchecked(t rapid.TB, scenario string, run int, sets ...string) *stepper.Tree {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/activestep"
+	"quorumlab/protocols/support/activestep"
 )
 
 // These are numbers of polls. Polls are counted instead of time, so that a process which was stopped for an hour has

@@ -23,7 +23,7 @@ import (
 func TestFormats(t *testing.T) {
 	const name = "testdata/formats.golden"
 	layouts := map[string]string{}
-	for _, p := range catalog.All() {
+	for _, p := range catalog.All().Protocols {
 		for typeName, value := range p.Types {
 			if typ := reflect.TypeOf(value); typ.Kind() != reflect.Pointer { // Pointers are nodes, which are never stored.
 				if layout := recordLayout(layouts, typeName, typ, nil); layout != "struct" {

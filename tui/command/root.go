@@ -7,7 +7,9 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/programs"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/challengecmd"
 	"quorumlab/tui/command/internal/cli"
@@ -19,7 +21,8 @@ import (
 // newRoot returns the root command with all its subcommands. extraProtocols are added to the
 // built-in ones; if the definition of one is invalid, it returns a usage error.
 func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Command, error) {
-	lab, err := scenarios.NewLab(extraProtocols...)
+	runtime := programs.NewRuntime()
+	lab, err := scenarios.New(append(builtin.Kits(extraProtocols...), programs.Kit(runtime.Open))...)
 	if err != nil {
 		return nil, cli.UsageError("see `go doc "+cli.ModulePath()+"/protocols.Protocol`", "%w", err)
 	}
@@ -32,7 +35,7 @@ func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Comman
 			"A mutant is a protocol with one bug planted on purpose, to show that the checks find it.\n\n" + cli.ExitCodesHelp,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { env.Command = cmd },
 	}
-	commands := slices.Concat(labcmd.Commands(env), challengecmd.Commands(env), clustercmd.Commands(env))
+	commands := slices.Concat(labcmd.Commands(env, runtime), challengecmd.Commands(env), clustercmd.Commands(env))
 	cli.NewRoot(root, s, commands...)
 	groupCommands(root)
 	return root, nil

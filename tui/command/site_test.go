@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -496,7 +496,7 @@ func followsLinks(b *browser, page string) {
 // agreesWithNativeCode checks that what the browser computes for the end of a lesson of each chapter,
 // including the hash of the state, is what this machine computes.
 func agreesWithNativeCode(b *browser) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		b.t.Fatal(err)
 	}

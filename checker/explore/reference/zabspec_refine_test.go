@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols"
 	real "quorumlab/protocols/zab"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
@@ -430,7 +431,7 @@ func replayScenario(
 // that use a relaxation in package refine, such as a late learner whose acknowledgement of
 // NEWLEADER commits. That was the case for 6 of 40 swarm seeds.
 func TestZabRunsRefineSpec(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -473,7 +474,7 @@ func TestZabRunsRefineSpec(t *testing.T) {
 // TestRunsOfZabWithoutOneAction checks that ZabSpec rejects a recorded run from which one action
 // has been removed.
 func TestRunsOfZabWithoutOneAction(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // maxSoundnessStates limits the size of the models in the soundness tests. CI raises it so far that
@@ -22,7 +22,7 @@ var maxSoundnessStates = flag.Uint64("soundness-states", 2000, "skip soundness t
 
 // protocolModels returns the definitions of the models of all built-in protocols.
 var protocolModels = sync.OnceValues(func() ([]explore.Definition, error) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // Keyword is a name that is a keyword in EDN, and a string in JSON.

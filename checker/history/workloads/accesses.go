@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // Accesses returns what an operation on registers, lists or a set reads and writes, or would write. A set has the key "", and a

@@ -9,8 +9,8 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/elements"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // Sets and counters are eventually consistent: a read may be stale, unless it is final.

@@ -10,7 +10,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/jepsen"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // This file writes a recording as a history in Jepsen's form, as Maelstrom keeps it in history.edn.

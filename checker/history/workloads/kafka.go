@@ -8,8 +8,8 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/elements"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // entry is a message at an offset of a Kafka partition, together with the client's send or poll

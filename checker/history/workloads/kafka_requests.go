@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // turnsPerLog is the number of turns per key after which the kafka workload moves on to new keys.

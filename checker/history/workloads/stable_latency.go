@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // elementTimes holds when the clients saw and missed one element of a set.

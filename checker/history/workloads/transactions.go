@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // These constants shape the random transactions that clients send in Maelstrom's workloads.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // failedRequestsMin is how many requests of one type must have been made, so that a run is undecided

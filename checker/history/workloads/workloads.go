@@ -51,9 +51,9 @@ import (
 	"quorumlab/checker/history/elements"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
-	"quorumlab/protocols/external"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // Workload is one of Maelstrom's workloads: a generator of requests and a checker of the replies.
@@ -348,7 +348,7 @@ func abbreviate(value string) string { return maelstrom.Abridge(value, 60) }
 
 // RegisterRequest returns the request for a read, write or CAS in Maelstrom's key-value workload,
 // lin-kv. Keys and values that are integers are sent as JSON numbers, as Maelstrom does.
-func RegisterRequest(kind history.Kind, key, expected, value string) external.Request {
+func RegisterRequest(kind history.Kind, key, expected, value string) guest.Request {
 	body := `{"type":"` + string(kind) + `","key":` + toJSON(key)
 	switch kind {
 	case history.Write:
@@ -356,7 +356,7 @@ func RegisterRequest(kind history.Kind, key, expected, value string) external.Re
 	case history.CAS:
 		body += `,"from":` + toJSON(expected) + `,"to":` + toJSON(value)
 	}
-	return external.Request(body + "}")
+	return guest.Request(body + "}")
 }
 
 // toJSON returns text as a JSON number if it is an integer in canonical form, and as a JSON string
@@ -385,7 +385,7 @@ func fromJSON(raw json.RawMessage) history.Value {
 
 // SetRequest sets op's kind, key and arguments from a Maelstrom request. A read, write or CAS with
 // a key becomes a register operation, and any other request an operation of kind history.Request.
-func SetRequest(op *history.Operation, request external.Request) {
+func SetRequest(op *history.Operation, request guest.Request) {
 	f := parseObject(string(request))
 	op.Kind, op.Key = history.Kind(strings.Trim(string(f["type"]), `"`)), fromJSON(f["key"]).Text
 	switch {
@@ -414,7 +414,7 @@ func IsRead(op *history.Operation) bool {
 
 // SetResponse sets op's result from the reply of a Maelstrom node. SetRequest must have been called
 // on op. A CAS with the error "key does not exist" becomes a read of the absent value.
-func SetResponse(op *history.Operation, answer external.Answer) {
+func SetResponse(op *history.Operation, answer guest.Answer) {
 	switch op.Kind {
 	case history.Request:
 		op.In, op.Out = history.Some(answer.Request), history.Some(answer.Body)

@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/external"
+	"quorumlab/protocols/support/guest"
 )
 
 // recordedHistory reads lines "TYPE FIELDS → FIELDS", one operation a second. In place of the reply's
@@ -30,14 +30,14 @@ func recordedHistory(text string) (h history.History) {
 		if isSecond {
 			op.Session, op.Client, op.Node = 2, "c2", "n2"
 		}
-		SetRequest(&op, external.Request(request))
+		SetRequest(&op, guest.Request(request))
 		switch reply = strings.TrimSpace(reply); reply {
 		case "?":
 			op.Outcome = history.Info
 		case "!":
 			op.Outcome = history.Fail
 		default:
-			SetResponse(&op, external.Answer{Request: request, Body: "{" + reply + "}"})
+			SetResponse(&op, guest.Answer{Request: request, Body: "{" + reply + "}"})
 		}
 		h = append(h, op)
 	}

@@ -84,10 +84,10 @@ protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protoco
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/simplepaxos pure: protocols/kv
 protocols/bootstrap pure: protocols/mutant
-protocols/external/activestep pure: runtime sync/atomic
-protocols/external/adapter pure reflection: protocols/external/activestep protocols/external/nodestate protocols/codec protocols/kv runtime sync sync/atomic
+protocols/support/activestep pure: runtime sync/atomic
+protocols/external/adapter pure reflection: protocols/support/activestep protocols/support/nodestate protocols/codec protocols/kv runtime sync sync/atomic
 protocols/external/examples/etcdraft/...: protocols/external/adapter tui/command go.etcd.io/raft/v3 google.golang.org/protobuf
-protocols/external/examples/glomers: protocols/external/maelstrom
+protocols/external/examples/glomers: protocols/support/maelstrom
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
 protocols/external/... pure: protocols/codec protocols/external/...
@@ -136,7 +136,7 @@ sim/narrate pure reflection: protocols/support/grayfailure protocols/kv network 
 sim/render: github.com/nicksnyder/go-i18n/v2 github.com/goccy/go-yaml golang.org/x/text
 sim/render/rendertest tests: sim/render github.com/goccy/go-yaml
 sim/simtest tests: protocols/codec protocols/kv network sim sim/narrate sim/render sim/watchdog github.com/rogpeppe/go-internal
-sim/watchdog: protocols/external/activestep
+sim/watchdog: protocols/support/activestep
 
 # The checkers.
 checker/verdict pure:

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // temporarilyUnavailable is Maelstrom's error code for a request that had no effect.

@@ -8,9 +8,9 @@ import (
 
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/maelstrom"
 	"quorumlab/protocols/zookeeper"
 )
 

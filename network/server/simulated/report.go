@@ -9,8 +9,8 @@ import (
 
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // mu guards all data of the clients and checkers, but none of the server's. WASI runs one goroutine

@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols/external/adapter"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // adapt returns a protocol whose Servers are the example's, wrapped by wrap.
@@ -149,7 +150,7 @@ workload: {script: [{at: 1s, client: a, write: x, value: new}]}
 
 // load returns a lab with the protocol, and the scenario oneWrite with further lines.
 func load(p protocols.Protocol, lines string) (*scenarios.Lab, *scenarios.Scenario) {
-	lab := must(scenarios.NewLab(p))
+	lab := must(builtin.NewLab(p))
 	return lab, must(lab.Parse("test", strings.NewReader(oneWrite+lines)))
 }
 
@@ -233,7 +234,7 @@ func TestCheckExplainsFailuresBeforeTheSearch(t *testing.T) {
 		"panics before a leader is elected: broken":  func(*replicatedLog) { panic("broken") },
 		"Server.replicatedLog.lengths first differs": func(l *replicatedLog) { l.lengths[9] = int(ticks.Add(1)) },
 	} {
-		lab := must(scenarios.NewLab(adapt(onTick(tick))))
+		lab := must(builtin.NewLab(adapt(onTick(tick))))
 		models := must(lab.ProtocolModels(""))
 		if _, err := lab.CheckModel(t.Context(), &models[len(models)-1], scenarios.CheckOptions{}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("the error lacks %q: %v", want, err)
@@ -345,7 +346,7 @@ func TestPanicInAReplayIsNondeterminism(t *testing.T) {
 }
 
 func TestGoexitEndsASweepWithAnError(t *testing.T) {
-	lab := must(scenarios.NewLab(adapt(onTick(func(*replicatedLog) { runtime.Goexit() }))))
+	lab := must(builtin.NewLab(adapt(onTick(func(*replicatedLog) { runtime.Goexit() }))))
 	_, err := lab.Sweep(t.Context(), scenarios.SweepOptions{Protocols: []string{"mine"}, From: 1, To: 2})
 	if !strings.Contains(fmt.Sprint(err), "runtime.Goexit") || !strings.Contains(fmt.Sprint(err), "adapter_test.go") {
 		t.Errorf("the error is %v", err)
@@ -358,7 +359,7 @@ type neverReads struct{ *replicatedLog }
 func (neverReads) ReadIndex([]byte) {}
 
 func TestSweepWithoutASuccessfulReadIsInconclusive(t *testing.T) {
-	lab := must(scenarios.NewLab(adapt(func(l *replicatedLog) adapter.Server { return neverReads{l} })))
+	lab := must(builtin.NewLab(adapt(func(l *replicatedLog) adapter.Server { return neverReads{l} })))
 	report := must(lab.Sweep(t.Context(), scenarios.SweepOptions{Protocols: []string{"mine"}, From: 1, To: 3}))
 	if why := report.Inconclusive(); !why.Has("run.sweep.no-read") {
 		t.Errorf("the sweep is inconclusive for the reason %v", why)

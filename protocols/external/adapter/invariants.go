@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/nodestate"
 )
 
 // invariants returns the invariants of an adapted library. They need only what an Env reports.

@@ -7,10 +7,10 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/display"
+	"quorumlab/protocols/support/nodestate"
 )
 
 // node is the plain data that the lab copies and compares. It holds everything but the Server.

@@ -11,9 +11,9 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/external/activestep"
-	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/activestep"
+	"quorumlab/protocols/support/nodestate"
 )
 
 // Server connects one instance of a library to its Env. The lab calls one method at a time. Before a

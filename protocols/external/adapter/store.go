@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/nodestate"
+	"quorumlab/protocols/support/nodestate"
 )
 
 // This file holds the replicated state machine, and reports its changes to the checkers.

@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/sim/render"
 )
 
@@ -26,7 +27,7 @@ func play(t *testing.T, protocol, text string, seed uint64) history.History {
 // run is play for a test that needs more than the history.
 func run(t *testing.T, protocol, text string, seed uint64) checker.Recording {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/commit/paxoscommit"
 	"quorumlab/protocols/commit/threepc"
 	"quorumlab/protocols/commit/twopc"
@@ -20,6 +19,7 @@ import (
 	"quorumlab/protocols/raft"
 	"quorumlab/protocols/support/steprule"
 	"quorumlab/protocols/zab"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 )
 
@@ -216,12 +216,13 @@ func firstFailure(t *testing.T, r *runner.Runner, b plantedBug) verdict.Verdict 
 
 // Each planted bug is first reported as a violation of its rule, and each rule has such a bug.
 func TestPlantedBugsBreakTheirRuleFirst(t *testing.T) {
-	known := catalog.All()
+	kits := builtin.Kits()
+	known := kits[0].Catalog.Protocols
 	for i, m := range mutant.Of[mutantList]() {
 		lab := &known[slices.IndexFunc(known, func(p protocols.Protocol) bool { return p.Name == plantedBugs[i].protocol })].Lab
 		lab.Mutants = append(slices.Clip(lab.Mutants), m)
 	}
-	r, err := runner.New(known)
+	r, err := runner.New(kits...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,13 +8,13 @@ import (
 	"syscall/js"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 )
 
 // main lets the JavaScript of the debugger's web page send requests to the simulator, which runs in
 // the browser as WebAssembly.
 func main() {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		panic(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/network/server/ensemble"
 	"quorumlab/network/tcp"
-	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/scenarios/cluster/supervisor"
 )
 
@@ -25,7 +25,7 @@ type Cluster struct {
 
 // Open returns a handle on the cluster that is kept in the folder dir. It looks up the cluster's
 // protocol in knownProtocols. The error matches fs.ErrNotExist if dir has no cluster.
-func Open(dir string, knownProtocols catalog.Catalog) (Cluster, error) {
+func Open(dir string, knownProtocols registry.Catalog) (Cluster, error) {
 	layout, err := supervisor.ReadLayout(dir)
 	protocol, _ := knownProtocols.Lookup(layout.Protocol) // An unknown protocol counts as one without reconfiguration.
 	return Cluster{Dir: dir, Layout: layout, SupportsReconfigure: protocol.SupportsReconfigure}, err

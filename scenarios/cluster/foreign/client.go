@@ -20,9 +20,9 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
-	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/guest"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // Client sends the requests of one of a scenario's clients through a process of the user's client program, one at a time. As in
@@ -64,10 +64,10 @@ var ErrMisbehaves = errors.New("does not follow Maelstrom's protocol")
 // ErrEnded is wrapped by the error for a program that has ended by itself.
 var ErrEnded = Refusal("client-ended")
 
-// Do executes an external.Request, or a kv.Command that lin-kv can express. If the error matches tcp.ErrUnknown, the
+// Do executes an guest.Request, or a kv.Command that lin-kv can express. If the error matches tcp.ErrUnknown, the
 // request may take effect.
 func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
-	if request, ok := command.(external.Request); ok {
+	if request, ok := command.(guest.Request); ok {
 		return c.request(ctx, request)
 	}
 	single, isSingle := command.(kv.Command)
@@ -79,7 +79,7 @@ func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.R
 }
 
 // request sends a request of Maelstrom's, after init if the process is new.
-func (c *Client) request(ctx context.Context, request external.Request) (protocols.Result, error) {
+func (c *Client) request(ctx context.Context, request guest.Request) (protocols.Result, error) {
 	if err := c.Connect(ctx); errors.Is(err, ErrMisbehaves) {
 		return nil, err
 	} else if errors.Is(err, ErrEnded) {
@@ -105,7 +105,7 @@ func (c *Client) request(ctx context.Context, request external.Request) (protoco
 			return nil, Refusal(reason)
 		}
 	}
-	return external.Answer{Request: string(request), Body: body}, nil
+	return guest.Answer{Request: string(request), Body: body}, nil
 }
 
 // initTimeout is how long a process may take to start and to answer init.
@@ -135,7 +135,7 @@ func (c *Client) Connect(ctx context.Context) error {
 }
 
 // lineBytesMax limits a message of the program.
-const lineBytesMax = external.MaxOutput
+const lineBytesMax = guest.MaxOutput
 
 // start starts a process, and a goroutine that reads its output.
 func (c *Client) start() error {

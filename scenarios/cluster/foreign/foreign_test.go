@@ -12,13 +12,13 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols/kv"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/cluster/foreign"
 )
 
 // Each workload of each built-in server is a valid scenario.
 func TestBuiltins(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

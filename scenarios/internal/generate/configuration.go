@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -52,17 +53,17 @@ func (d *draft) drawConfiguration() (err error) {
 		if d.config.Parameters, err = protocols.ParameterValues(d.combined, d.parameters); err != nil {
 			return err
 		}
-		d.config.Machine = kv.Factory(d.protocol, nil)()
+		d.config.Machine = kv.Factory(d.Protocol, nil)()
 		if d.node, err = d.newNode(); err != nil {
 			if d.specialty == hugeValues && attempt >= maxSpecialtyDraws {
 				d.specialty = noSpecialty // It needs the default parameters, which do not fit the overrides.
 			}
 			continue
 		}
-		if d.protocol.Lab.Guarantees != nil {
-			d.guarantees = d.protocol.Lab.Guarantees(d.config)
+		if d.Protocol.Lab.Guarantees != nil {
+			d.guarantees = d.Protocol.Lab.Guarantees(d.config)
 		}
-		d.can = d.protocol.Capabilities(d.config)
+		d.can = d.Protocol.Capabilities(d.config)
 		if d.suitsSpecialty() || attempt >= maxSpecialtyDraws {
 			break
 		}
@@ -74,64 +75,64 @@ func (d *draft) drawConfiguration() (err error) {
 // a and b, and sometimes c. The links ignore them, since faults already delay and cut any set of nodes.
 func (d *draft) newNode() (protocols.Node, error) {
 	const name = protocols.RegionsParameter
-	node, err := d.protocol.New(d.config)
-	if wrong, ok := errors.AsType[*protocols.ParameterError](err); !ok || wrong.Name != name || d.isFixed("parameters."+name) {
+	node, err := d.Protocol.New(d.config)
+	if wrong, ok := errors.AsType[*protocols.ParameterError](err); !ok || wrong.Name != name || d.IsFixed("parameters."+name) {
 		return node, err
 	}
-	names := []string{"a", "b", "c"}[:pick(d, 2, 2, 2, 3)]
+	names := []string{"a", "b", "c"}[:d.Pick(2, 2, 2, 3)]
 	var regions []string
 	for i := range d.config.Voters() {
 		regions = append(regions, names[i%len(names)])
 	}
 	d.parameters[name] = strings.Join(regions, ",")
 	d.config.Parameters[name] = d.parameters[name]
-	return d.protocol.New(d.config)
+	return d.Protocol.New(d.config)
 }
 
 // drawApplications draws one of the protocol's sets of applications, if it has any, and the number
 // of nodes of each kind.
 func (d *draft) drawApplications() {
-	if sets := d.protocol.Lab.SweepApplications; len(sets) > 0 {
-		set := pick(d, sets...)
+	if sets := d.Protocol.Lab.SweepApplications; len(sets) > 0 {
+		set := d.Pick(sets...)
 		d.applications = spec.Applications{}
 		for _, kind := range slices.Sorted(maps.Keys(set)) {
-			for i := range 1 + max(d.below(set[kind]), d.below(set[kind])) {
+			for i := range 1 + max(d.Below(set[kind]), d.Below(set[kind])) {
 				d.applications[kind] = append(d.applications[kind], kind+strconv.Itoa(i+1))
 			}
 		}
 	}
-	d.combined, _ = d.runner.ProtocolOf(&spec.Run{Protocol: d.protocol.Name, Applications: d.applications})
+	d.combined, _ = d.runner.ProtocolOf(&spec.Run{Protocol: d.Protocol.Name, Applications: d.applications})
 }
 
 // drawNodes draws the number of servers, how many of them vote at first, and the length of a tick.
 // Three voters are the most likely, because most bugs need no more and each node costs time.
 func (d *draft) drawNodes() {
-	voters, spares := pick(d, 1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5), 0
-	if d.oneIn(50) {
-		voters = 6 + d.below(2)
+	voters, spares := d.Pick(1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5), 0
+	if d.OneIn(50) {
+		voters = 6 + d.Below(2)
 	}
-	if d.specialty == dense && !d.isFixed("swarm.nodes") {
-		voters = pick(d, 3, 3, 4, 4, 5)
+	if d.specialty == dense && !d.IsFixed("swarm.nodes") {
+		voters = d.Pick(3, 3, 4, 4, 5)
 	}
-	if d.specialty.needsThreeVoters() && !d.isFixed("swarm.nodes") { // The user's limit may be lower.
+	if d.specialty.needsThreeVoters() && !d.IsFixed("swarm.nodes") { // The user's limit may be lower.
 		voters = max(voters, 3)
 	}
-	if d.protocol.SupportsLearners {
-		spares = pick(d, 0, 0, 0, 1, 1, 2)
-		if d.specialty == longFault && d.oneIn(3) { // Two that cannot lead may keep each other busy while there is no leader.
+	if d.Protocol.SupportsLearners {
+		spares = d.Pick(0, 0, 0, 1, 1, 2)
+		if d.specialty == longFault && d.OneIn(3) { // Two that cannot lead may keep each other busy while there is no leader.
 			spares = 2
 		}
 	}
 	voters = d.fixedNumber("cluster.members", voters)
 	nodes := d.fixedNumber("cluster.nodes", voters+spares)
-	if d.isFixed("cluster.nodes") && !d.isFixed("cluster.members") {
+	if d.IsFixed("cluster.nodes") && !d.IsFixed("cluster.members") {
 		voters = max(1, nodes-spares)
 	}
 	d.config = protocols.Config{Self: 1, Tick: 50 * time.Millisecond}
 	if d.applications != nil { // A service has delays in seconds, which a short run outlasts only with long ticks.
-		d.config.Tick *= pick[time.Duration](d, 1, 8)
+		d.config.Tick *= d.Pick[time.Duration](1, 8)
 	}
-	if tick, err := time.ParseDuration(d.fixed["cluster.tick"]); err == nil && tick >= time.Millisecond {
+	if tick, err := time.ParseDuration(d.Values["cluster.tick"]); err == nil && tick >= time.Millisecond {
 		d.config.Tick = tick
 	}
 	for id := range protocols.NodeID(nodes) {
@@ -145,10 +146,10 @@ func (d *draft) drawNodes() {
 // fixedNumber returns the number of nodes that an override gives for a path, or else drawn. The
 // override may be a number or a list of names. The parser of scenarios reports an invalid one.
 func (d *draft) fixedNumber(path string, drawn int) int {
-	if strings.HasPrefix(d.fixed[path], "[") {
-		return strings.Count(d.fixed[path], ",") + 1
+	if strings.HasPrefix(d.Values[path], "[") {
+		return strings.Count(d.Values[path], ",") + 1
 	}
-	if number, err := strconv.Atoi(d.fixed[path]); err == nil && number >= 1 && number < 100 {
+	if number, err := strconv.Atoi(d.Values[path]); err == nil && number >= 1 && number < 100 {
 		return number
 	}
 	return drawn
@@ -158,19 +159,19 @@ func (d *draft) fixedNumber(path string, drawn int) int {
 func (d *draft) drawParameters() {
 	d.parameters = map[string]string{}
 	for _, p := range d.combined.Parameters {
-		values := ValuesOf(d.protocol, p)
-		if own := d.protocol.Lab.SweepTransferValues[p.Name]; own != "" && d.specialty == distantNode {
+		values := ValuesOf(d.Protocol, p)
+		if own := d.Protocol.Lab.SweepTransferValues[p.Name]; own != "" && d.specialty == distantNode {
 			values = strings.Fields(own)
 		}
 		keepsDefault := d.specialty == hugeValues && d.applications == nil // In tiny parts, a snapshot would outlast the run.
 		if keepsDefault {
 			values = []string{p.Default}
 		}
-		if own := d.protocol.Lab.SweepLightValues[p.Name]; own != "" && (d.isLong() || d.specialty == rollout) {
+		if own := d.Protocol.Lab.SweepLightValues[p.Name]; own != "" && (d.isLong() || d.specialty == rollout) {
 			values = strings.Fields(own)
 		}
-		fixed, isFixed := d.fixed["parameters."+p.Name]
-		value := cmp.Or(fixed, pick(d, values...))
+		fixed, isFixed := d.Values["parameters."+p.Name]
+		value := cmp.Or(fixed, d.Pick(values...))
 		// Random faults give other values to the parameters that a scenario does not set. That must
 		// not happen to one that decides the guarantees.
 		if isFixed || keepsDefault || value != p.Default || p.Choices != nil || p.Fixed {
@@ -179,44 +180,30 @@ func (d *draft) drawParameters() {
 	}
 }
 
-// writeProtocol writes the protocol, the applications and their parameters.
-func (d *draft) writeProtocol() {
-	d.set("name", "generated-"+d.protocol.Name, "protocol", d.protocol.Name, "parameters", d.parameters)
-	if len(d.applications) > 0 {
-		d.set("applications", map[string][]string(d.applications))
-	}
-}
-
 // writeCluster writes the protocol, its parameters, the cluster and the links.
 func (d *draft) writeCluster() {
-	d.writeProtocol()
+	d.SetProtocol(d.parameters, d.applications)
 	cluster := spec.Mapping{"nodes", len(d.config.Nodes)}
 	if d.config.Members != nil {
 		cluster = append(cluster, "members", len(d.config.Members))
 	}
-	d.set("cluster", append(cluster, "tick", d.config.Tick, "disk", spec.Mapping{"latency", d.drawLatency(d.fsyncMax)}))
-	d.set("links", d.drawLinks())
+	d.Set("cluster", append(cluster, "tick", d.config.Tick, "disk", spec.Mapping{"latency", d.DrawLatency(d.fsyncMax)}))
+	d.Set("links", d.drawLinks())
 }
 
 // drawLinks returns the section `links`.
 func (d *draft) drawLinks() spec.Mapping {
-	links := spec.Mapping{"delay", d.drawLatency(d.delayMax), "stream-timeout", pick(d, d.timeout/2, d.timeout, 4*d.timeout)}
+	links := spec.Mapping{"delay", d.DrawLatency(d.delayMax), "stream-timeout", d.Pick(d.timeout/2, d.timeout, 4*d.timeout)}
 	if d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(sim.FaultLinks)) {
 		return links
 	}
-	if d.protocol.Links == protocols.Datagram && d.oneIn(2) {
-		links = append(links, "loss", percent(pick(d, 0, 0, 1, 5)))
-		links = append(links, "duplicate", percent(pick(d, 0, 5, 30)))
-		links = append(links, "reorder", percent(pick(d, 0, 5, 30)))
+	if d.Protocol.Links == protocols.Datagram && d.OneIn(2) {
+		links = append(links, "loss", plan.Percent(d.Pick(0, 0, 1, 5)))
+		links = append(links, "duplicate", plan.Percent(d.Pick(0, 5, 30)))
+		links = append(links, "reorder", plan.Percent(d.Pick(0, 5, 30)))
 	}
-	if d.oneIn(4) {
-		links = append(links, "client-loss", percent(pick(d, 1, 5)))
+	if d.OneIn(4) {
+		links = append(links, "client-loss", plan.Percent(d.Pick(1, 5)))
 	}
 	return links
-}
-
-// drawLatency returns a distribution of latencies up to longest. Most are wide, because that reorders events.
-func (d *draft) drawLatency(longest time.Duration) spec.Mapping {
-	shortest := longest / pick[time.Duration](d, 2, 10, 30, 30)
-	return uniform(shortest.Truncate(time.Microsecond), longest.Truncate(time.Microsecond))
 }

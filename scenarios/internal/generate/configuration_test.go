@@ -3,7 +3,7 @@ package generate_test
 import (
 	"testing"
 
-	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 )
@@ -11,7 +11,7 @@ import (
 // A combination that the protocol rejects is silently drawn again, so a value that must fit others might never occur.
 func TestValuesThatDependOnOthersAreDrawn(t *testing.T) {
 	const seeds, runsMin = 300, 6
-	r, err := runner.New(catalog.All())
+	r, err := runner.New(builtin.Kits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,8 +9,8 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/internal/swarm"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -23,8 +23,8 @@ func (d *draft) writeSwarm() {
 			kinds = append(kinds, string(kind))
 		}
 	}
-	gapMax := d.timeout * pick[time.Duration](d, 1, 2, 4, 8)
-	lengthMax := d.timeout * pick[time.Duration](d, 1, 2, 3, 4, 6)
+	gapMax := d.timeout * d.Pick[time.Duration](1, 2, 4, 8)
+	lengthMax := d.timeout * d.Pick[time.Duration](1, 2, 3, 4, 6)
 	nodes := len(d.config.Nodes)
 	section := spec.Mapping{
 		"faults", kinds, "from", d.timeout, "until", d.faultsEnd,
@@ -32,12 +32,12 @@ func (d *draft) writeSwarm() {
 		[]time.Duration{max(gapMax/10, time.Millisecond), gapMax},
 		"last",
 		[]time.Duration{max(d.timeout/10, time.Millisecond), lengthMax},
-		"down", pick(d, nodes, nodes, max(1, (nodes-1)/2)),
+		"down", d.Pick(nodes, nodes, max(1, (nodes-1)/2)),
 	}
 	if d.hasGrayFailures {
 		section = append(section, "gray", []string{string(spec.GrayHungDisk), string(spec.GrayMTU)})
 	}
-	d.set("swarm", section)
+	d.Set("swarm", section)
 }
 
 // allows reports whether the nemesis may draw faults of the given kind.
@@ -61,13 +61,13 @@ const slowRuns = 16
 // leader.
 func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	before := *run
-	allowsDrift := !d.isFixed("swarm.faults") || slices.Contains(before.Swarm.Faults, sim.FaultClock)
+	allowsDrift := !d.IsFixed("swarm.faults") || slices.Contains(before.Swarm.Faults, sim.FaultClock)
 	d.fitSwarm(&before.Swarm)
 	// A snapshot of many keys takes more round trips than a slow run lasts.
-	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() && !d.hasManyKeys() && !d.isLong() && d.specialty != rollout {
+	if d.OneIn(slowRuns) && len(d.Overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() && !d.hasManyKeys() && !d.isLong() && d.specialty != rollout {
 		short := before
 		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
-		if slow, ok := d.runner.SlowSwarm(short, d.seed); ok {
+		if slow, ok := d.runner.SlowSwarm(short, d.Seed); ok {
 			*run = slow
 			d.limitLoad(run)
 			delete(run.Expect.Properties, property.BoundedCost) // Its sessions outlive the periods in which growth is measured.
@@ -75,7 +75,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 		}
 	}
 	d.choosePatterns(&before)
-	changesQuorums := d.mayChangeQuorums() && !d.hasOwnFaults() && d.oneIn(3) && before.Swarm.Patterns == nil
+	changesQuorums := d.mayChangeQuorums() && !d.hasOwnFaults() && d.OneIn(3) && before.Swarm.Patterns == nil
 	if pattern := specialties[d.ownFaults].pattern; pattern != "" {
 		before.Swarm.Patterns = []string{pattern}
 		before.Swarm.From = 0
@@ -84,7 +84,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 		}
 	} else if d.hasOwnFaults() {
 		before.Swarm.Faults = nil
-	} else if !d.isFixed("swarm.faults") {
+	} else if !d.IsFixed("swarm.faults") {
 		before.Swarm.Faults = weighFaults(before.Swarm.Faults, changesQuorums)
 	}
 	if changesQuorums {
@@ -92,7 +92,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	}
 	settled := before
 	settled.Parameters = d.config.Parameters // The nemesis would draw other timeouts, and fit its patterns to those.
-	*run = d.runner.DrawFaults(settled, d.seed)
+	*run = d.runner.DrawFaults(settled, d.Seed)
 	// The nemesis varies these for scenarios that fix them. Here they were drawn to fit the timeouts.
 	before.Links.Default.Bandwidth = run.Links.Default.Bandwidth // An overload may have set it.
 	run.Links, run.Cluster.Disk, run.Parameters = before.Links, before.Cluster.Disk, before.Parameters
@@ -107,14 +107,14 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	}
 	d.drawRollout(run)
 	d.drawTuning(run)
-	runner.FitDataLoss(run, d.combined, d.guarantees)
+	d.runner.FitDataLoss(run, d.combined, d.guarantees)
 	run.Unchecked = nil // What has been waived was the generator's expectation, not the user's.
 	d.drawSuccessors(run)
 	d.limitWaiting(run)
 	if run.Liveness > 0 && d.probesEnd < run.Until && d.runner.NeedsFinalReads(run) { // An overloaded cluster need not answer.
 		d.runner.AddFinalReads(run, d.probesEnd)
 	}
-	if d.interruptsEveryTransfer() && !d.isFixed("liveness") {
+	if d.interruptsEveryTransfer() && !d.IsFixed("liveness") {
 		run.Liveness = 0
 	}
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(sortKey(a), sortKey(b)) })
@@ -142,28 +142,28 @@ func (d *draft) choosePatterns(run *spec.Run) {
 		runs = libraryPatternRuns
 	}
 	settings := &run.Swarm
-	random := sim.Stream(d.seed, "patterns "+d.protocol.Name, 0)
+	random := sim.Stream(d.Seed, "patterns "+d.Protocol.Name, 0)
 	switch lot := network.Below(&random, runs); {
 	case !d.mayChoosePatterns() || d.hasGrayFailures || d.hasOwnFaults():
 	case lot == 1 && d.isNewProtocol() && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
 		settings.Patterns = []string{swarm.SelectiveRounds}
 	case lot == 2 && d.isNewProtocol():
-		settings.Patterns = swarm.ChooseExploits(run, d.combined, d.seed)
+		settings.Patterns = swarm.ChooseExploits(run, d.combined, d.Seed)
 	case lot == 0:
-		settings.Patterns = swarm.ChoosePatterns(run, d.combined, d.seed)
-		if d.isFixed("links", "clients", "workload") {
+		settings.Patterns = swarm.ChoosePatterns(run, d.combined, d.Seed)
+		if d.IsFixed("links", "clients", "workload") {
 			settings.Patterns = slices.DeleteFunc(settings.Patterns, swarm.AddsLoad)
 		}
 	}
 	d.hasAddedLoad = slices.ContainsFunc(settings.Patterns, swarm.AddsLoad)
-	if d.hasAddedLoad && d.hasSmallChunks() && run.Liveness > 0 && !d.isFixed("liveness") {
+	if d.hasAddedLoad && d.hasSmallChunks() && run.Liveness > 0 && !d.IsFixed("liveness") {
 		d.allowForLargeSnapshot(run)
 	}
 	if len(settings.Patterns) == 0 {
 		settings.Patterns = nil
 		return
 	}
-	if !d.isFixed("swarm.from", "swarm.every", "swarm.last", "swarm.down") {
+	if !d.IsFixed("swarm.from", "swarm.every", "swarm.last", "swarm.down") {
 		settings.From = 2 * d.timeout
 		settings.Every.Max = max(d.timeout, settings.Every.Min)
 		settings.Length.Max = 3 * d.timeout
@@ -173,15 +173,15 @@ func (d *draft) choosePatterns(run *spec.Run) {
 
 // mayChoosePatterns reports whether the cluster and the overrides leave room for a pattern. A list of faults only limits the choice.
 func (d *draft) mayChoosePatterns() bool {
-	fixesTimes := slices.ContainsFunc(d.overrides, func(override string) bool {
-		return setsAny(override, "swarm", "until") && !setsAny(override, "swarm.faults")
+	fixesTimes := slices.ContainsFunc(d.Overrides, func(override string) bool {
+		return plan.SetsAny(override, "swarm", "until") && !plan.SetsAny(override, "swarm.faults")
 	})
 	return len(d.config.Nodes) > 2 && !fixesTimes && (!d.isRestricted || d.guarantees.LimitsFaults())
 }
 
 // isDrawn reports whether the run's faults are drawn from a list with the given kind.
 func (d *draft) isDrawn(kind sim.FaultClass) bool {
-	if list, isFixed := d.fixed["swarm.faults"]; isFixed {
+	if list, isFixed := d.Values["swarm.faults"]; isFixed {
 		return strings.Contains(list, string(kind))
 	}
 	return d.allows(kind)
@@ -190,14 +190,14 @@ func (d *draft) isDrawn(kind sim.FaultClass) bool {
 // isNewProtocol reports whether the protocol is neither an adapted library, nor a built-in one with rules for its steps.
 func (d *draft) isNewProtocol() bool {
 	_, isLibrary := protocols.As[protocols.OpaqueNode](d.node)
-	return !isLibrary && !runner.ReliesOnStepRules(d.protocol)
+	return !isLibrary && !d.runner.ReliesOnStepRules(d.Protocol)
 }
 
 // hasSmallChunks reports whether the run sends snapshots in many small chunks.
 func (d *draft) hasSmallChunks() bool {
 	return slices.ContainsFunc(d.combined.Parameters, func(p protocols.Parameter) bool {
 		value := d.parameters[p.Name]
-		return value != p.Default && slices.Contains(strings.Fields(d.protocol.Lab.SweepTransferValues[p.Name]), value)
+		return value != p.Default && slices.Contains(strings.Fields(d.Protocol.Lab.SweepTransferValues[p.Name]), value)
 	})
 }
 
@@ -229,8 +229,8 @@ func (d *draft) allowForLargeSnapshot(run *spec.Run) {
 // to the leader, or names the node that already leads.
 func (d *draft) drawSuccessors(run *spec.Run) {
 	for i, entry := range run.Timeline {
-		if _, ok := entry.Action.(spec.Handover); ok && d.oneIn(4) {
-			run.Timeline[i].Action = spec.Handover{To: spec.Target{Role: pick(d, spec.AnyNode, spec.AnyNode, spec.AnyNode, spec.Leader)}}
+		if _, ok := entry.Action.(spec.Handover); ok && d.OneIn(4) {
+			run.Timeline[i].Action = spec.Handover{To: spec.Target{Role: d.Pick(spec.AnyNode, spec.AnyNode, spec.AnyNode, spec.Leader)}}
 		}
 	}
 }
@@ -257,15 +257,15 @@ func weighFaults(allowed []sim.FaultClass, changesQuorums bool) (kinds []sim.Fau
 // such disks at all, and the faults are removed. They are also removed from a cluster with one
 // voter, since replication promises nothing once the only copy is gone.
 func (d *draft) limitDataLoss(run *spec.Run) {
-	if len(d.config.Voters()) == 1 && !d.protocol.Sharded {
+	if len(d.config.Voters()) == 1 && !d.Protocol.Sharded {
 		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
 	}
-	if d.can.DiskRepair || d.applications != nil || d.can.DiskLoss && d.protocol.Sharded {
+	if d.can.DiskRepair || d.applications != nil || d.can.DiskLoss && d.Protocol.Sharded {
 		return
 	}
 	if !d.can.DiskLoss {
 		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
-	} else if slices.ContainsFunc(run.Timeline, losesData) && !d.isFixed("liveness") {
+	} else if slices.ContainsFunc(run.Timeline, losesData) && !d.IsFixed("liveness") {
 		run.Liveness = 0
 	}
 }
@@ -293,13 +293,13 @@ func (d *draft) drawDrift(run *spec.Run) {
 	}
 	end := min(d.faultsEnd, run.Until)
 	for at, period := time.Duration(0), time.Duration(0); at+2*d.timeout < end; at += period {
-		period = d.timeout * pick[time.Duration](d, 2, 4)
-		isWorst := d.protocol.HasLeader() && !d.oneIn(4)
+		period = d.timeout * d.Pick[time.Duration](2, 4)
+		isWorst := d.Protocol.HasLeader() && !d.OneIn(4)
 		for _, id := range d.config.Nodes {
 			if isWorst {
 				set(at, spec.Target{Node: id}, fast)
 			} else {
-				set(at, spec.Target{Node: id}, pick(d, -fast, 0, fast))
+				set(at, spec.Target{Node: id}, d.Pick(-fast, 0, fast))
 			}
 		}
 		if isWorst {

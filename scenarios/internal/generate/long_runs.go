@@ -30,12 +30,12 @@ func (d *draft) hasShortLogs() bool {
 
 // mayHaveLongFault reports whether the run may have one long fault in place of the usual ones.
 func (d *draft) mayHaveLongFault() bool {
-	return len(d.config.Nodes) > 1 && !d.isRestricted && !d.isFixed("swarm", "until")
+	return len(d.config.Nodes) > 1 && !d.isRestricted && !d.IsFixed("swarm", "until")
 }
 
 // drawLongPeriod returns the length of the period of faults in a long run.
 func (d *draft) drawLongPeriod() time.Duration {
-	if d.oneIn(veryLongRuns) {
+	if d.OneIn(veryLongRuns) {
 		return veryLongFactor * longTimeouts * d.timeout
 	}
 	return longTimeouts * d.timeout

@@ -24,11 +24,11 @@ const rolloutTimeouts = 24
 
 // drawTuning may give each server values of its own from the start, and others from a later restart on.
 func (d *draft) drawTuning(run *spec.Run) {
-	if !d.oneIn(tunedRuns) || d.specialty != noSpecialty || d.isFixed("swarm") || !d.allows(sim.FaultCrash) {
+	if !d.OneIn(tunedRuns) || d.specialty != noSpecialty || d.IsFixed("swarm") || !d.allows(sim.FaultCrash) {
 		return
 	}
 	for _, id := range d.config.Nodes {
-		for _, at := range []time.Duration{0, d.between(0, d.faultsEnd)} {
+		for _, at := range []time.Duration{0, d.Between(0, d.faultsEnd)} {
 			if own := d.drawOwnParameters(); own != nil {
 				run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.Edit{Node: spec.Target{Node: id}, Parameters: own}})
 			}
@@ -41,20 +41,20 @@ func (d *draft) drawTuning(run *spec.Run) {
 func (d *draft) drawOwnParameters() (own map[string]string) {
 	config := d.config
 	config.Parameters = maps.Clone(config.Parameters)
-	for _, p := range d.protocol.Parameters {
-		if len(p.SwarmValues) == 0 || p.Fixed || d.isFixed("parameters."+p.Name) || d.oneIn(2) {
+	for _, p := range d.Protocol.Parameters {
+		if len(p.SwarmValues) == 0 || p.Fixed || d.IsFixed("parameters."+p.Name) || d.OneIn(2) {
 			continue
 		}
 		if own == nil {
 			own = map[string]string{}
 		}
-		own[p.Name] = pick(d, ValuesOf(d.protocol, p)...)
+		own[p.Name] = d.Pick(ValuesOf(d.Protocol, p)...)
 		config.Parameters[p.Name] = own[p.Name]
 	}
-	if _, err := d.protocol.New(config); err != nil {
+	if _, err := d.Protocol.New(config); err != nil {
 		return nil
 	}
-	if guaranteesOf := d.protocol.Lab.Guarantees; guaranteesOf != nil {
+	if guaranteesOf := d.Protocol.Lab.Guarantees; guaranteesOf != nil {
 		guarantees := guaranteesOf(config)
 		guarantees.LengthsMax, guarantees.Capacities = d.guarantees.LengthsMax, d.guarantees.Capacities
 		if !reflect.DeepEqual(guarantees, d.guarantees) {
@@ -77,7 +77,7 @@ func (d *draft) chooseRollout() {
 	if d.specialty != rollout {
 		return
 	}
-	d.rollout = pick(d, d.protocol.Lab.SweepRollouts...)(d.config, d.below)
+	d.rollout = d.Pick(d.Protocol.Lab.SweepRollouts...)(d.config, d.Below)
 	maps.Copy(d.parameters, d.rollout.Shared)
 }
 
@@ -97,21 +97,21 @@ func (d *draft) drawRollout(run *spec.Run) {
 	versions, failed := d.rollout.Versions, spec.Target{}
 	if d.rollout.Replaced != 0 && d.hasOwnFaults() {
 		failed.Node = d.rollout.Replaced
-		add(d.between(0, d.faultsEnd), spec.Crash{Node: failed, Keep: spec.KeepAll})
+		add(d.Between(0, d.faultsEnd), spec.Crash{Node: failed, Keep: spec.KeepAll})
 	}
 	turn := d.faultsEnd / time.Duration(max(1, len(versions)*len(d.config.Nodes)))
 	for number, version := range versions {
-		first := d.below(len(d.config.Nodes))
+		first := d.Below(len(d.config.Nodes))
 		for i := range version {
 			index := (first + i) % len(version)
 			node := spec.Target{Node: d.config.Nodes[index]}
 			edit := spec.Edit{Node: node, Parameters: version[index]}
 			if number == 0 {
 				add(0, edit)
-			} else if node != failed && !d.oneIn(12) {
+			} else if node != failed && !d.OneIn(12) {
 				at := (time.Duration(number*len(version)+i) * turn).Truncate(time.Microsecond)
 				add(at, edit)
-				add(at, spec.Crash{Node: node, Keep: spec.KeepAll, For: d.between(turn/20, turn/2)})
+				add(at, spec.Crash{Node: node, Keep: spec.KeepAll, For: d.Between(turn/20, turn/2)})
 			}
 		}
 	}

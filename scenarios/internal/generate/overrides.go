@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -27,13 +28,13 @@ var recoveryPaths = []string{"until", "deadline", "clients", "workload", "swarm.
 // so that the runs check only safety. It returns "" if there is none, or if the user has set
 // `liveness` and thereby claims that progress is possible.
 func (g *Generator) SafetyOnlyOverride() string {
-	if g.isFixed("liveness") {
+	if g.fixed.IsFixed("liveness") {
 		return ""
 	}
-	for _, override := range g.overrides {
+	for _, override := range g.fixed.Overrides {
 		// An edit may give a node a tick that does not suit the timeouts of the others.
-		hasEdits := setsAny(override, "swarm.faults") && strings.Contains(override, string(sim.FaultEdit))
-		if hasEdits || setsAny(override, latencyPaths...) || setsAny(override, recoveryPaths...) || g.maySlowServer(override) {
+		hasEdits := plan.SetsAny(override, "swarm.faults") && strings.Contains(override, string(sim.FaultEdit))
+		if hasEdits || plan.SetsAny(override, latencyPaths...) || plan.SetsAny(override, recoveryPaths...) || g.own.MaySlow != nil && g.own.MaySlow(g.fixed, override) {
 			return override
 		}
 	}
@@ -42,7 +43,7 @@ func (g *Generator) SafetyOnlyOverride() string {
 
 // RequiresLiveness reports whether an override sets the time limit for recovery, and thereby asks
 // for a verdict on liveness.
-func (g *Generator) RequiresLiveness() bool { return g.isFixed("liveness") }
+func (g *Generator) RequiresLiveness() bool { return g.fixed.IsFixed("liveness") }
 
 // commitTermination is the built-in invariant that every participant of a transaction decides in time.
 const commitTermination = "ac5"
@@ -58,13 +59,6 @@ func (d *draft) progressProperties() []string {
 	return names
 }
 
-// setsAny reports whether an override sets one of the given paths, or a part of one.
-func setsAny(override string, paths ...string) bool {
-	return slices.ContainsFunc(paths, func(path string) bool {
-		return strings.HasPrefix(override, path+"=") || strings.HasPrefix(override, path+".")
-	})
-}
-
 // These constants limit how often a run is drawn again because it does not fit the overrides.
 const (
 	// maxRunDraws is enough to find the rarest size of a cluster.
@@ -78,15 +72,16 @@ const (
 // an override, for example because it lacks a node that the override names, it is drawn again. Draw
 // returns an error if an override is invalid or no run fits it, or if the protocol accepts no
 // configuration.
-func (g *Generator) Draw(seed uint64) (*Run, error) {
+func (g *Generator) Draw(seed uint64) (*plan.Run, error) {
 	random := sim.Stream(seed, "generate "+g.protocol.Name, 0)
 	var firstProblem *spec.Problem
 	hasVaried := false
 	for attempt := 1; ; attempt++ {
-		d := &draft{Generator: g, seed: seed, attempt: attempt, random: random}
+		d := g.newDraft(seed)
+		d.Attempt, d.Random = attempt, random
 		run, err := d.drawRun()
 		problem, isProblem := errors.AsType[*spec.Problem](err)
-		if !isProblem || len(g.overrides) == 0 {
+		if !isProblem || len(g.fixed.Overrides) == 0 {
 			return run, err
 		}
 		if firstProblem == nil {
@@ -96,8 +91,12 @@ func (g *Generator) Draw(seed uint64) (*Run, error) {
 		if attempt == maxRunDraws || attempt == maxEqualErrors && !hasVaried {
 			return nil, d.blameOverrides(err)
 		}
-		random = d.random
+		random = d.Random
 	}
+}
+
+func (g *Generator) newDraft(seed uint64) *draft {
+	return &draft{Generator: g, Draft: &plan.Draft{Fixed: g.fixed, Lab: g.runner, Protocol: g.protocol, Seed: seed, IsSafetyOnly: g.SafetyOnlyOverride() != ""}}
 }
 
 // blameOverrides rewrites an error of the parser that points into the generated text, which the user
@@ -108,16 +107,16 @@ func (d *draft) blameOverrides(err error) error {
 		return problem
 	}
 	var culprits []string
-	for i, override := range d.overrides {
-		others := slices.Delete(slices.Clone(d.overrides), i, i+1)
-		_, err := d.parse(others)
+	for i, override := range d.Overrides {
+		others := slices.Delete(slices.Clone(d.Overrides), i, i+1)
+		_, err := d.Parse(others)
 		remaining, _ := errors.AsType[spec.Problems](err)
 		if !slices.ContainsFunc(remaining, func(p *spec.Problem) bool { return *p == *problem }) {
 			culprits = append(culprits, override)
 		}
 	}
 	if culprits == nil {
-		culprits = d.overrides
+		culprits = d.Overrides
 	}
 	return fmt.Errorf("--set %s: no generated run fits this: %s\n%s\n  hint: correct the value, or write a scenario to choose all values yourself",
 		strings.Join(culprits, " --set "), problem.Message, problem.Excerpt)
@@ -132,11 +131,11 @@ func (d *draft) fitSwarm(swarm *spec.Swarm) {
 	if d.guarantees.NeedsClocks { // The nemesis would let clocks jump; see drawDrift for what is safe.
 		swarm.Faults = slices.DeleteFunc(slices.Clone(swarm.Faults), func(kind sim.FaultClass) bool { return kind == sim.FaultClock })
 	}
-	if d.isFixed("swarm.every") && !d.isFixed("swarm.last") {
+	if d.IsFixed("swarm.every") && !d.IsFixed("swarm.last") {
 		swarm.Length.Max = min(swarm.Length.Max, maxOverlappingFaults*swarm.Every.Max)
 		swarm.Length.Min = min(swarm.Length.Min, swarm.Length.Max)
 	}
-	if d.isFixed("swarm.nodes") { // The size has been drawn within this limit, and the parameters fit only that size.
+	if d.IsFixed("swarm.nodes") { // The size has been drawn within this limit, and the parameters fit only that size.
 		swarm.MaxNodes = 0
 	}
 }

@@ -3,7 +3,7 @@ package generate_test
 import (
 	"testing"
 
-	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -11,7 +11,7 @@ import (
 
 // The deletion of an absent key may succeed although writes fail, so it proves no recovery.
 func TestProbesDoNotDelete(t *testing.T) {
-	r, err := runner.New(catalog.All())
+	r, err := runner.New(builtin.Kits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

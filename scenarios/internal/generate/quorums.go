@@ -22,31 +22,31 @@ var changingQuorumFaults = []sim.FaultClass{sim.FaultHold, sim.FaultLinks, sim.F
 // mayChangeQuorums reports whether the run may have partitions and crashes besides those that the
 // nemesis draws.
 func (d *draft) mayChangeQuorums() bool {
-	return len(d.config.Nodes) > 2 && !d.protocol.Sharded && !d.isRestricted && !d.hasGrayFailures && !d.isFixed("swarm", "until")
+	return len(d.config.Nodes) > 2 && !d.Protocol.Sharded && !d.isRestricted && !d.hasGrayFailures && !d.IsFixed("swarm", "until")
 }
 
 // drawChangingQuorums adds a sequence of partitions to run, each of which cuts off a minority.
 func (d *draft) drawChangingQuorums(run *spec.Run) {
-	leaderQuarters, restartQuarters, losesDisks := pick(d, 0, 2, 4, 4), pick(d, 0, 0, 2, 4), d.can.DiskRepair && d.oneIn(2)
-	deposesNewLeaders := d.protocol.HasLeader() && d.oneIn(3)
-	for at := d.timeout * pick[time.Duration](d, 2, 3); ; {
-		length := d.between(d.timeout/2, 4*d.timeout)
+	leaderQuarters, restartQuarters, losesDisks := d.Pick(0, 2, 4, 4), d.Pick(0, 0, 2, 4), d.can.DiskRepair && d.OneIn(2)
+	deposesNewLeaders := d.Protocol.HasLeader() && d.OneIn(3)
+	for at := d.timeout * d.Pick[time.Duration](2, 3); ; {
+		length := d.Between(d.timeout/2, 4*d.timeout)
 		if at+2*length >= d.faultsEnd {
 			return
 		}
 		entry, first := spec.Entry{At: at}, d.drawServer()
 		switch {
-		case deposesNewLeaders && !d.oneIn(4): // The new leader has replicated little or nothing.
+		case deposesNewLeaders && !d.OneIn(4): // The new leader has replicated little or nothing.
 			first, entry.On, entry.Within = spec.Target{Role: spec.ThatNode}, &spec.Event{Note: string(protocols.Leading)}, length
-		case d.protocol.HasLeader() && d.below(4) < leaderQuarters:
+		case d.Protocol.HasLeader() && d.Below(4) < leaderQuarters:
 			first, entry.Within = spec.Target{Role: spec.Leader}, length
 		}
 		entry.Action = spec.Partition{Cut: d.drawMinority(first), For: length}
 		run.Timeline = append(run.Timeline, entry)
-		if entry.On != nil && d.oneIn(2) { // There must be an election to wait for.
+		if entry.On != nil && d.OneIn(2) { // There must be an election to wait for.
 			run.Timeline = append(run.Timeline, spec.Entry{At: at, Within: length, Action: spec.Partition{Cut: d.drawMinority(spec.Target{Role: spec.Leader}), For: length / 2}})
 		}
-		if d.below(4) < restartQuarters {
+		if d.Below(4) < restartQuarters {
 			d.drawRestart(run, at, losesDisks)
 		}
 		at += length
@@ -54,7 +54,7 @@ func (d *draft) drawChangingQuorums(run *spec.Run) {
 }
 
 // drawServer returns a random server that votes at first.
-func (d *draft) drawServer() spec.Target { return spec.Target{Node: pick(d, d.config.Voters()...)} }
+func (d *draft) drawServer() spec.Target { return spec.Target{Node: d.Pick(d.config.Voters()...)} }
 
 // drawMinority returns a cut between a minority of the voters, which includes first, and the rest.
 func (d *draft) drawMinority(first spec.Target) spec.Cut {
@@ -74,14 +74,13 @@ func (d *draft) drawRestart(run *spec.Run, at time.Duration, mayLoseDisk bool) {
 	add := func(at time.Duration, action spec.Action) {
 		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: action})
 	}
-	if mayLoseDisk && d.oneIn(2) {
-		add(at, pick(d,
-			spec.DiskFault{Node: node, IfRecoverable: true, Lost: true},
-			spec.DiskFault{Node: node, IfRecoverable: true, Older: d.between(d.timeout/2, at)},
+	if mayLoseDisk && d.OneIn(2) {
+		add(at, d.Pick(spec.DiskFault{Node: node, IfRecoverable: true, Lost: true},
+			spec.DiskFault{Node: node, IfRecoverable: true, Older: d.Between(d.timeout/2, at)},
 			spec.DiskFault{Node: node, IfRecoverable: true, Rot: spec.Rot{Records: 1}},
 			spec.DiskFault{Node: node, IfRecoverable: true, Rot: spec.Rot{Part: spec.RotSnapshot}},
 		))
 	}
-	add(at, spec.Crash{Node: node, Keep: pick(d, spec.KeepNone, spec.KeepAll), Power: d.oneIn(2)})
-	add(at+d.between(d.timeout/100, d.timeout/4), spec.Restart{Node: node})
+	add(at, spec.Crash{Node: node, Keep: d.Pick(spec.KeepNone, spec.KeepAll), Power: d.OneIn(2)})
+	add(at+d.Between(d.timeout/100, d.timeout/4), spec.Restart{Node: node})
 }

@@ -9,7 +9,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
-	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -58,47 +58,44 @@ const (
 	rolloutRecoveryTicks, rolloutSettleTicks = 40, 55
 )
 
-// commitLatency returns the longest time that a round trip and two fsyncs take without faults.
-func (s *schedule) commitLatency() time.Duration { return 2 * (s.delayMax + s.fsyncMax) }
-
 // drawSchedule draws the latencies, and the lengths of the run's periods.
 func (d *draft) drawSchedule() {
 	d.drawLongerTick()
-	d.timeout = d.protocol.Timeouts.Unit(d.config.Parameters, d.config.Tick)
-	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
-	d.isRestricted = d.isRestricted || d.guarantees.LimitsFaults() && !d.isFixed("swarm.faults")
+	d.timeout = d.Protocol.Timeouts.Unit(d.config.Parameters, d.config.Tick)
+	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.IsFixed("swarm.faults") && !d.OneIn(4)
+	d.isRestricted = d.isRestricted || d.guarantees.LimitsFaults() && !d.IsFixed("swarm.faults")
 	d.chooseOwnFaults()
-	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && !d.isLong() && !d.isFixed("liveness") && d.oneIn(5)
-	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults", "swarm.patterns") &&
-		(d.oneIn(25) && !d.hasOwnFaults() || d.specialty == grayFailures || d.ownFaults == grayNode)
+	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && !d.isLong() && !d.IsFixed("liveness") && d.OneIn(5)
+	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.IsFixed("swarm.faults", "swarm.patterns") &&
+		(d.OneIn(25) && !d.hasOwnFaults() || d.specialty == grayFailures || d.ownFaults == grayNode)
 
-	latency := d.toleratedLatency() / pick[time.Duration](d, 1, 1, 2, 4, 16)
+	latency := d.toleratedLatency() / d.Pick[time.Duration](1, 1, 2, 4, 16)
 	// A snapshot of many keys takes over a hundred round trips, and a slow election outlasts any lease.
 	if d.hasManyKeys() || d.ownFaults == leaseExpiry {
 		latency = d.toleratedLatency() / 16
 	}
 	if d.isOverloaded {
-		latency = d.timeout / pick[time.Duration](d, 1, 2, 2)
+		latency = d.timeout / d.Pick[time.Duration](1, 2, 2)
 	}
-	d.delayMax = max(latency/2*pick[time.Duration](d, 1, 3, 5, 7, 9)/10, 50*time.Microsecond)
+	d.delayMax = max(latency/2*d.Pick[time.Duration](1, 3, 5, 7, 9)/10, 50*time.Microsecond)
 	d.fsyncMax = max(latency/2-d.delayMax, 50*time.Microsecond)
 
-	d.faultsEnd = d.timeout * pick[time.Duration](d, 8, 12, 16, 24, 32)
+	d.faultsEnd = d.timeout * d.Pick[time.Duration](8, 12, 16, 24, 32)
 	if d.isLong() {
 		d.faultsEnd = d.drawLongPeriod()
 	} else if d.hasOwnFaults() {
 		d.faultsEnd = specialties[d.ownFaults].timeouts * d.timeout
 	}
-	d.isSteady = (d.hasManyKeys() || d.oneIn(steadyRuns)) && !d.isOverloaded && !d.hasGrayFailures && d.ownFaults != rollback
-	d.isSteady = d.isSteady && (d.protocol.HasLeader() || d.guarantees.ToleratesOverload) // Proposers without a leader may duel for as long as it lasts.
-	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
+	d.isSteady = (d.hasManyKeys() || d.OneIn(steadyRuns)) && !d.isOverloaded && !d.hasGrayFailures && d.ownFaults != rollback
+	d.isSteady = d.isSteady && (d.Protocol.HasLeader() || d.guarantees.ToleratesOverload) // Proposers without a leader may duel for as long as it lasts.
+	if until, err := time.ParseDuration(d.Values["swarm.until"]); err == nil && until > d.timeout {
 		d.faultsEnd = until
 	}
 	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, liveness.RecoveryTimeouts*d.timeout
 	if d.hasManyKeys() { // A node needs a second snapshot if the leader changes during the first.
 		d.liveness *= 2
 	}
-	if within, err := time.ParseDuration(d.fixed["liveness.within"]); err == nil {
+	if within, err := time.ParseDuration(d.Values["liveness.within"]); err == nil {
 		d.liveness = max(d.liveness, within)
 	}
 	d.quietEnd = d.probesEnd + 4*d.timeout // Convergence needs three deadlines without a write.
@@ -110,21 +107,21 @@ func (d *draft) drawSchedule() {
 // and pipelining, each of the two takes a round trip for each entry.
 func (d *draft) allowForBacklog(entries int) {
 	if !d.isOverloaded { // Such a run has no limit.
-		d.liveness = max(d.liveness, 2*time.Duration(entries)*d.commitLatency())
+		d.liveness = max(d.liveness, 2*time.Duration(entries)*plan.CommitLatency(d.delayMax, d.fsyncMax))
 	}
 }
 
 // writeLength writes the length of the run, and the deadline for a client's operation.
 func (d *draft) writeLength() {
-	d.set("until", d.faultsEnd+d.liveness*3/2, "deadline", d.timeout)
+	d.Set("until", d.faultsEnd+d.liveness*3/2, "deadline", d.timeout)
 }
 
 // drawLongerTick may lengthen the tick of a run in which a disk hangs or a leader cannot commit for
 // long. Nodes give up on those after a fixed time, which with long ticks comes before other timeouts.
 func (d *draft) drawLongerTick() {
 	stalls := d.specialty == grayFailures || d.specialty == grayNode || d.specialty == catchUp
-	if stalls && d.guarantees.ToleratesGrayFailures && d.applications == nil && !d.isFixed("cluster.tick") {
-		d.config.Tick *= pick[time.Duration](d, 1, 1, 1, 3, 5, 6, 8)
+	if stalls && d.guarantees.ToleratesGrayFailures && d.applications == nil && !d.IsFixed("cluster.tick") {
+		d.config.Tick *= d.Pick[time.Duration](1, 1, 1, 3, 5, 6, 8)
 	}
 }
 
@@ -136,11 +133,11 @@ func (d *draft) hasManyKeys() bool {
 // toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.
 func (d *draft) toleratedLatency() time.Duration {
 	tick := d.config.Tick
-	if d.protocol.Timeouts.Latencies == nil || d.isRestricted {
+	if d.Protocol.Timeouts.Latencies == nil || d.isRestricted {
 		return tick
 	}
 	longest := 2 * tick
-	minimums := d.protocol.Timeouts.Latencies(d.config.Parameters)
+	minimums := d.Protocol.Timeouts.Latencies(d.config.Parameters)
 	for _, name := range slices.Sorted(maps.Keys(minimums)) {
 		ticks, _ := strconv.Atoi(d.config.Parameters[name]) // The protocol has accepted the value.
 		// A timer that counts ticks may fire up to a tick early.
@@ -158,7 +155,7 @@ func (d *draft) isChecked(name string) bool {
 // expect makes run expect what its configuration promises, except where an override says otherwise.
 func (d *draft) expect(run *spec.Run) {
 	expected, waived := map[string]string{}, slices.Concat(d.guarantees.Waived, d.rollout.Waived)
-	if !d.isRestricted && !d.isFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) || d.isFixed(latencyPaths...) {
+	if !d.isRestricted && !d.IsFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) || d.IsFixed(latencyPaths...) {
 		waived = slices.Concat(waived, d.guarantees.Conditional)
 	}
 	if d.SafetyOnlyOverride() != "" {
@@ -166,7 +163,7 @@ func (d *draft) expect(run *spec.Run) {
 	}
 	if d.isOverloaded {
 		waived = slices.Concat(waived, []string{property.Liveness, property.Convergence})
-		if d.protocol.HasLeader() { // There may never be one.
+		if d.Protocol.HasLeader() { // There may never be one.
 			waived = slices.Concat(waived, d.progressProperties())
 		}
 	}
@@ -177,7 +174,7 @@ func (d *draft) expect(run *spec.Run) {
 		waived = slices.Concat(waived, []string{property.Convergence}) // The other applications write until the end.
 	}
 	if slices.Contains(waived, property.Linearizable) {
-		waived = slices.Concat(waived, runner.NoteRulesOf(d.protocol))
+		waived = slices.Concat(waived, d.runner.NoteRulesOf(d.Protocol))
 	}
 	for _, name := range d.guarantees.Extra {
 		expected[name] = expect.Holds

@@ -94,7 +94,7 @@ var specialties = [...]specialtyRules{
 	leaseExpiry:  {runs: 3, suits: (*draft).hasDriftingLeases, allows: (*draft).mayLoseLeader, timeouts: leaseExpiryTimeouts}, // See drawDrift.
 	manyFaults:   {runs: 1, suits: (*draft).hasShortLogs},
 	longFault:    {runs: 3, suits: (*draft).hasShortLogs, allows: (*draft).mayHaveLongFault, pattern: swarm.LongFault},
-	rollout:      {runs: 10, allows: func(d *draft) bool { return d.oneIn(2) }, timeouts: rolloutTimeouts},
+	rollout:      {runs: 10, allows: func(d *draft) bool { return d.OneIn(2) }, timeouts: rolloutTimeouts},
 	distantNode:  {runs: 1, suits: (*draft).hasShortLogs, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, pattern: swarm.DistantNode},
 	dense:        {allows: (*draft).mayBeDense, timeouts: denseTimeouts, pattern: swarm.Dense}, // See denseRuns.
 	damagedLog:   {runs: 8, allows: (*draft).mayDamageLog, timeouts: damagedLogTimeouts, pattern: swarm.DamagedLog},
@@ -102,7 +102,7 @@ var specialties = [...]specialtyRules{
 
 // drawSpecialty draws the specialty of the run.
 func (d *draft) drawSpecialty() {
-	random := sim.Stream(d.seed, "specialty "+d.protocol.Name, 0)
+	random := sim.Stream(d.Seed, "specialty "+d.Protocol.Name, 0)
 	drawn := int(network.Below(&random, specialtyRuns))
 	for kind := range specialties {
 		if drawn -= specialties[kind].runs; drawn < 0 {
@@ -110,10 +110,10 @@ func (d *draft) drawSpecialty() {
 			break
 		}
 	}
-	if network.Below(&random, denseRuns) == 0 && d.protocol.Lab.SweepApplications == nil {
+	if network.Below(&random, denseRuns) == 0 && d.Protocol.Lab.SweepApplications == nil {
 		d.specialty = dense
 	}
-	if d.specialty == rollout && (d.protocol.Lab.SweepRollouts == nil || len(d.overrides) > 0) { // Overrides are meant for the usual runs.
+	if d.specialty == rollout && (d.Protocol.Lab.SweepRollouts == nil || len(d.Overrides) > 0) { // Overrides are meant for the usual runs.
 		d.specialty = noSpecialty
 	}
 }
@@ -143,7 +143,7 @@ func (d *draft) noticesDivergence() bool {
 
 func (d *draft) toleratesGrayFailures() bool { return d.guarantees.ToleratesGrayFailures }
 
-func (d *draft) mayLoseLeader() bool { return d.protocol.HasLeader() && d.mayLoseOneNode() }
+func (d *draft) mayLoseLeader() bool { return d.Protocol.HasLeader() && d.mayLoseOneNode() }
 
 func (d *draft) mayDamageLog() bool {
 	return d.can.DiskRepair && d.can.Emits(protocols.VotesLost) && d.mayLoseLeader()
@@ -152,7 +152,7 @@ func (d *draft) mayDamageLog() bool {
 func (d *draft) mayCatchUp() bool { return d.can.Sessions && d.mayLoseLeader() }
 
 // maySometimesCatchUp halves the number of the most expensive runs, each of which costs as much as ten others.
-func (d *draft) maySometimesCatchUp() bool { return d.mayCatchUp() && d.oneIn(2) }
+func (d *draft) maySometimesCatchUp() bool { return d.mayCatchUp() && d.OneIn(2) }
 
 // largeDriftPercent is the least drift of clocks at which a run is about leases. With less, a lease
 // that is too long overlaps the next one only for an instant.
@@ -167,7 +167,7 @@ func (d *draft) hasDriftingLeases() bool {
 func (d *draft) mayLoseOneNode() bool {
 	voters := d.config.Voters()
 	return d.applications == nil && d.node != nil && len(voters) > 2 && d.mayChangeQuorums() &&
-		d.protocol.GuaranteesProgress(d.config.Parameters, voters, voters[1:])
+		d.Protocol.GuaranteesProgress(d.config.Parameters, voters, voters[1:])
 }
 
 // mayRollBack reports whether the run may have unnoticed rollbacks in place of the usual faults.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/property"
-	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/internal/sweep"
 	"quorumlab/scenarios/runner"
@@ -14,7 +14,7 @@ import (
 // Random faults seldom last long enough to expose these bugs, so a sweep depends on the specialties.
 func TestSpecialtiesExposeTheirBugs(t *testing.T) {
 	const maxRuns = 25
-	r, err := runner.New(catalog.All())
+	r, err := runner.New(builtin.Kits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestSpecialtiesExposeTheirBugs(t *testing.T) {
 
 // A snapshot of many keys takes more round trips than a slow run lasts. Only slow runs name liveness.
 func TestRunsWithManyKeysAreNotSlow(t *testing.T) {
-	r, err := runner.New(catalog.All())
+	r, err := runner.New(builtin.Kits()...)
 	if err != nil {
 		t.Fatal(err)
 	}

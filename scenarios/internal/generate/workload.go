@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
@@ -45,28 +46,28 @@ func (d *draft) writeWorkload() {
 	if places == nil {
 		return // The applications are the workload.
 	}
-	clientTimeout := 4*d.commitLatency() + d.timeout
+	clientTimeout := 4*plan.CommitLatency(d.delayMax, d.fsyncMax) + d.timeout
 	if d.applications != nil {
 		clientTimeout *= 4 // An application retries by itself.
 	}
 	var clients []spec.Mapping
 	var loaders, probes []string
-	first := d.below(len(places))
+	first := d.Below(len(places))
 	for i := range d.drawLoaderCount() {
 		loaders = append(loaders, "c"+strconv.Itoa(i+1))
 		place := places[(first+i)%len(places)]
-		if i >= 2 && d.mayRetry() && !d.isFixed("cluster.nodes") && d.oneIn(insistentClients) {
+		if i >= 2 && d.mayRetry() && !d.IsFixed("cluster.nodes") && d.OneIn(insistentClients) {
 			clients = append(clients, d.insistentClient(loaders[i], place))
 			continue
 		}
-		clients = append(clients, d.drawClient(loaders[i], place, clientTimeout*pick[time.Duration](d, 1, 2, 2, 4, 12)/4))
+		clients = append(clients, d.drawClient(loaders[i], place, clientTimeout*d.Pick[time.Duration](1, 2, 2, 4, 12)/4))
 	}
 	for i, place := range places {
 		probes = append(probes, probePrefix+strconv.Itoa(i+1))
 		clients = append(clients, d.drawClient(probes[i], place, 2*clientTimeout))
 	}
-	d.set("clients", clients)
-	if d.isFixed("clients") {
+	d.Set("clients", clients)
+	if d.IsFixed("clients") {
 		loaders, probes = nil, nil
 	}
 	d.writeOperations(loaders, probes)
@@ -77,17 +78,17 @@ func (d *draft) drawLoaderCount() int {
 	if d.ownFaults == catchUp {
 		return catchUpClients
 	}
-	return pick(d, 2, 3, 3, 4, 5, 6, 8)
+	return d.Pick(2, 3, 3, 4, 5, 6, 8)
 }
 
 // drawClient returns a client that is located at the given node. It may retry at the other nodes or
 // at the same one, if the protocol recognizes a request that it has executed before.
 func (d *draft) drawClient(name, place string, timeout time.Duration) spec.Mapping {
 	client := spec.Mapping{"name", name, "timeout", timeout}
-	if !d.isFixed("cluster.nodes") || d.applications != nil { // Otherwise the nodes may have other names.
+	if !d.IsFixed("cluster.nodes") || d.applications != nil { // Otherwise the nodes may have other names.
 		client = append(client, "at", place)
 	}
-	if d.mayRetry() && d.oneIn(2) {
+	if d.mayRetry() && d.OneIn(2) {
 		client = append(client, "retry", d.drawRetries(place))
 	}
 	return client
@@ -110,11 +111,11 @@ func (d *draft) insistentClient(name, place string) spec.Mapping {
 // find the first attempt still waiting there.
 func (d *draft) drawRetries(home string) []string {
 	all := []string{"all"}
-	if d.isFixed("cluster.nodes") { // The nodes may have other names.
+	if d.IsFixed("cluster.nodes") { // The nodes may have other names.
 		return all
 	}
-	other := "n" + strconv.Itoa(int(pick(d, d.config.Nodes...)))
-	return pick(d, all, all, all, []string{home}, []string{home, home, other}, []string{other, home})
+	other := "n" + strconv.Itoa(int(d.Pick(d.config.Nodes...)))
+	return d.Pick(all, all, all, []string{home}, []string{home, home, other}, []string{other, home})
 }
 
 // operations says which requests some clients draw.
@@ -137,7 +138,7 @@ func writesTo(size int, keys ...string) operations {
 // stream returns an element of the section `workload.random`. An empty list stands for all clients.
 func (d *draft) stream(clients []string, from, until, interval time.Duration, o operations) spec.Mapping {
 	stream := spec.Mapping{"clients", clients, "from", from, "until", until, "rate", fmt.Sprintf("%d/m", max(1, time.Minute/interval))}
-	if d.protocol.Lab.Service != nil { // It draws its own requests.
+	if d.Protocol.Lab.Service != nil { // It draws its own requests.
 		return stream
 	}
 	var mix spec.Mapping
@@ -152,7 +153,7 @@ func (d *draft) stream(clients []string, from, until, interval time.Duration, o 
 		stream = append(stream, "size", o.size)
 	}
 	if o.alsoRead > 0 {
-		stream = append(stream, "also-read", percent(o.alsoRead))
+		stream = append(stream, "also-read", plan.Percent(o.alsoRead))
 	}
 	return stream
 }
@@ -166,14 +167,14 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		streams = append(streams, d.stream(clients, from, until, interval, o))
 	}
 	// The interval gives the cluster from 2 to 24 operations in each timeout, if its latency allows.
-	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/pick[time.Duration](d, 2, 4, 8, 8, 16, 24), d.commitLatency())
+	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/d.Pick[time.Duration](2, 4, 8, 8, 16, 24), plan.CommitLatency(d.delayMax, d.fsyncMax))
 	if d.isLong() { // A leak needs time more than load.
 		interval = max(interval, d.steadyInterval(len(loaders)))
 	}
 	write(loaders, 0, d.faultsEnd-d.timeout, interval, usual)
 	d.allowForBacklog(len(loaders) * int(d.faultsEnd/interval))
-	for range pick(d, 0, 0, 1, 3) { // In a burst all clients have a request in flight, which fills batches and pipelines.
-		from := d.faultsEnd * time.Duration(d.below(90)) / 100
+	for range d.Pick(0, 0, 1, 3) { // In a burst all clients have a request in flight, which fills batches and pipelines.
+		from := d.faultsEnd * time.Duration(d.Below(90)) / 100
 		write(loaders, from, from+interval/2, interval/8, usual)
 	}
 	if d.isSteady {
@@ -189,13 +190,13 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		for _, client := range loaders { // Writes to different keys are cheap to check.
 			write([]string{client}, from, from+length, length*writers/catchUpWrites, writesTo(0, "of-"+client))
 		}
-	case d.ownFaults == grayNode && d.oneIn(2): // If this client is at the leader, no follower notices that large writes get lost.
+	case d.ownFaults == grayNode && d.OneIn(2): // If this client is at the leader, no follower notices that large writes get lost.
 		write(loaders[:1], 0, d.faultsEnd-d.timeout, d.timeout, writesTo(largeValueBytes, "large"))
 		hasLargeProbes = false
 	case d.specialty == grayFailures && d.hasGrayFailures:
 		write(loaders, 0, d.faultsEnd-d.timeout, writers*d.timeout, writesTo(largeValueBytes, "large"))
 	}
-	d.set("workload", spec.Mapping{"random", append(streams, d.drawProbes(probes, usual, hasLargeProbes)...)})
+	d.Set("workload", spec.Mapping{"random", append(streams, d.drawProbes(probes, usual, hasLargeProbes)...)})
 }
 
 // drawProbes returns the streams of the clients that test the cluster's recovery. usual is what the other clients do.
@@ -203,13 +204,13 @@ func (d *draft) drawProbes(probes []string, usual operations, areLarge bool) []s
 	// The probes are of one kind, so that a few of them show whether a node serves it.
 	writes := writesTo(0, "probe")
 	reads := operations{keys: writes.keys, read: 1}
-	o := pick(d, writes, writes, writes, reads, reads)
+	o := d.Pick(writes, writes, writes, reads, reads)
 	switch {
 	case areLarge:
 		o = writesTo(largeValueBytes, "probe")
 	case d.hasGrayFailures || d.ownFaults == rollback: // Reads need no disk, and nodes compare their logs only as these grow.
 		o = writes
-	case d.protocol.Sharded && !d.oneIn(4): // These span nodes, and need the locks that the faults may have left behind.
+	case d.Protocol.Sharded && !d.OneIn(4): // These span nodes, and need the locks that the faults may have left behind.
 		o = usual
 	case o.write == 0 && usual.transaction == 0:
 		o.keys = usual.keys
@@ -221,7 +222,7 @@ func (d *draft) drawProbes(probes []string, usual operations, areLarge bool) []s
 	end := d.faultsEnd + d.liveness
 	streams := []spec.Mapping{d.stream(probes, d.faultsEnd, d.probesEnd, d.timeout*3/2, o), d.stream(probes, d.quietEnd, end, lateInterval, o)}
 	onlyReads := o.write+o.transfer+o.transaction == 0
-	if onlyReads && d.protocol.Lab.Service == nil { // Otherwise the last writes may be those that a slow recovery has failed.
+	if onlyReads && d.Protocol.Lab.Service == nil { // Otherwise the last writes may be those that a slow recovery has failed.
 		streams = append(streams, d.stream(probes, max(d.quietEnd, d.faultsEnd+d.liveness*3/4), end, lateInterval, writes))
 	}
 	return streams
@@ -230,27 +231,27 @@ func (d *draft) drawProbes(probes []string, usual operations, areLarge bool) []s
 // steadyInterval returns the time between two operations of each of so many clients, at which a node that
 // takes a round trip for each entry still gains on the leader.
 func (d *draft) steadyInterval(clients int) time.Duration {
-	return time.Duration(max(1, clients)) * max(d.timeout/6, 2*d.commitLatency())
+	return time.Duration(max(1, clients)) * max(d.timeout/6, 2*plan.CommitLatency(d.delayMax, d.fsyncMax))
 }
 
 // drawOperations returns the usual operations of the clients. There are few keys, so that operations conflict. It writes
 // the keys' initial values, if they need any.
 func (d *draft) drawOperations() operations {
-	if d.protocol.Lab.Service != nil {
+	if d.Protocol.Lab.Service != nil {
 		return operations{}
 	}
 	// Only an operation on several keys involves several nodes of a sharded protocol. To a replicated
 	// log it is a command like any other.
-	isMultiKey := d.protocol.Sharded && !d.oneIn(5) || d.oneIn(8)
+	isMultiKey := d.Protocol.Sharded && !d.OneIn(5) || d.OneIn(8)
 	hasTransactions := d.can.Transactions && d.applications == nil
 	switch {
-	case isMultiKey && hasTransactions && (!d.oneIn(3) || !d.can.InitialValues):
-		return operations{keys: pick(d, 2, 3, 6), transaction: 1}
+	case isMultiKey && hasTransactions && (!d.OneIn(3) || !d.can.InitialValues):
+		return operations{keys: d.Pick(2, 3, 6), transaction: 1}
 	case isMultiKey && (hasTransactions || d.applications != nil):
-		count := pick(d, 2, 3, 4, 6)
-		d.set("initial", numberedKeys("k", count, 20))
+		count := d.Pick(2, 3, 4, 6)
+		d.Set("initial", plan.NumberedKeys("k", count, 20))
 		o := operations{keys: count, transfer: 2, read: 1}
-		if count > 2 && d.oneIn(2) {
+		if count > 2 && d.OneIn(2) {
 			o.alsoRead = 50
 		}
 		return o
@@ -262,32 +263,24 @@ func (d *draft) drawOperations() operations {
 		} else if d.ownFaults == distantNode { // The transfer must end well within the time for recovery.
 			count /= 2
 		}
-		d.set("initial", numberedKeys("old", count, value))
-	} else if d.oneIn(4) && d.can.InitialValues {
-		d.set("initial", spec.Mapping{"k1", "first"})
+		d.Set("initial", plan.NumberedKeys("old", count, value))
+	} else if d.OneIn(4) && d.can.InitialValues {
+		d.Set("initial", spec.Mapping{"k1", "first"})
 	}
 	if d.ownFaults == distantNode { // Only writes make the others compact their logs.
 		return operations{keys: 12, write: 1}
 	}
-	keys := pick(d, 1, 1, 1, 2, 3, 12)
+	keys := d.Pick(1, 1, 1, 2, 3, 12)
 	even := operations{read: 1, write: 1}
-	o := pick(d, even, even, operations{read: 3, write: 1}, operations{read: 1, write: 3}, operations{read: 3, write: 2, cas: 2, delete: 1})
+	o := d.Pick(even, even, operations{read: 3, write: 1}, operations{read: 1, write: 3}, operations{read: 3, write: 2, cas: 2, delete: 1})
 	o.keys = keys
 	return o
 }
 
-// numberedKeys returns the section `initial` for count keys with the same value. Each name is the prefix and a number from 1.
-func numberedKeys(prefix string, count int, value any) (section spec.Mapping) {
-	for i := range count {
-		section = append(section, prefix+strconv.Itoa(i+1), value)
-	}
-	return section
-}
-
 // limitLoad leaves out requests at even distances, if the protocol's service takes only so many.
 func (d *draft) limitLoad(run *spec.Run) {
-	service := d.protocol.Lab.Service
-	if service == nil || service.MaxLoad == 0 || d.isFixed("workload", "clients") {
+	service := d.Protocol.Lab.Service
+	if service == nil || service.MaxLoad == 0 || d.IsFixed("workload", "clients") {
 		return
 	}
 	isProbe := func(o spec.Operation) bool { return strings.HasPrefix(run.Clients[o.Client-1].Name, probePrefix) }

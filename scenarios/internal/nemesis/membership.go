@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -56,7 +55,7 @@ func NewMembership(run *spec.Run) *Membership {
 		configurations: slices.Repeat([]configuration{{members: voters}}, nodes),
 		delivered:      make([]uint64, nodes),
 		confirmed:      voters,
-		isFixed:        run.Program != nil && !run.Program.Reconfigure && !external.IsBuiltin(run.Program.Path),
+		isFixed:        run.Capabilities().HasFixedMembers,
 	}
 }
 

@@ -142,7 +142,7 @@ func (o *operator) contactOrder() []protocols.NodeID {
 	if first == 0 {
 		first = o.requestCount%servers + 1
 	}
-	if !o.nemesis.world.Setup().Capabilities().Sessions && o.nemesis.run.Program == nil && o.nemesis.run.Foreign == nil {
+	if can := o.nemesis.run.Capabilities(); !can.IsOpaque && !can.IsRemote && !o.nemesis.world.Setup().Capabilities().Sessions {
 		return []protocols.NodeID{protocols.NodeID(first)}
 	}
 	nodes := make([]protocols.NodeID, servers)

@@ -26,8 +26,21 @@ type Subject struct {
 	// Codec encodes model states. It must know all types of the protocol, the simulator and the
 	// model.
 	Codec *codec.Codec
+	// Specification is nil unless the protocol has one.
+	Specification *Specification
 	// History, if not nil, returns the checks of the client history for a cluster whose nodes have the given configuration.
 	History func(protocols.Config) *nodes.HistoryChecks
+}
+
+// A Specification is a formal model with which each step of a node can be compared.
+type Specification struct {
+	// Property is violated by a step that it forbids.
+	Property string
+	// Protocols names those that implement it.
+	Protocols []string
+	// New returns its state for one node.
+	New   func(id protocols.NodeID, config *nodes.Config) nodes.Spec
+	Types protocols.Types
 }
 
 // config returns a partial configuration for the model checker. Only the protocol, the planted bug
@@ -65,7 +78,7 @@ func ProtocolModel(s Subject) *explore.Definition {
 		defaults = append(defaults, s.Mutant.Check.Bounds)
 	}
 	return &explore.Definition{
-		Name: name, Summary: s.Protocol.Summary, Parameters: withDefaults(AllSettings(s.Protocol), defaults...),
+		Name: name, Summary: s.Protocol.Summary, Parameters: withDefaults(AllSettings(s.Protocol, s.Specification), defaults...),
 		New: func(values explore.Values) (explore.Model, error) { return s.newClusterModel(values) },
 	}
 }
@@ -130,7 +143,7 @@ func (s *Subject) newClusterModel(values explore.Values) (explore.Model, error) 
 			}
 		}
 	}
-	return newBoundedModel(config, values)
+	return newBoundedModel(config, values, s.Specification)
 }
 
 // onePerNode is a special value of the commit protocols' parameter "ranges", which assigns keys to

@@ -67,7 +67,7 @@ func ScenarioModel(subject Subject, s Scenario) *explore.Definition {
 	settings := slices.Concat([]explore.Parameter{
 		{Name: "scenario", IsFreeForm: true, Default: s.Scenario.Canonical, Help: "the scenario, which is given in place of a model"},
 		{Name: "run", IsFreeForm: true, Default: run.Name, Help: "the run of the scenario, which --run selects"},
-	}, scenarioSettings(from), boundSettings(*protocol), overridden)
+	}, scenarioSettings(from), boundSettings(*protocol, subject.Specification), overridden)
 	return &explore.Definition{
 		Name: s.Scenario.Name, Summary: cmp.Or(run.Title, s.Scenario.Title),
 		Parameters: withDefaults(settings, defaultLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(defaultSuffixCount(run))},
@@ -82,7 +82,7 @@ func ScenarioModel(subject Subject, s Scenario) *explore.Definition {
 			for _, p := range overridden {
 				config.Parameters[p.Name] = values[p.Name]
 			}
-			return s.newModel(config, values)
+			return s.newModel(config, values, subject.Specification)
 		},
 	}
 }
@@ -90,7 +90,7 @@ func ScenarioModel(subject Subject, s Scenario) *explore.Definition {
 // newModel builds a model for the model checker from the scenario's run s.Run and the model
 // parameters in values. It fills in the rest of config: the scenario's cluster, and functions that
 // use the simulator to reach the search's initial state and to continue from explored states.
-func (s *Scenario) newModel(config nodes.Config, values explore.Values) (explore.Model, error) {
+func (s *Scenario) newModel(config nodes.Config, values explore.Values, specification *Specification) (explore.Model, error) {
 	from, err := time.ParseDuration(values["from"])
 	if err != nil || from < 0 || from > s.Run.Until {
 		return nil, &protocols.ParameterError{Name: "from", Value: values["from"], Must: "a time in the run, from 0s to " + s.Run.Until.String()}
@@ -115,7 +115,7 @@ func (s *Scenario) newModel(config nodes.Config, values explore.Values) (explore
 			},
 		}
 	}
-	model, err := newBoundedModel(config, values)
+	model, err := newBoundedModel(config, values, specification)
 	if _, ok := errors.AsType[*nodes.StartError](err); ok {
 		err = fmt.Errorf("the search cannot start at from=%v: %w; choose another time with --set from=TIME", from, err)
 	}

@@ -15,7 +15,6 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/spec"
@@ -81,9 +80,9 @@ func scenarioSettings(from time.Duration) []explore.Parameter {
 
 // boundSettings returns the settings that bound every model check of a protocol: how many faults of
 // each kind may occur, and which orders of events are left out.
-func boundSettings(protocol protocols.Protocol) []explore.Parameter {
+func boundSettings(protocol protocols.Protocol, specification *Specification) []explore.Parameter {
 	isService := protocol.NewMachine != nil // Its models explore the service, not the protocol below it.
-	return boundSettingsWith(protocol.SupportsReconfigure, refine.HasSpec(protocol.Name) && !isService)
+	return boundSettingsWith(protocol.SupportsReconfigure, specification != nil && !isService)
 }
 
 // boundSettingsWith is boundSettings for a protocol that can change its members or not, and has a specification or not.
@@ -131,7 +130,7 @@ func boundSettingsWith(canReconfigure, hasSpec bool) []explore.Parameter {
 // checker. It leaves out any parameter that has the same name as one of the model checker's own
 // settings.
 func protocolSettings(protocol protocols.Protocol) []explore.Parameter {
-	taken := slices.Concat(clusterSettings(protocol), boundSettings(protocol))
+	taken := slices.Concat(clusterSettings(protocol), boundSettings(protocol, nil))
 	var settings []explore.Parameter
 	for _, p := range protocol.Parameters {
 		if hasSetting(taken, p.Name) {
@@ -148,8 +147,8 @@ func protocolSettings(protocol protocols.Protocol) []explore.Parameter {
 // AllSettings returns all settings that a user can give when model-checking protocol without a
 // scenario, including the protocol's own parameters. With their default values, no faults are
 // injected and every order of events is explored.
-func AllSettings(protocol protocols.Protocol) []explore.Parameter {
-	return slices.Concat(clusterSettings(protocol), boundSettings(protocol), protocolSettings(protocol))
+func AllSettings(protocol protocols.Protocol, specification *Specification) []explore.Parameter {
+	return slices.Concat(clusterSettings(protocol), boundSettings(protocol, specification), protocolSettings(protocol))
 }
 
 // ScenarioSettings returns all settings that the `check` section of a scenario may have with any
@@ -166,9 +165,9 @@ func hasSetting(settings []explore.Parameter, name string) bool {
 // ValidateCheckBounds checks the default limits for model checking that the given protocol
 // declares, such as the number of crashes. It returns an error if one of them is not a known
 // setting of the model checker.
-func ValidateCheckBounds(protocol protocols.Protocol) error {
+func ValidateCheckBounds(protocol protocols.Protocol, specification *Specification) error {
 	var names []string
-	for _, p := range AllSettings(protocol) {
+	for _, p := range AllSettings(protocol, specification) {
 		names = append(names, p.Name)
 	}
 	used := slices.Sorted(maps.Keys(protocol.Lab.CheckBounds))
@@ -199,7 +198,7 @@ func withDefaults(settings []explore.Parameter, defaults ...map[string]string) [
 
 // newBoundedModel adds the search bounds from the settings in values, such as the number of
 // crashes, to config, and returns the model checker's model for that configuration.
-func newBoundedModel(config nodes.Config, values explore.Values) (explore.Model, error) {
+func newBoundedModel(config nodes.Config, values explore.Values, specification *Specification) (explore.Model, error) {
 	config.Budgets = nodes.Budgets{
 		Timers: values.Int("timers"), IdleTimers: values.Int("idle"), Ticks: values.Int("ticks"), ClientTimeouts: values.Int("expirations"),
 		Crashes: values.Int("crashes"), DiskLosses: values.Int("losses"), DamagedRecords: values.Int("damage"), Edits: values.Int("edits"),
@@ -215,8 +214,8 @@ func newBoundedModel(config nodes.Config, values explore.Values) (explore.Model,
 	config.CheckLiveness, config.RoundRobinClocks = values["eventually"] != "off", values["eventually"] == "turns"
 	config.CheckStepRules = values["rules"] == "on"
 	if values["refine"] == "on" {
-		config.NewSpec = func(id protocols.NodeID) nodes.Spec { return refine.NewServer(id, len(config.Names), config.Members) }
-		config.SpecProperty = refine.Property
+		config.NewSpec = func(id protocols.NodeID) nodes.Spec { return specification.New(id, &config) }
+		config.SpecProperty = specification.Property
 	}
 	config.Limits = nodes.Limits{
 		TimerNames:   strings.FieldsFunc(values["fires"], func(r rune) bool { return r == ',' }),

@@ -61,7 +61,7 @@ func (s *swarm) drawAimedFault(at, duration time.Duration) {
 func (s *swarm) drawEvent() *spec.Event {
 	// Small counts are more likely, because a large one is often not reached.
 	count := 1 + s.below(1+s.below(maxDistinct))
-	hasTypes := s.run.Program == nil // All messages of an external program have one type.
+	hasTypes := !s.can.IsOpaque
 	switch kind := s.below(12); {
 	case kind < 2 && s.leaderNote() != "":
 		return &spec.Event{Note: s.leaderNote()}
@@ -137,7 +137,7 @@ func (s *swarm) drawHoldAt(node spec.Target, at, duration time.Duration) {
 		return
 	}
 	entry := spec.Entry{At: at}
-	if within := min(s.run.Swarm.Length.Max, s.until-at-duration-time.Microsecond); within > 0 && s.run.Program == nil && s.below(2) == 0 {
+	if within := min(s.run.Swarm.Length.Max, s.until-at-duration-time.Microsecond); within > 0 && !s.can.IsOpaque && s.below(2) == 0 {
 		entry.On, entry.Within = &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.below(1+s.below(maxDistinct))}, within
 		node = thatNode
 	}
@@ -150,7 +150,7 @@ func (s *swarm) drawHoldAt(node spec.Target, at, duration time.Duration) {
 // the leader has changed or a node has restarted. It always ends before s.until.
 func (s *swarm) drawHold(entry *spec.Entry, node spec.Target, length time.Duration) spec.Hold {
 	h := spec.Hold{Links: s.drawCutAround(node), For: length}
-	if entry.On != nil && entry.On.Send != "" && s.run.Program == nil && s.below(4) != 0 {
+	if entry.On != nil && entry.On.Send != "" && !s.can.IsOpaque && s.below(4) != 0 {
 		h.Only = spec.ThatType
 		if h.Links.Shape == spec.ShapePairs && h.Links.Pairs[0].From != node { // The node is the sender.
 			for i, pair := range h.Links.Pairs {

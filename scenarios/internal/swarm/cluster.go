@@ -21,13 +21,13 @@ import (
 // write during the faults also delete keys.
 func (s *swarm) extendWorkload() {
 	run := s.run
-	if run.Program != nil {
-		return // An external program uses one of Maelstrom's workloads.
+	if s.can.HasOwnWorkload {
+		return
 	}
 	if len(run.Random) == 0 && run.HasSwarm() {
 		run.Random = imitateScript(run)
 	}
-	if s.below(2) == 0 || run.Foreign != nil { // A client program cannot delete.
+	if s.below(2) == 0 || s.can.IsRemote { // Its clients cannot delete.
 		return
 	}
 	run.Random = slices.Clone(run.Random)
@@ -167,10 +167,10 @@ func (s *swarm) drawTiming() {
 		delay = network.LogNormalDelay(low, uint32(200+s.below(800)))
 	}
 	s.run.Links.Default.Delay = delay
-	if s.run.Links.Kind == protocols.Datagram && s.run.Program == nil && s.allows(sim.FaultLinks) && s.oneIn(2) {
+	if s.run.Links.Kind == protocols.Datagram && !s.can.NeedsSingleDelivery && s.allows(sim.FaultLinks) && s.oneIn(2) {
 		s.run.Links.Default.Duplicate = 300_000
 	}
-	if s.below(2) == 0 && s.run.Program == nil { // A program's clients do not retry their final requests.
+	if s.below(2) == 0 && !s.can.NeedsSingleDelivery {
 		s.run.Links.ClientLoss = network.Probability(s.below(30_000))
 	}
 	fsync := s.between(50*time.Microsecond, 5*time.Millisecond)

@@ -75,7 +75,7 @@ func (s *swarm) addDenseFault(kind sim.FaultClass, move spec.Entry, node spec.Ta
 		move.Action = s.drawHold(&move, node, length)
 	case kind == sim.FaultDisk:
 		move.Action = spec.DiskFault{Node: node, Slow: new(s.between(length/64, length)), For: length}
-	case kind == sim.FaultClock && s.run.Program == nil:
+	case kind == sim.FaultClock && !s.can.IsOpaque:
 		move.Action = spec.Fire{Node: s.drawServer(), Timer: spec.AnyName}
 	case kind == sim.FaultMembership && s.oneIn(3):
 		move.Action = spec.Reconfigure{Add: []spec.Target{{Role: spec.Spare}}, MinMembers: 1}

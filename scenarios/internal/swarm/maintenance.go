@@ -26,7 +26,7 @@ const minPhaseLength = 30 * time.Second
 func (s *swarm) drawPhases() {
 	settings := s.run.Swarm
 	from, parts := settings.From, s.phaseEnds()
-	if s.exploresExtremes && s.run.Program == nil { // An external program may rely on a quiet start.
+	if s.exploresExtremes && !s.can.NeedsQuietStart {
 		from = 0
 	}
 	for i, until := range parts {
@@ -86,8 +86,8 @@ type maintenanceJob func(at, duration time.Duration) bool
 // may simulate, given the kinds of fault that the scenario allows. Restoring a disk from a backup
 // and the rolling restart come first in the list, because they need all nodes to be up.
 func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
-	if s.run.Foreign != nil {
-		return s.foreignJobs()
+	if s.can.IsRemote {
+		return s.remoteJobs()
 	}
 	if s.allows(sim.FaultDisk) && s.progressesWithout(s.victim) {
 		all = append(all, func(at, duration time.Duration) bool {

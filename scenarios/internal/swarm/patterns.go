@@ -8,7 +8,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
+	"quorumlab/protocols/support/guest"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -141,7 +141,7 @@ func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error
 	isAllowed := func(kind sim.FaultClass) bool { return slices.Contains(run.Swarm.Faults, kind) }
 	missing := slices.IndexFunc(p.kinds, func(kind sim.FaultClass) bool { return !isAllowed(kind) })
 	switch {
-	case !p.isLeaderless && external.LeaderNote(&protocol) == "":
+	case !p.isLeaderless && guest.LeaderNote(&protocol) == "":
 		return fmt.Errorf("the pattern %s needs a protocol with a leader", name)
 	case missing >= 0:
 		return fmt.Errorf("the pattern %s needs %s among the `faults`", name, p.kinds[missing])
@@ -151,7 +151,7 @@ func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error
 		return fmt.Errorf("the pattern %s needs a protocol that repairs lost disks", name)
 	case p.needsDatagrams && run.Links.Kind != protocols.Datagram:
 		return fmt.Errorf("the pattern %s needs links of the kind datagram", name)
-	case p.needsLoad && (len(run.Random) == 0 || run.Program != nil || run.Service != nil || len(run.Applications) > 0):
+	case p.needsLoad && (len(run.Random) == 0 || run.Capabilities().HasOwnWorkload || run.Service != nil || len(run.Applications) > 0):
 		return fmt.Errorf("the pattern %s needs a `random` workload for the key-value store, without a program or applications", name)
 	case p.needsLoad && !guarantees.ToleratesOverload:
 		return fmt.Errorf("the pattern %s needs a protocol that declares Guarantees.ToleratesOverload", name)

@@ -21,7 +21,7 @@ const SelectiveRounds = "selective-rounds"
 // If clocks may be wrong, timeouts fire early, and the rounds need not wait for them.
 func (s *swarm) drawSelectiveRounds(at time.Duration) time.Duration {
 	timeout, start := s.failureTimeout(), at
-	firesTimers := s.allows(sim.FaultClock) && s.run.Program == nil && !s.oneIn(4)
+	firesTimers := s.allows(sim.FaultClock) && !s.can.IsOpaque && !s.oneIn(4)
 	s.addBurst(at-timeout/2, timeout)
 	var previous protocols.NodeID
 	for range 3 + s.below(4) {
@@ -46,7 +46,7 @@ func (s *swarm) drawSelectiveRounds(at time.Duration) time.Duration {
 		previous = minority[0]
 		at += length
 	}
-	if at > start && s.run.Program == nil { // All messages of an external program have one type.
+	if at > start && !s.can.IsOpaque {
 		s.holdOneType(start, at-start)
 	}
 	return at + timeout/2

@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
+	"quorumlab/protocols/support/guest"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -19,7 +19,7 @@ import (
 var currentLeader = spec.Target{Role: spec.Leader}
 
 // leaderNote returns the kind of note that marks a new leader, or "" if the protocol has none.
-func (s *swarm) leaderNote() string { return string(external.LeaderNote(&s.protocol)) }
+func (s *swarm) leaderNote() string { return string(guest.LeaderNote(&s.protocol)) }
 
 // electionTime estimates how long a cluster needs to replace its leader. The lab does not know every
 // program's timeouts, so this is the length of the scenario's longest fault.

@@ -26,12 +26,12 @@ import (
 // allows, and only safety is required. In the second part, a random majority is healthy and must
 // make progress, while the other nodes may stay faulty.
 func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
-	s := &swarm{run: &run, protocol: protocol, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
+	s := &swarm{run: &run, protocol: protocol, can: run.Capabilities(), seed: seed, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
 	isPreempted := takePreemption(&run)
 	s.aimedQuarters, s.transfersLeadership = []int{0, 1, 2, 4}[s.below(4)], s.oneIn(4)
 	s.extendWorkload()
 	s.drawClusterSize()
-	if s.exploresExtremes = s.below(2) == 0; s.exploresExtremes && run.Foreign == nil {
+	if s.exploresExtremes = s.below(2) == 0; s.exploresExtremes && !s.can.IsRemote {
 		s.drawParameters()
 	}
 	if run.HasSwarm() && !run.Episodic && !run.Swarm.FixedTiming {
@@ -44,11 +44,7 @@ func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	}
 	run.Random = slices.Concat(run.Random, s.bursts)
 	run = workload.Generate(run, seed)
-	if run.Foreign != nil {
-		s.adaptToForeign()
-	} else if run.Program != nil {
-		s.adaptToProgram(run.Program)
-	}
+	s.fitFaults()
 	if isPreempted {
 		s.drawPreemption()
 	}
@@ -57,6 +53,19 @@ func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	}
 	run.Swarm = spec.Swarm{}
 	return run
+}
+
+// fitFaults gives the drawn faults the form that the subject takes, and removes those that it cannot have.
+func (s *swarm) fitFaults() {
+	for i, e := range s.entries {
+		if crash, isCrash := e.Action.(spec.Crash); isCrash && s.can.HasFiles { // Other crashes could not hurt them.
+			crash.Power = crash.Power || s.oneIn(3)
+			crash.Torn = crash.Power && (crash.Torn || s.oneIn(2))
+			e.Action = crash
+		}
+		s.entries[i].Action = s.run.Fit(e.Action)
+	}
+	s.entries = slices.DeleteFunc(s.entries, func(e spec.Entry) bool { return e.Action == nil })
 }
 
 // initialEdits returns the entries of a timeline that give nodes parameters of their own before they first start.
@@ -78,6 +87,7 @@ func streamOf(run *spec.Run, seed uint64, purpose string) sim.Random {
 type swarm struct {
 	run      *spec.Run
 	protocol protocols.Protocol
+	can      spec.Capabilities
 	seed     uint64
 	// nodes is the number of nodes.
 	nodes   int
@@ -127,7 +137,7 @@ func (s *swarm) drawTimeline() {
 	settings := s.run.Swarm
 	s.downUntil = make([]time.Duration, s.nodes)
 	switch {
-	case s.run.Episodic && s.run.Foreign != nil && settings.MaxDown == s.nodes:
+	case s.run.Episodic && s.can.IsRemote && settings.MaxDown == s.nodes:
 		s.drawEpisodesWithOutages()
 	case s.run.Episodic:
 		s.drawEpisodes()
@@ -136,8 +146,8 @@ func (s *swarm) drawTimeline() {
 		return
 	case len(settings.Patterns) > 0:
 		s.drawPatterns(settings.Patterns)
-	case s.run.Program != nil && s.leaderNote() != "" && len(fittingPatterns(s.run, s.protocol)) > 0 && !s.oneIn(4):
-		// A seed of a program takes about a second, which leaves too few for independent faults.
+	case s.can.IsSlow && s.leaderNote() != "" && len(fittingPatterns(s.run, s.protocol)) > 0 && !s.oneIn(4):
+		// There are too few seeds for independent faults.
 		s.drawFastTiming()
 		s.drawPatterns(ChoosePatterns(s.run, s.protocol, s.seed))
 	default:
@@ -168,7 +178,7 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	s.from, s.victim = at, s.toServer(s.drawNode())
 	s.kinds = s.drawKinds(settings.Faults)
 	// A scenario that allows restarts also allows an edit or an upgrade during a restart.
-	if s.run.Program == nil && s.allows(sim.FaultCrash) && s.oneIn(4) {
+	if !s.can.IsOpaque && s.allows(sim.FaultCrash) && s.oneIn(4) {
 		s.kinds = append(s.kinds, sim.FaultEdit)
 	}
 	// A leader that shuts down cleanly transfers leadership first. In a long swarm, a maintenance
@@ -176,10 +186,8 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	if s.protocol.SupportsReconfigure && s.allows(sim.FaultCrash) && s.transfersLeadership && !isLong {
 		s.kinds = append(s.kinds, sim.FaultHandover)
 	}
-	// A network that can lose or delay messages can also deliver them much later. The faults of a
-	// Maelstrom program mean what they mean in Maelstrom, where a partition only drops messages.
-	isMaelstrom := s.run.Program != nil && !s.run.Program.Streams
-	if (s.allows(sim.FaultPartition) || s.allows(sim.FaultLinks)) && !isMaelstrom && !s.allows(sim.FaultHold) && s.oneIn(2) {
+	// A network that can lose or delay messages can also deliver them much later.
+	if (s.allows(sim.FaultPartition) || s.allows(sim.FaultLinks)) && !s.can.DropsAtPartitions && !s.allows(sim.FaultHold) && s.oneIn(2) {
 		s.kinds = append(s.kinds, sim.FaultHold)
 	}
 	pace := time.Duration(1 << s.below(4)) // Rare bugs need many faults in quick succession.
@@ -286,8 +294,8 @@ func (s *swarm) endFaults(at time.Duration) {
 			s.add(at, spec.Restart{Node: spec.Target{Node: id + 1}})
 		}
 	}
-	if s.run.Program != nil && !s.run.Program.Majority || s.run.Foreign != nil {
-		return // As in Maelstrom, everything is healed, because the final reads go to every node. Nor need a foreign server fail over.
+	if s.can.NeedsAllNodes {
+		return
 	}
 	if s.drawPermanentGrayFailure(order, at) {
 		return
@@ -325,7 +333,7 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 		s.drawPowerFailure(at, duration)
 		return
 	}
-	if s.exploresExtremes && s.below(8) == 0 && s.run.Foreign == nil && s.nodes > 2 && s.progressesWithout(s.victim) && s.reserveDowntime(s.victim, at, s.until-at) {
+	if s.exploresExtremes && s.below(8) == 0 && !s.can.IsRemote && s.nodes > 2 && s.progressesWithout(s.victim) && s.reserveDowntime(s.victim, at, s.until-at) {
 		s.victimStaysDown = true
 		s.add(at, spec.Crash{Node: spec.Target{Node: s.victim}, Keep: s.drawKeep()})
 		return
@@ -335,7 +343,7 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 		count = 1 + s.below(s.nodes)
 	}
 	onFsync, before := 0, s.below(2) == 0
-	if s.below(2) == 0 && (s.run.Program == nil || s.run.Program.Disk) {
+	if s.below(2) == 0 && !s.can.LacksDisk {
 		onFsync = 1 + s.below(4)
 	}
 	power := s.below(3) == 0
@@ -401,7 +409,7 @@ func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration)
 // after the given duration. A loss of data that the protocol cannot repair always hits the same node,
 // s.victim, so that only one node loses data for good.
 func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
-	if s.run.Swarm.MaxDown > 1 && s.run.Program == nil && s.oneIn(12) && s.drawSwap(at, duration) {
+	if s.run.Swarm.MaxDown > 1 && !s.can.IsOpaque && s.oneIn(12) && s.drawSwap(at, duration) {
 		return
 	}
 	switch kind := s.below(4); kind {

@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
@@ -20,7 +19,7 @@ import (
 // catalogRunner returns a runner for the built-in protocols.
 func catalogRunner(t *testing.T) *runner.Runner {
 	t.Helper()
-	r, err := runner.New(catalog.All())
+	r, err := runner.New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +56,7 @@ func drawRuns(t *testing.T, r *runner.Runner, protocol string, count uint64, ove
 func TestGeneratedRunsOfEveryProtocolPass(t *testing.T) {
 	r := catalogRunner(t)
 	report := mustSweep(t, r, Options{Protocols: r.Catalog.Names(), From: 1, To: 5, Jobs: 2, Refine: true})
-	if len(report.Failed) > 0 || !report.Inconclusive().IsZero() || report.Runs != 5*uint64(len(r.Catalog)) {
+	if len(report.Failed) > 0 || !report.Inconclusive().IsZero() || report.Runs != 5*uint64(len(r.Catalog.Protocols)) {
 		t.Errorf("%d runs; failed: %+v; inconclusive: %v", report.Runs, report.Failed, report.Inconclusive())
 	}
 }

@@ -13,9 +13,6 @@ import (
 
 // addHints records which checks a user's protocol does not get, and what it would have to add. seen and verdicts are those of a run.
 func (r *Report) addHints(protocol protocols.Protocol, seen []protocols.NoteKind, verdicts []verdict.Verdict) {
-	if runner.ReliesOnStepRules(protocol) {
-		return
-	}
 	can, isStore := protocol.DefaultCapabilities(), protocol.Lab.Service == nil
 	promisesConvergence := slices.Contains(runner.DefaultGuarantees(protocol).Extra, property.Convergence)
 	lacksConvergence := isStore && !can.Convergence && !protocol.Sharded && !can.Waives(property.Convergence)

@@ -195,9 +195,8 @@ func checksums(scenarios []*spec.Scenario) map[string]string {
 		sum := sha256.New()
 		sum.Write([]byte(scenario.Canonical))
 		for _, run := range scenario.Runs {
-			if run.Program != nil {
-				// The real server has no file. Any other program that cannot be read fails when it is run.
-				code, _ := os.ReadFile(run.Program.Path)
+			if file := run.Capabilities().File; file != "" {
+				code, _ := os.ReadFile(file) // If it cannot be read, the run fails.
 				sum.Write(code)
 			}
 		}

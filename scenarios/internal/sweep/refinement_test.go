@@ -67,7 +67,7 @@ func TestRefineFailureIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(report.Failed) != 1 || !report.Failed[0].NeedsRefine() {
+	if len(report.Failed) != 1 || report.Failed[0].Property != refine.Property {
 		t.Fatalf("failed: %+v", report.Failed)
 	}
 	shrunk, err := Shrink(context.Background(), lab, report.Failed[0], nil)
@@ -83,7 +83,7 @@ func TestRefineFailureIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := FailureInTrace(context.Background(), lab, bytes.NewReader(file.Bytes()))
-	if err != nil || !again.NeedsRefine() {
+	if err != nil || again.Property != refine.Property {
 		t.Errorf("from its trace: %+v, %v", again, err)
 	}
 }

@@ -14,9 +14,7 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
-	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -55,7 +53,7 @@ type Failure struct {
 	// operations written out. It is nil in Report.Undecided.
 	Document *spec.Scenario `json:"-"`
 	// transcript is as in runner.Result.
-	transcript *external.Transcript
+	transcript any
 	// missesNarration is true if the run has taken another course than its timeline describes.
 	missesNarration bool
 }
@@ -84,10 +82,6 @@ func stackOf(result *runner.Result, v verdict.Verdict) []sim.StackFrame {
 	}
 	return result.Failure.Stack
 }
-
-// NeedsRefine reports whether f is a step that deviates from the protocol's formal specification.
-// Reproducing it then requires refinement checking (Options.Refine).
-func (f *Failure) NeedsRefine() bool { return f.Property == refine.Property }
 
 // key returns a string that identifies which expectation of a scenario failed, so that the same
 // failure with different seeds is counted together. It has the form "scenario/run: property
@@ -331,7 +325,7 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 	for subject, occurrences := range result.ConditionCounts {
 		countIf(r.Reached, scenario.Name+"/"+run.Name+": "+subject, occurrences > 0)
 	}
-	if run.Program != nil {
+	if run.Capabilities().HasOwnWorkload {
 		for requestType, hasSucceeded := range workloads.SuccessByType(result.History) {
 			countIf(r.Reached, scenario.Name+"/"+run.Name+requestSuccessInfix+requestType, hasSucceeded)
 		}

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/trace"
@@ -87,12 +86,9 @@ const transcriptExtension = ".transcript.json"
 
 // UseTranscript writes the transcript of a native program beside the named trace file, and makes that the program of the
 // failure's run. The run can then be repeated, but not changed.
-func (f *Failure) UseTranscript(transcript *external.Transcript, traceFile string, createFile func(string, func(io.Writer) error) error) error {
+func (f *Failure) UseTranscript(transcript any, traceFile string, createFile func(string, func(io.Writer) error) error) error {
 	name := strings.TrimSuffix(traceFile, trace.Extension) + transcriptExtension
-	run := f.Document.Runs[0]
-	run.Program = new(*run.Program)
-	run.Program.Path = name
-	f.Document = runner.SingleRun(f.Document, run)
+	f.Document = runner.SingleRun(f.Document, f.Document.Runs[0].WithFile(name))
 	return createFile(name, func(w io.Writer) error { return json.NewEncoder(w).Encode(transcript) })
 }
 
@@ -118,7 +114,7 @@ func selectFailures(failed []Failure, limit int) []int {
 func (f *Failure) Save(ctx context.Context, r *runner.Runner, name string, createFile func(string, func(io.Writer) error) error) (*runner.Report, error) {
 	var report *runner.Report
 	err := createFile(name, func(w io.Writer) (err error) {
-		report, err = r.Run(ctx, f.Document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine(), Trace: w})
+		report, err = r.Run(ctx, f.Document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: r.NeedsRefine(f.Property), Trace: w})
 		return err
 	})
 	if err != nil {

@@ -85,8 +85,8 @@ func shrinkWithin(ctx context.Context, r *runner.Runner, failure Failure, reruns
 	if !s.start(run) {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property))
 	}
-	result.OperationsBefore += len(fuzzerActions(s.result))
-	if run.Program != nil && slices.ContainsFunc(run.Timeline, isPreempt) { // A program gets few runs, so this comes first.
+	result.OperationsBefore += s.countActions()
+	if run.Capabilities().IsSlow && slices.ContainsFunc(run.Timeline, isPreempt) { // It gets few runs, so this comes first.
 		s.endEarlier()
 		s.shrinkPreemption()
 	}
@@ -97,10 +97,10 @@ func shrinkWithin(ctx context.Context, r *runner.Runner, failure Failure, reruns
 		s.search()
 		result.Minimal = s.finish()
 	}
-	if run.Program != nil { // Its few runs rarely suffice for a bisection.
+	if run.Capabilities().IsSlow { // Its few runs rarely suffice for a bisection.
 		s.endAtViolation()
 	}
-	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)+len(fuzzerActions(s.result))
+	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)+s.countActions()
 	s.expectInvariant()
 	s.dropUndecidedExpectations()
 	f := &result.Failure
@@ -151,7 +151,7 @@ func (s *shrinker) start(run spec.Run) bool {
 	if s.stepLimit = cmp.Or(s.reruns, rerunsMin) * s.cost(); s.result.Failure != nil && s.result.Failure.IsStorm {
 		s.endAtViolation()               // The storm may be only a consequence.
 		s.stepLimit = s.steps + stepsMax // Each run with the storm takes all the steps that it may.
-	} else if run.Program == nil {
+	} else if !run.Capabilities().IsSlow {
 		s.stepLimit = max(s.stepLimit, stepsMax)
 	}
 	return true
@@ -191,7 +191,7 @@ func (s *shrinker) finish() (isMinimal bool) {
 		before = s.changes
 		s.removeEntries(s.size(), 1, func(spec.Entry) bool { return true })
 		s.removeOperations(s.size(), 1)
-		s.removeFuzzerActions()
+		s.removeActions()
 	}
 	return !s.isExhausted()
 }
@@ -199,7 +199,7 @@ func (s *shrinker) finish() (isMinimal bool) {
 // deservesMoreWork reports whether the limit on work has stopped shrinking while the run is still hard
 // to read, and more work would buy a useful number of runs.
 func (s *shrinker) deservesMoreWork() bool {
-	return s.steps >= s.stepLimit && len(s.run.Timeline) > manyFaults && s.run.Program == nil && rerunsMin*s.cost() <= 2*stepsMax
+	return s.steps >= s.stepLimit && len(s.run.Timeline) > manyFaults && !s.run.Capabilities().IsSlow && rerunsMin*s.cost() <= 2*stepsMax
 }
 
 // expectInvariant makes the run expect the violated invariant by name, if no operation is left.
@@ -301,7 +301,7 @@ func (s *shrinker) recoversSoon(candidate spec.Run, seed uint64) bool {
 }
 
 func (s *shrinker) options(seed uint64, mutant string) runner.Options {
-	return runner.Options{Seed: seed, Mutant: mutant, SkipHash: true, SkipEvents: true, Refine: s.failure.NeedsRefine()}
+	return runner.Options{Seed: seed, Mutant: mutant, SkipHash: true, SkipEvents: true, Refine: s.runner.NeedsRefine(s.failure.Property)}
 }
 
 // execute returns the result of a run, or nil if the run is not valid.

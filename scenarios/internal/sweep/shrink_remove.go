@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -9,7 +8,6 @@ import (
 
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
-	"quorumlab/protocols/zookeeper/fuzzer"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -198,26 +196,25 @@ func (s *shrinker) removeOperations(parts, seeds int) {
 	})
 }
 
-// fuzzerActions returns the actions of the fuzzers in a run that has ended, roughly in the order of time.
-func fuzzerActions(result *runner.Result) (actions fuzzer.Selection) {
-	for i := range result.World.Nodes {
-		if client, ok := protocols.As[*fuzzer.Client](result.World.Nodes[i].Node); ok {
-			actions = append(actions, client.Taken()...)
-		}
-	}
-	slices.SortStableFunc(actions, func(a, b fuzzer.Action) int { return cmp.Compare(a.Number, b.Number) })
-	return actions
+// countActions returns how many actions the applications of the current run have chosen themselves.
+func (s *shrinker) countActions() int {
+	count, _ := s.runner.ApplicationActions(s.result)
+	return count
 }
 
-// removeFuzzerActions removes ever smaller parts of the fuzzers' actions, down to single ones.
-func (s *shrinker) removeFuzzerActions() {
-	actions := fuzzerActions(s.result)
+// removeActions removes ever smaller parts of those actions, down to single ones.
+func (s *shrinker) removeActions() {
+	count, selecting := s.runner.ApplicationActions(s.result)
+	actions := make([]int, count)
+	for i := range actions {
+		actions[i] = i
+	}
 	for length := len(actions); length > 0 && !s.isExhausted(); length /= 2 {
 		forEachPart(len(actions), len(actions)/length, func(from, to int) {
 			rest, candidate := slices.Concat(actions[:from], actions[to:]), s.run
 			candidate.Parameters = map[string]string{}
 			maps.Copy(candidate.Parameters, s.run.Parameters)
-			candidate.Parameters[fuzzer.ActionsParameter] = rest.String()
+			maps.Copy(candidate.Parameters, selecting(rest))
 			if s.try(candidate, 1) {
 				actions = rest
 			}

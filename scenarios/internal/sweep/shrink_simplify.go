@@ -50,7 +50,7 @@ func (s *shrinker) withNodes(count int) (run spec.Run, ok bool) {
 		disk, _ := e.Action.(spec.DiskFault)
 		return disk.ReplacesDisk() || disk.CorruptsData()
 	}
-	if len(s.run.Applications) > 0 || s.run.Program != nil || len(s.run.Links.Between) > 0 || s.run.IsAnchored() || slices.ContainsFunc(s.run.Timeline, losesData) {
+	if len(s.run.Applications) > 0 || s.run.Capabilities().IsOpaque || len(s.run.Links.Between) > 0 || s.run.IsAnchored() || slices.ContainsFunc(s.run.Timeline, losesData) {
 		return run, false
 	}
 	run = s.run
@@ -224,7 +224,7 @@ func (s *shrinker) simplifyFaults() {
 			isSimpler = slices.ContainsFunc(simplerActions(entry.Action), func(action spec.Action) bool {
 				simpler := entry
 				simpler.Action = action
-				if crash, ok := action.(spec.Crash); ok && crash != s.run.Program.EffectiveCrash(crash) {
+				if crash, ok := action.(spec.Crash); ok && s.run.Fit(crash) != spec.Action(crash) {
 					return false // The scenario language refuses it.
 				}
 				return s.tryEntry(i, simpler)

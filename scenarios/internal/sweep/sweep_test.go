@@ -15,6 +15,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -62,7 +63,7 @@ func TestCanary(t *testing.T) {
 
 func newTestLab(t testing.TB) *runner.Runner {
 	t.Helper()
-	lab, err := runner.New(catalog.All())
+	lab, err := runner.New(BuiltinKits()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -332,7 +333,7 @@ func runnerWithZab(t testing.TB, change func(*protocols.Protocol)) *runner.Runne
 	t.Helper()
 	protocol := zab.Protocol()
 	change(&protocol)
-	r, err := runner.New(catalog.Catalog{protocol})
+	r, err := runner.New(runner.Kit{Catalog: registry.Of(protocol), IsBuiltin: true})
 	if err != nil {
 		t.Fatal(err)
 	}

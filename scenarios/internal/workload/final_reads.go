@@ -43,7 +43,7 @@ func AddFinalReads(run *spec.Run, nodes []protocols.NodeID, mayBeReferred bool, 
 			run.Script = append(run.Script, read)
 		}
 	}
-	run.Script = sortByStart(run.Script)
+	run.Script = SortByStart(run.Script)
 	return true
 }
 

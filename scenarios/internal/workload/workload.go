@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker/history/workloads"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
@@ -36,10 +35,9 @@ func Generate(run spec.Run, seed uint64) spec.Run {
 			}
 		}
 	}
-	if scripted := len(run.Script); run.Program != nil {
-		script = append(script[:scripted], toProgramRequests(&run, script[scripted:], seed)...)
-	}
-	run.Script, run.Random = sortByStart(script), nil
+	scripted := len(run.Script)
+	script = append(script[:scripted], run.Requests(script[scripted:], seed)...)
+	run.Script, run.Random = SortByStart(script), nil
 	return run
 }
 
@@ -59,9 +57,9 @@ func EstimateOperations(random []spec.Generator) int {
 // estimate is only used to reserve memory for them.
 const maxEstimate = 1 << 16
 
-// sortByStart returns the operations stably sorted by start time, in the same slice. It sorts
+// SortByStart returns the operations stably sorted by start time, in the same slice. It sorts
 // indexes, and moves each operation once, because operations are large.
-func sortByStart(operations []spec.Operation) []spec.Operation {
+func SortByStart(operations []spec.Operation) []spec.Operation {
 	places := make([]int, len(operations))
 	for i := range places {
 		places[i] = i
@@ -196,61 +194,6 @@ func drawListSteps(keys []string, key, elementPrefix string, random network.Sour
 	}
 	return steps
 }
-
-// toProgramRequests converts generated operations into requests of the Maelstrom workload that the
-// run's program implements, and adds that workload's final requests. Values are small numbers, as
-// in Maelstrom.
-func toProgramRequests(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spec.Operation) {
-	w, random := workloads.ByName(run.Program.Workload), sim.Stream(seed, "requests", 0)
-	turn := workloads.Turn{Random: &random}
-	if len(run.Script) > 0 {
-		turn.Number = 1000 // The lower numbers are left to the script.
-	}
-	for i := range run.Random {
-		turn.Keys = max(turn.Keys, len(run.Random[i].Keys))
-	}
-	turn.MaxTxnLength = cmp.Or(run.Program.MaxTxnLength, workloads.DefaultMaxTxnLength)
-	turn.Pool = workloads.NewKeyPool(turn.Keys, cmp.Or(run.Program.MaxWritesPerKey, workloads.DefaultMaxWritesPerKey))
-	addRequests := func(at time.Duration, client protocols.ClientID, bodies []string) {
-		for _, body := range bodies {
-			script = append(script, spec.Operation{At: at, Client: client, Kind: spec.Request, Body: spec.Body(body)})
-		}
-	}
-	written := map[string][]string{}
-	for _, o := range sortByStart(drawn) {
-		turn.Number, turn.IsRead = turn.Number+1, o.Kind == spec.Read
-		if w.Generate != nil {
-			addRequests(o.At, o.Client, w.Generate(turn))
-			continue
-		}
-		values, op := written[o.Key], spec.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
-		switch {
-		case o.Kind != spec.CAS:
-		case len(values) == 0 || turn.Number%8 == 0: // A CAS must not create a key.
-			op.Key, op.Expect, op.Value = "0", "0", fmt.Sprint(turn.Number)
-			script = append(script, op)
-			continue
-		default: // Expect a recent value, so that the CAS often succeeds.
-			op.Expect = values[len(values)-1-int(network.Below(&random, uint64(min(len(values), 2))))]
-		}
-		if !turn.IsRead {
-			op.Value = fmt.Sprint(turn.Number)
-			written[o.Key] = append(values, op.Value)
-		}
-		script = append(script, op)
-	}
-	final := run.Until - run.Program.FinalRequestLead()
-	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
-		for left := time.Duration(catchUpRounds); w.CatchUpRequests != nil && left > 0; left-- {
-			addRequests(max(0, final-run.Program.Settle*left/catchUpRounds), run.Clients[i].ID, w.CatchUpRequests(turn))
-		}
-		addRequests(max(0, final), run.Clients[i].ID, w.FinalRequests(turn))
-	}
-	return script
-}
-
-// catchUpRounds is how often a client sends its workload's catch-up requests while the nodes converge.
-const catchUpRounds = 2
 
 // maxListSteps is the largest number of reads and appends in a random list-append transaction.
 const maxListSteps = 4

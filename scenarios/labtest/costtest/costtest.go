@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/measure/cost"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -22,7 +23,7 @@ import (
 // settings. It returns a scenarios.Lab, which runs scenarios, and the parsed scenario.
 func parse(t testing.TB, document string, overrides []string) (*scenarios.Lab, *spec.Scenario) {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := builtin.NewLab()
 	must(t, err)
 	scenario, err := lab.Parse(t.Name()+".yaml", strings.NewReader(document), overrides...)
 	must(t, err)

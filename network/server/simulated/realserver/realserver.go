@@ -29,20 +29,8 @@ const Program = "quorumlab:server"
 // Name is the name of the real server in commands and reports, where a protocol has its own.
 const Name = "server"
 
-// Builtin describes the real server to the scenario language and to the host of programs.
-func Builtin() external.Builtin {
-	return external.Builtin{
-		Path: Program, Package: "quorumlab/network/server/simulated", Description: Description, Protocols: ProtocolNames(),
-		Keys: func(protocol string) []string { return (&Settings{Protocol: protocol}).Keys() },
-		Configure: func(given map[string]string, nodes []protocols.NodeID) (protocols.Protocol, protocols.Config, error) {
-			settings, err := ParseSettings(given)
-			if err != nil {
-				return protocols.Protocol{}, protocols.Config{}, err
-			}
-			return settings.NewProtocol(), settings.Config(nodes), nil
-		},
-	}
-}
+// Package is the import path of the program.
+const Package = "quorumlab/network/server/simulated"
 
 // These are the invariants that the program checks itself, because they concern only one of its
 // processes. It reports a result in a note whose Kind is the invariant's name, and whose Text is

@@ -2,6 +2,7 @@ package main
 
 import (
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/labtest"
 	"testing"
 	"time"
@@ -16,7 +17,7 @@ func TestSweepWithoutMembershipChanges(t *testing.T) {
 
 // BenchmarkSweep compares the library with the lab's own Raft, in generated runs with all checks.
 func BenchmarkSweep(b *testing.B) {
-	lab := must(scenarios.NewLab(protocol))
+	lab := must(builtin.NewLab(protocol))
 	for _, name := range []string{"etcdraft", "raft"} {
 		b.Run(name, func(b *testing.B) {
 			steps := uint64(0)

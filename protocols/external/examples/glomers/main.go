@@ -16,7 +16,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 func main() {

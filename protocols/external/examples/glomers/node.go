@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 )
 
 // message is a message that the node has received.

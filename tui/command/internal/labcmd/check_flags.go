@@ -195,7 +195,7 @@ func (l *lab) loadCheckedScenario(name string, f *checkFlags, settings map[strin
 	if err := refuseUnplayedExpectations(scenario.Runs, []spec.Run{run}); err != nil {
 		return nil, err
 	}
-	for _, unchecked := range runner.UncheckedByExploration(run) {
+	for _, unchecked := range l.UncheckedByExploration(run) {
 		if slices.Contains(run.Required, unchecked.Expectation) {
 			return nil, cli.UsageError(render.English(unchecked.Reason), "--set expects %q, which the model checker cannot check", unchecked.Expectation)
 		}

@@ -21,9 +21,8 @@ type lab struct {
 }
 
 // Commands returns the commands that work on simulations, models and traces.
-func Commands(e *labcli.Env) []*cobra.Command {
-	l := &lab{Env: e, programs: newHost()}
-	e.Lab = e.WithPrograms(l.programs.Open)
+func Commands(e *labcli.Env, programs *wasi.Host) []*cobra.Command {
+	l := &lab{Env: e, programs: programs}
 	return []*cobra.Command{
 		newList(l), newRun(l), newTest(l), newBuild(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
 		newReport(l), newExport(l), newSite(l), cli.NeedsUnix(newTorture(l)), newNew(l),

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/builtin"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
@@ -18,6 +17,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/support/hint"
+	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/course"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
@@ -106,7 +106,7 @@ func (l *lab) list(kinds []string) error {
 func (l *lab) listEntries(kind string) ([]listEntry, error) {
 	switch kind {
 	case "protocols":
-		return cli.Map(l.Catalog, func(p protocols.Protocol) listEntry {
+		return cli.Map(l.Catalog.Protocols, func(p protocols.Protocol) listEntry {
 			return listEntry{p.Name, p.Summary, cli.JSONObject{
 				"name": p.Name, "summary": p.Summary, "links": p.Links, "learners": p.SupportsLearners, "reconfigures": p.SupportsReconfigure,
 				"parameters": append([]protocols.Parameter{}, p.Parameters...),
@@ -135,7 +135,7 @@ func (l *lab) listEntries(kind string) ([]listEntry, error) {
 			return listEntry{m.Name, text, form}
 		}), nil
 	case "invariants":
-		return cli.Map(builtin.Invariants(l.Catalog), func(d invariant.Description) listEntry {
+		return cli.Map(builtin.Invariants(l.Runner), func(d invariant.Description) listEntry {
 			form := cli.JSONObject{"name": d.Name, "statement": d.Statement, "source": d.Source}
 			form["commands"] = l.commandsChecking(d.Name, render.English)
 			return listEntry{d.Name, d.Statement, form}
@@ -223,7 +223,7 @@ func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 // commandsChecking returns whether the named invariant can be checked by each of the commands `run`
 // (simulation), `check` (model checking) and `torture` (real processes). toText renders the reasons.
 func (l *lab) commandsChecking(name string, toText func(i18n.Message) string) []invariantSupport {
-	why := builtin.WhyUnchecked(l.Catalog, name)
+	why := builtin.WhyUnchecked(l.Runner, name)
 	entry := func(command string, reason i18n.Message) invariantSupport {
 		return invariantSupport{command, reason.IsZero(), toText(reason)}
 	}

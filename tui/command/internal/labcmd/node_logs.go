@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/support/maelstrom"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
 )

@@ -16,13 +16,12 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/network/server/simulated/realserver"
-	"quorumlab/network/wasi"
 	"quorumlab/protocols/external"
-	wire "quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	wire "quorumlab/protocols/support/maelstrom"
 	"quorumlab/scenarios/assignment"
 	"quorumlab/scenarios/maelstrom"
+	"quorumlab/scenarios/programs"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
@@ -252,7 +251,7 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 			return err
 		}
 		if native {
-			if err := runner.ValidateNative(&scenario.Runs[i]); err != nil {
+			if err := programs.ValidateNative(&scenario.Runs[i]); err != nil {
 				return cli.UsageError("", "%w", err)
 			}
 		}
@@ -262,12 +261,6 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 		}
 	}
 	return nil
-}
-
-// newHost returns the runtime that executes external programs as nodes. It caches compiled
-// WebAssembly in the user's cache folder.
-func newHost() *wasi.Host {
-	return &wasi.Host{Builtins: []external.Builtin{realserver.Builtin()}, Cache: wasi.DefaultCache()}
 }
 
 // testHelp is the help text of the command `test`.

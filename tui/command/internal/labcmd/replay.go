@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker"
-	"quorumlab/checker/builtin"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
@@ -245,7 +244,7 @@ func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...f
 		defer file.Close()
 		sources = append(sources, nodetrace.Source{Name: name, Reader: file})
 	}
-	return nodetrace.Check(ctx, l.Catalog, builtin.Monitors(), sources, watchers...)
+	return nodetrace.Check(ctx, l.Catalog, l.Monitors, sources, watchers...)
 }
 
 // historyFileName is the name of the file that holds the history of client operations, in the

@@ -15,6 +15,7 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
+	"quorumlab/reports"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -237,7 +238,7 @@ func violatesWorkload(v verdict.Verdict) bool {
 // writeHistory writes the client history of one run to the named file. List-append transactions go
 // to a second file, with ".transactions" before the extension.
 func writeHistory(name string, result *runner.Result) error {
-	return result.WriteHistory(cli.CreateFile, name, labcli.InsertBeforeExtension(name, ".transactions"))
+	return reports.WriteHistory(result, cli.CreateFile, name, labcli.InsertBeforeExtension(name, ".transactions"))
 }
 
 // saveReport writes report to folder/report.json, and points the symbolic link `latest` in the

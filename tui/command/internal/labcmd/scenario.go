@@ -10,12 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -93,11 +91,15 @@ const refineHelp = "check every step of Zab against the specification, zab-spec;
 // checkRefineFlag returns an error if the user has explicitly asked for --refine, whose value is
 // given, although none of the scenarios has a specification to check against.
 func (l *lab) checkRefineFlag(refine bool, all ...*spec.Scenario) error {
-	hasSpec := func(s *spec.Scenario) bool { return runner.RequireSpec(s) == nil }
+	hasSpec := func(s *spec.Scenario) bool {
+		return slices.ContainsFunc(s.Runs, func(run spec.Run) bool { return l.SpecificationOf(run.Protocol) != nil })
+	}
 	if !refine || !l.Command.Flags().Changed("refine") || len(all) == 0 || slices.ContainsFunc(all, hasSpec) {
 		return nil
 	}
-	return runner.RequireSpec(all[0])
+	used := slices.Compact(slices.Sorted(slices.Values(cli.Map(all[0].Runs, func(run spec.Run) string { return run.Protocol }))))
+	return fmt.Errorf("%s uses only %s, but only zab, also under zookeeper, has a specification to check against (zab-spec)\n  hint: try the scenario zab-leader-crash",
+		all[0].Name, strings.Join(used, ", "))
 }
 
 // repeatCommand returns a shell command line with which the user can reproduce a result. The line
@@ -214,7 +216,7 @@ func (l *lab) explainUnknownScenario(name string) error {
 	kind, known := "scenario", l.BuiltinNames()
 	advice := fmt.Sprintf("`%s` shows the %d built-in scenarios", cli.CommandLine("list", "scenarios"), len(known))
 	if l.Command.Name() == "sweep" || l.Command.Flag("seed") != nil {
-		protocolNames := append(l.Catalog.Names(), realserver.Name)
+		protocolNames := l.SubjectNames()
 		kind, known = "protocol or scenario", slices.Concat(protocolNames, known)
 		advice = "the protocols are " + strings.Join(protocolNames, ", ") + "; " + advice
 	}
@@ -232,8 +234,7 @@ const generatedPrefix = "generated:"
 // may lack generatedPrefix unless a scenario has the same name as the protocol.
 func (l *lab) generatedProtocol(argument string) (protocol string, ok bool) {
 	protocol, ok = strings.CutPrefix(argument, generatedPrefix)
-	_, isKnown := protocols.Find(l.Catalog, argument)
-	return protocol, ok || argument == realserver.Name || isKnown && !slices.Contains(l.BuiltinNames(), argument)
+	return protocol, ok || slices.Contains(l.SubjectNames(), argument) && !slices.Contains(l.BuiltinNames(), argument)
 }
 
 // runNames returns the names of a scenario's runs, the variants in which it is executed, for

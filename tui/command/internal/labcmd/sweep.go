@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"quorumlab/checker/property"
-	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/scheduler"
@@ -139,7 +138,7 @@ func newSweep(l *lab) *cobra.Command {
 	l.addSweepOutputFlags(cmd)
 	flags.register(l, cmd)
 	cmd.ValidArgsFunction = cli.CompleteFrom(func() []string {
-		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.BuiltinNames(), l.Catalog.Names(), []string{realserver.Name}))))
+		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.BuiltinNames(), l.SubjectNames()))))
 	})
 	cli.RestrictFlag(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))

@@ -1,0 +1,3 @@
+package labtest
+
+var CheckIn = checkIn
