@@ -1,6 +1,6 @@
 // Package checker decides whether a run was correct.
 //
-// A [Recorder] observes the steps of a run and produces a [Recording]. [Check] compares the
+// A [record.Recorder] observes the steps of a run and produces a [record.Recording]. [Check] compares the
 // recording with the [Expectations] and returns one [Verdict] for each property and bound: the
 // consistency of the client history, the protocol's invariants, liveness, the final state,
 // availability, latencies and the number of times that events occurred. Simulated runs, runs on
@@ -27,6 +27,8 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/stats"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
@@ -53,9 +55,9 @@ type Assessment struct {
 	ConditionCounts map[string]int64
 	// Work says how many operations succeeded under faults in a run on real processes, which shows
 	// whether the run was busy enough to be conclusive. It is nil for a simulated run.
-	Work *Work
+	Work *stats.Work
 	// Stats holds Maelstrom's measurements. It is nil unless the nodes are an external program.
-	Stats *ProgramStats
+	Stats *stats.ProgramStats
 	// lostWrites is the number of acknowledged writes that were lost. It is set only if the
 	// scenario expects such a loss.
 	lostWrites int64
@@ -77,7 +79,7 @@ const usualOtherVerdicts = 12
 // expectations must equal the RecorderConfig.Expect with which the run was recorded. If ctx is
 // cancelled, the consistency checks that are cut short have unknown verdicts. Check panics if the
 // recorded history is malformed, which would be a bug in the recorder.
-func Check(ctx context.Context, recording *Recording, expectations Expectations) Assessment {
+func Check(ctx context.Context, recording *record.Recording, expectations Expectations) Assessment {
 	c := &runChecker{run: recording, expect: &expectations}
 	c.Verdicts = make([]Verdict, 0, len(recording.Invariants)+usualOtherVerdicts)
 	for _, v := range recording.Refinement {
@@ -137,7 +139,7 @@ func (a *Assessment) CheckTimeline(run string, entries int, failure i18n.Message
 // verdicts.
 type runChecker struct {
 	Assessment
-	run    *Recording
+	run    *record.Recording
 	expect *Expectations
 }
 
@@ -222,7 +224,7 @@ func (c *runChecker) checkNodeFailure() {
 // verdict "unknown" if the scenario states no expected results and nothing in the run could have
 // violated a property: there were no client operations, and no activity of simulated applications
 // such as lock users. Otherwise it returns nil.
-func CheckNotIdle(plan *Plan, expectations *Expectations, hasOperations bool, verdicts []Verdict) []Verdict {
+func CheckNotIdle(plan *record.Plan, expectations *Expectations, hasOperations bool, verdicts []Verdict) []Verdict {
 	for _, expected := range expectations.Properties {
 		if expected != expect.Any {
 			return nil

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
@@ -17,7 +19,7 @@ import (
 
 // newRecording returns the recording of a run that never took place. The run lasts 12 s and has a
 // deadline of 1 s. Its three Zab nodes are down; side A is at n1 and side B at n2.
-func newRecording(t *testing.T, faults []FaultSpan, ops history.History) *Recording {
+func newRecording(t *testing.T, faults []faultlog.FaultSpan, ops history.History) *record.Recording {
 	t.Helper()
 	clients := []sim.Client{
 		{ID: 1, Name: "c1", Side: "A", Place: 1, Contacts: []protocols.NodeID{1}, Timeout: time.Second},
@@ -35,13 +37,13 @@ func newRecording(t *testing.T, faults []FaultSpan, ops history.History) *Record
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &Recording{
+	r := &record.Recording{
 		Name: "main", Until: 12 * time.Second, Deadline: time.Second, Clients: clients,
-		Duration: 12 * time.Second, World: w, Faults: faults, History: slices.Clone(ops), OperationSteps: make([]StepRange, len(ops)),
+		Duration: 12 * time.Second, World: w, Faults: faults, History: slices.Clone(ops), OperationSteps: make([]record.StepRange, len(ops)),
 	}
 	for i, op := range ops {
 		r.History[i].ID = i + 1
-		r.Schedule = append(r.Schedule, ScheduledOperation{At: time.Duration(op.Invoke), Client: protocols.ClientID(op.Session)})
+		r.Schedule = append(r.Schedule, record.ScheduledOperation{At: time.Duration(op.Invoke), Client: protocols.ClientID(op.Session)})
 	}
 	return r
 }

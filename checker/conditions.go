@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
@@ -92,7 +93,7 @@ func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyIm
 	case condition.Operation != "":
 		count = c.countOperations(condition)
 	case condition.Goal != "":
-		return c.run.countGoal(condition.Goal), i18n.Message{}
+		return c.run.CountGoal(condition.Goal), i18n.Message{}
 	case condition.Fault != "":
 		return c.run.CountFaults(sim.FaultClass(condition.Fault)), i18n.Message{}
 	default:
@@ -128,7 +129,7 @@ func (c *runChecker) countNotes(condition expect.Condition) (count int64) {
 func (c *runChecker) countOperations(condition expect.Condition) (count int64) {
 	for i := range c.run.History {
 		op := &c.run.History[i]
-		if (condition.Operation == expect.AnyOperation || condition.Operation == KindOf(op)) &&
+		if (condition.Operation == expect.AnyOperation || condition.Operation == record.KindOf(op)) &&
 			(condition.Side == "" || condition.Side == op.Side) &&
 			(condition.Client == "" || condition.Client == op.Client) &&
 			(condition.Outcome == "" || condition.Outcome == op.Outcome) &&

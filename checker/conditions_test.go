@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -20,10 +22,10 @@ func TestConditionsCountEvents(t *testing.T) {
 	cas.Swapped = true
 	deletion := newOperation("B", history.Write, 6000, 1, history.Fail)
 	deletion.In = history.Value{}
-	recording := newRecording(t, []FaultSpan{
+	recording := newRecording(t, []faultlog.FaultSpan{
 		{Kind: sim.FaultPartition, From: 5 * time.Second, To: 7 * time.Second}, {Kind: sim.FaultClock, From: 9 * time.Second, To: 9 * time.Second},
 	}, history.History{read, newOperation("A", history.Read, 5500, 5, history.Fail), newOperation("A", history.Write, 5600, 5, history.OK), cas, deletion})
-	recording.Notes = []Note{
+	recording.Notes = []record.Note{
 		{At: 6 * time.Second, Node: "n1", Kind: protocols.Leading},
 		{At: 8 * time.Second, Node: "n2", Kind: protocols.Leading},
 		{At: 8 * time.Second, Node: "n1", Kind: protocols.Synchronized, Text: "DIFF"},
@@ -39,7 +41,7 @@ func TestConditionsCountEvents(t *testing.T) {
 		{Operation: all, Side: "B", Count: exactly(2)},
 		{Operation: all, Client: "c1", Count: exactly(3)},
 		{Operation: history.Write, Count: exactly(1)},
-		{Operation: Delete, Count: exactly(1)},
+		{Operation: record.Delete, Count: exactly(1)},
 		{Operation: history.CAS, Value: new("v"), Count: exactly(1)},
 		{Operation: all, Value: new(""), Count: exactly(0)},
 		{Operation: all, During: "partition", Count: exactly(4)},

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
@@ -95,7 +96,7 @@ func (c *runChecker) searchOptions() history.Options {
 func (c *runChecker) checkConsistency(ctx context.Context) {
 	single, transactions := c.run.History.SplitTransactions()
 	h := KVHistory{
-		History: single, Initial: InitialValues(c.run.Initial), Search: c.searchOptions(),
+		History: single, Initial: record.InitialValues(c.run.Initial), Search: c.searchOptions(),
 		FaultsEnd: c.run.FaultsEnd(), SettleTime: int64(c.run.SettleTime()),
 	}
 	var models []string

@@ -12,7 +12,7 @@ import (
 )
 
 // CheckPrefix checks ops, the history of client operations up to one state that the model checker
-// has reached. The map `initial` holds the keys' values before the first operation. The last two
+// Has reached. The map `initial` holds the keys' values before the first operation. The last two
 // arguments name the consistency models and the isolation levels to check. The result has a verdict
 // for each model, followed by one for each level, weakest first. A malformed history violates them
 // all, because only a node's invalid reply can cause one.

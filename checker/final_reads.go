@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -24,7 +25,7 @@ func FinalSettleTime(e *Expectations, deadline time.Duration) time.Duration {
 	if e.IsStrict() {
 		return 0
 	}
-	return cmp.Or(e.WorkloadSettleTime, (&Plan{Deadline: deadline}).SettleTime())
+	return cmp.Or(e.WorkloadSettleTime, (&record.Plan{Deadline: deadline}).SettleTime())
 }
 
 // acknowledgedWrite is one write of a successful operation.
@@ -44,11 +45,6 @@ type finalView struct {
 	values map[string][]string
 	// failed is the read that got no answer within the time for recovery, or nil.
 	failed *history.Operation
-}
-
-// isFinalRead reports whether the operation with the given ID is that of a final reader.
-func (r *Recording) isFinalRead(id int) bool {
-	return r.FinalReadsAt > 0 && r.Clients[r.Schedule[id-1].Client-1].IsFinalReader
 }
 
 // checkFinalReads adds the verdict on property.FinalReads, if the run has planned any. It is the worst of the nodes' verdicts.
@@ -84,30 +80,13 @@ func (c *runChecker) checkFinalReads() {
 	c.add(slices.MaxFunc(all, func(a, b Verdict) int { return slices.Index(severity, a.Status) - slices.Index(severity, b.Status) }))
 }
 
-// NodesThatOweFinalReads returns the members in the healthy core.
-func (r *Recorder) NodesThatOweFinalReads() []protocols.NodeID {
-	return r.state().nodesThatOweFinalReads()
-}
-
-// nodesThatOweFinalReads returns the members in the healthy core. Nothing tells when a foreign server has repaired a disk, but the
-// final reads leave it the time for recovery.
-func (r *Recording) nodesThatOweFinalReads() []protocols.NodeID {
-	repaired := *r
-	if r.IsForeign {
-		repaired.Health.DiskLosses = nil
-	}
-	return slices.DeleteFunc(slices.Clone(repaired.HealthyCore(r.Duration).Nodes), func(id protocols.NodeID) bool {
-		return slices.ContainsFunc(r.Membership.Possible, func(voters []protocols.NodeID) bool { return !slices.Contains(voters, id) })
-	})
-}
-
 // settledWrites returns the writes that were acknowledged long enough before the final reads.
 func (c *runChecker) settledWrites() (writes []acknowledgedWrite) {
 	until := int64(c.run.FinalReadsAt - FinalSettleTime(c.expect, c.run.Deadline))
 	mayRevert := map[string]bool{}
 	for i := range c.run.History {
 		op := &c.run.History[i]
-		if KindOf(op) == Delete {
+		if record.KindOf(op) == record.Delete {
 			mayRevert[op.Key] = true
 		} else if op.Kind == history.Transfer {
 			mayRevert[op.Key] = true
@@ -127,12 +106,12 @@ func (c *runChecker) settledWrites() (writes []acknowledgedWrite) {
 
 // finalViews returns what the final readers have seen at each node that owes them an answer.
 func (c *runChecker) finalViews() (views []finalView) {
-	for _, id := range c.run.nodesThatOweFinalReads() {
+	for _, id := range c.run.NodesThatOweFinalReads() {
 		view := finalView{node: c.run.World.Setup().Name(id), reads: map[string]*history.Operation{}, values: map[string][]string{}}
 		for i := range c.run.History {
 			op := &c.run.History[i]
 			switch {
-			case !c.run.isFinalRead(op.ID) || c.run.Clients[op.Session-1].Contacts[0] != id:
+			case !c.run.IsFinalRead(op.ID) || c.run.Clients[op.Session-1].Contacts[0] != id:
 			case op.Outcome == history.OK:
 				for _, access := range workloads.Accesses(op) {
 					view.reads[access.Key] = op
@@ -205,13 +184,13 @@ func (c *runChecker) checkFinalView(view finalView, writes []acknowledgedWrite, 
 		first, last := lost[0], lost[len(lost)-1]
 		v.Status, v.Operation = verdict.Violated, view.reads[last.key].ID
 		v.Detail = i18n.New("check.final-reads.lost", "Node", view.node, "Lost", len(lost), "Total", len(writes), "Key", last.key, "Value", last.value,
-			"Client", last.op.Client, "From", RoundTime(time.Duration(first.op.Return)), "To", RoundTime(time.Duration(last.op.Return)))
+			"Client", last.op.Client, "From", record.RoundTime(time.Duration(first.op.Return)), "To", record.RoundTime(time.Duration(last.op.Return)))
 	case view.failed != nil && c.run.Health.LinksDegraded:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.liveness.links-degraded")
 	case view.failed != nil:
 		v.Status = verdict.Unknown
 		v.Detail = i18n.New("check.final-reads.unanswered", "Node", view.node, "Error", view.failed.Error,
-			"For", RoundTime(time.Duration(view.failed.Return-view.failed.Invoke)))
+			"For", record.RoundTime(time.Duration(view.failed.Return-view.failed.Invoke)))
 		if !mayRefuse && !(c.run.Real && view.failed.Error == measure.ClientStarting) {
 			v.Status, v.Operation = verdict.Violated, view.failed.ID
 		}

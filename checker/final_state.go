@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -25,7 +27,7 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 	if why := c.lateWrite(healthy, c.run.SettleTime()); !why.IsZero() {
 		return verdict.Unknown, why
 	}
-	replicas := slices.DeleteFunc(c.run.Replicas(), func(r Replica) bool { return !slices.Contains(healthy, r.ID) })
+	replicas := slices.DeleteFunc(c.run.Replicas(), func(r record.Replica) bool { return !slices.Contains(healthy, r.ID) })
 	hasWrite := slices.ContainsFunc(c.run.History, func(op history.Operation) bool { return mayModify(&op) && op.Outcome != history.Fail })
 	switch {
 	case len(replicas) == 0 && len(healthy) > 0:
@@ -91,18 +93,18 @@ func (c *runChecker) healthyNodes() []protocols.NodeID {
 			continue
 		}
 		if c.run.IsImpaired(cell.ID) || !c.run.IsConnectedToAll(cell.ID, running) {
-			return SelectNodes(c.run.HealthyCore(c.run.LastFaultChange()).Nodes, c.run.MayVote)
+			return faultlog.SelectNodes(c.run.HealthyCore(c.run.LastFaultChange()).Nodes, c.run.MayVote)
 		}
 		running = append(running, cell.ID)
 	}
-	if p := &c.run.World.Setup().Protocol; !c.run.forwards && (p.SupportsReconfigure || p.SupportsLearners) {
-		return c.run.nodesThatOweFinalReads()
+	if p := &c.run.World.Setup().Protocol; !c.run.Forwards && (p.SupportsReconfigure || p.SupportsLearners) {
+		return c.run.NodesThatOweFinalReads()
 	}
 	return running
 }
 
 // compareMachines checks that the state machines of all given replicas are equal.
-func (c *runChecker) compareMachines(replicas []Replica) (verdict.Status, i18n.Message) {
+func (c *runChecker) compareMachines(replicas []record.Replica) (verdict.Status, i18n.Message) {
 	codec, first := c.run.World.Setup().Codec, replicas[0]
 	want := codec.Canonical(first.Machine)
 	for _, other := range replicas[1:] {
@@ -117,13 +119,13 @@ func (c *runChecker) compareMachines(replicas []Replica) (verdict.Status, i18n.M
 
 // compareKeys checks that, for each key, all given replicas that are responsible for the key have
 // the same value.
-func compareKeys(replicas []Replica) (verdict.Status, i18n.Message) {
+func compareKeys(replicas []record.Replica) (verdict.Status, i18n.Message) {
 	allKeys := map[string]string{}
 	for _, r := range replicas {
 		maps.Copy(allKeys, r.Machine.(*kv.KV).Values)
 	}
 	for _, key := range slices.Sorted(maps.Keys(allKeys)) {
-		owners := slices.DeleteFunc(slices.Clone(replicas), func(r Replica) bool { return !r.Owns(key) })
+		owners := slices.DeleteFunc(slices.Clone(replicas), func(r record.Replica) bool { return !r.Owns(key) })
 		for _, other := range owners {
 			if a, b := owners[0].Value(key), other.Value(key); a != b {
 				return verdict.Violated, i18n.New("check.convergence.values-differ",
@@ -142,7 +144,7 @@ func (c *runChecker) countLostWrites() (count int64, whyUnknown i18n.Message) {
 	if len(replicas) == 0 {
 		return 0, i18n.New("check.lost.no-replica")
 	}
-	writes, hasWrite, hasTransfer := IndexWrites(c.run.History), false, false
+	writes, hasWrite, hasTransfer := record.IndexWrites(c.run.History), false, false
 	for i := range c.run.History {
 		op := &c.run.History[i]
 		if op.Outcome != history.OK || !mayModify(op) {
@@ -174,12 +176,12 @@ func (c *runChecker) countLostWrites() (count int64, whyUnknown i18n.Message) {
 
 // isLost reports whether the acknowledged operation op was lost: the value that it wrote or
 // appended is missing from all replicas, and no other write can have overwritten it.
-func isLost(op *history.Operation, writes WritesByKey, replicas []Replica) bool {
+func isLost(op *history.Operation, writes record.WritesByKey, replicas []record.Replica) bool {
 	if op.Kind != history.Txn {
-		return writes.IsLast(op) && !AnyReplicaHas(replicas, op.Key, op.In)
+		return writes.IsLast(op) && !record.AnyReplicaHas(replicas, op.Key, op.In)
 	}
 	return slices.ContainsFunc(op.MicroOps, func(m history.MicroOp) bool {
-		return !m.Read && !slices.ContainsFunc(replicas, func(r Replica) bool {
+		return !m.Read && !slices.ContainsFunc(replicas, func(r record.Replica) bool {
 			return slices.Contains(strings.Split(r.Value(m.Key).Text, kv.Separator), m.In)
 		})
 	})
@@ -203,7 +205,7 @@ func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.No
 		}
 	}
 	if int(client.Place) > w.Setup().Servers() {
-		return w.Nodes[client.Place-1].Up && slices.ContainsFunc(servers, func(id protocols.NodeID) bool { return ReachEachOther(w, client.Place, id) })
+		return w.Nodes[client.Place-1].Up && slices.ContainsFunc(servers, func(id protocols.NodeID) bool { return record.ReachEachOther(w, client.Place, id) })
 	}
 	return slices.ContainsFunc(client.Contacts, func(id protocols.NodeID) bool {
 		return slices.Contains(servers, id) && (client.Place == 0 || id == client.Place || w.Network.Reachable(client.Place, id))

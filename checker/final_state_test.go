@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -81,7 +82,7 @@ func TestTransferReplaces(t *testing.T) {
 	write.ID, move.ID = 1, 2
 	move.In, move.Key, move.To, move.Amount = history.Value{}, "other", write.Key, 5
 	for _, move.Swapped = range []bool{true, false} {
-		if last := IndexWrites(history.History{write, move}).IsLast(&write); last == move.Swapped {
+		if last := record.IndexWrites(history.History{write, move}).IsLast(&write); last == move.Swapped {
 			t.Errorf("swapped %v: the write is the last: %v", move.Swapped, last)
 		}
 	}
@@ -89,12 +90,12 @@ func TestTransferReplaces(t *testing.T) {
 
 // newReplicatedRecording returns a recording with one write, in which the first nodes are up and hold
 // the given values.
-func newReplicatedRecording(t *testing.T, values ...string) *Recording {
+func newReplicatedRecording(t *testing.T, values ...string) *record.Recording {
 	t.Helper()
 	r := newRecording(t, nil, history.History{newOperation("A", history.Write, 1000, 1, history.OK)})
 	voters := []protocols.NodeID{1, 2, 3}
-	r.forwards = true
-	r.Membership = Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}}
+	r.Forwards = true
+	r.Membership = record.Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}}
 	var err error
 	if r.World.Setup().Codec, err = codec.NewCodec(kv.Types()); err != nil {
 		t.Fatal(err)
@@ -112,16 +113,16 @@ func newReplicatedRecording(t *testing.T, values ...string) *Recording {
 func TestReplicasMayLag(t *testing.T) {
 	for _, test := range []struct {
 		name   string
-		change func(*Recording)
+		change func(*record.Recording)
 		want   verdict.Status
 		reason string
 	}{
-		{"nothing excuses it", func(*Recording) {}, verdict.Violated, "check.convergence.states-differ"},
-		{"no quorum", func(r *Recording) { r.Membership.Possible = [][]protocols.NodeID{{2, 3}} }, verdict.Unknown, "check.liveness.no-quorum"},
-		{"late write of an application", func(r *Recording) { r.HasApplications, r.LastDelivery = true, 10*time.Second }, verdict.Unknown, "check.convergence.late-delivery"},
-		{"early write of an application", func(r *Recording) { r.HasApplications, r.LastDelivery = true, 8*time.Second }, verdict.Violated, "check.convergence.states-differ"},
-		{"write within a quarter of the limit on recovery", func(r *Recording) { r.History[0].Invoke = int64(8 * time.Second) }, verdict.Unknown, "check.convergence.late-write"},
-		{"late delivery without applications", func(r *Recording) { r.LastDelivery = 10 * time.Second }, verdict.Violated, "check.convergence.states-differ"},
+		{"nothing excuses it", func(*record.Recording) {}, verdict.Violated, "check.convergence.states-differ"},
+		{"no quorum", func(r *record.Recording) { r.Membership.Possible = [][]protocols.NodeID{{2, 3}} }, verdict.Unknown, "check.liveness.no-quorum"},
+		{"late write of an application", func(r *record.Recording) { r.HasApplications, r.LastDelivery = true, 10*time.Second }, verdict.Unknown, "check.convergence.late-delivery"},
+		{"early write of an application", func(r *record.Recording) { r.HasApplications, r.LastDelivery = true, 8*time.Second }, verdict.Violated, "check.convergence.states-differ"},
+		{"write within a quarter of the limit on recovery", func(r *record.Recording) { r.History[0].Invoke = int64(8 * time.Second) }, verdict.Unknown, "check.convergence.late-write"},
+		{"late delivery without applications", func(r *record.Recording) { r.LastDelivery = 10 * time.Second }, verdict.Violated, "check.convergence.states-differ"},
 	} {
 		c := &runChecker{run: newReplicatedRecording(t, "v", "old"), expect: &Expectations{Liveness: 20 * time.Second}}
 		test.change(c.run)

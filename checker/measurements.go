@@ -3,17 +3,18 @@ package checker
 import (
 	"cmp"
 	"iter"
-	"math"
 	"slices"
 	"time"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/stats"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
@@ -23,10 +24,10 @@ import (
 // availability, latency, replication delay, and the time that participants in an atomic commit
 // waited for the decision.
 func (c *runChecker) checkMeasurements() {
-	c.Availability = c.availabilityOf(c.run.reportedOperations(), c.run.FaultWindows())
+	c.Availability = stats.AvailabilityOf(c.run, c.run.ReportedOperations(), c.run.FaultWindows())
 	due := c.Availability
 	if c.run.Real { // A bound is on all requests that were due, or a server could meet it by making its clients wait.
-		due = c.availabilityOf(c.run.ScheduledOperations(), c.run.FaultWindows())
+		due = stats.AvailabilityOf(c.run, c.run.ScheduledOperations(), c.run.FaultWindows())
 	}
 	for _, a := range c.expect.Availability {
 		c.addMeasurement(property.Availability, a.Subject(), c.availabilityVerdict(a, due))
@@ -37,10 +38,6 @@ func (c *runChecker) checkMeasurements() {
 	for _, d := range c.expect.InDoubt {
 		c.addMeasurement(property.InDoubt, string(d.Measure), c.inDoubtVerdict(d))
 	}
-}
-
-func (c *runChecker) availabilityOf(ops iter.Seq[measure.Operation], windows []measure.Window) []measure.SideShare {
-	return measure.Availability(ops, windows, int64(c.run.Deadline), int64(c.run.Duration))
 }
 
 // addMeasurement adds v as the verdict on the named measurement, such as availability. subject says
@@ -110,7 +107,7 @@ func (c *runChecker) availabilityVerdict(a expect.Availability, due []measure.Si
 // describeAvailability returns a sentence such as "n1 answered 3 of 4 reads during the partition".
 // share holds the counts of ops for the clients in clientGroup, and for operations of the given kind
 // ("" for all kinds).
-func describeAvailability(run *Recording, ops iter.Seq[measure.Operation], clientGroup string, kind history.Kind, share measure.Share) i18n.Message {
+func describeAvailability(run *record.Recording, ops iter.Seq[measure.Operation], clientGroup string, kind history.Kind, share measure.Share) i18n.Message {
 	operations := expect.DescribeOperations("", cmp.Or(kind, "request"))
 	operation := i18n.Lookup("check.operation."+string(cmp.Or(kind, "request")), string(kind))
 	var text i18n.Message
@@ -140,7 +137,7 @@ func describeAvailability(run *Recording, ops iter.Seq[measure.Operation], clien
 // hasLateReply reports whether a client in clientGroup got a successful reply during the faults,
 // but later than the scenario's latency limit allows. Such an operation counts as unavailable, so a
 // report must mention the limit to explain why.
-func hasLateReply(run *Recording, ops iter.Seq[measure.Operation], clientGroup string) bool {
+func hasLateReply(run *record.Recording, ops iter.Seq[measure.Operation], clientGroup string) bool {
 	windows := run.FaultWindows()
 	for op := range ops {
 		isLate := op.Side == clientGroup && op.Outcome == history.OK && run.Deadline > 0 && op.Return-op.Intended > int64(run.Deadline)
@@ -154,12 +151,12 @@ func hasLateReply(run *Recording, ops iter.Seq[measure.Operation], clientGroup s
 // withFaultPeriod takes a sentence about the availability of the named group of clients, and
 // appends the period that was measured, such as "while n2 was down". It appends nothing if the run
 // had no faults.
-func withFaultPeriod(run *Recording, clientGroup string, text i18n.Message) i18n.Message {
+func withFaultPeriod(run *record.Recording, clientGroup string, text i18n.Message) i18n.Message {
 	if len(run.Faults) == 0 {
 		return text
 	}
 	first := run.Faults[0]
-	isMixed := slices.ContainsFunc(run.Faults, func(f FaultSpan) bool { return f.Kind != first.Kind || f.Node != first.Node })
+	isMixed := slices.ContainsFunc(run.Faults, func(f faultlog.FaultSpan) bool { return f.Kind != first.Kind || f.Node != first.Node })
 	switch {
 	case !run.HasLastingFault():
 		return i18n.New("check.period.after-first-fault", "Text", text)
@@ -169,7 +166,7 @@ func withFaultPeriod(run *Recording, clientGroup string, text i18n.Message) i18n
 		return i18n.New("check.period.own-crash", "Text", text)
 	case first.Kind == sim.FaultCrash:
 		return i18n.New("check.period.crash", "Text", text, "Node", first.Node)
-	case slices.ContainsFunc(run.Faults, func(f FaultSpan) bool { return !isCutOff(run, clientGroup, f.Groups) }):
+	case slices.ContainsFunc(run.Faults, func(f faultlog.FaultSpan) bool { return !isCutOff(run, clientGroup, f.Groups) }):
 		return i18n.New("check.period.partition", "Text", text)
 	}
 	return i18n.New("check.period.cut-off", "Text", text)
@@ -178,7 +175,7 @@ func withFaultPeriod(run *Recording, clientGroup string, text i18n.Message) i18n
 // isCutOff reports whether a network partition separates every client in clientGroup from the
 // largest group of nodes. nodeGroups lists the sides of the partition, largest first. If two are
 // equally large, neither counts as the largest.
-func isCutOff(run *Recording, clientGroup string, nodeGroups [][]string) bool {
+func isCutOff(run *record.Recording, clientGroup string, nodeGroups [][]string) bool {
 	if len(nodeGroups) < 2 {
 		return false
 	}
@@ -197,9 +194,9 @@ func (c *runChecker) waitVerdict(w expect.Wait) Verdict {
 	var waits []time.Duration
 	var whyNone i18n.Message
 	if w.Since == "" {
-		waits, whyNone = c.latencies(w.Side, w.Kind), i18n.New("check.waits.no-operation", "Operations", expect.DescribeOperations(w.Side, w.Kind))
+		waits, whyNone = stats.Latencies(c.run, w.Side, w.Kind), i18n.New("check.waits.no-operation", "Operations", expect.DescribeOperations(w.Side, w.Kind))
 	} else {
-		waits, whyNone = c.propagationTimes(w.Since, w.Until), i18n.New("check.waits.no-note", "Since", w.Since, "Until", w.Until)
+		waits, whyNone = stats.PropagationTimes(c.run, w.Since, w.Until), i18n.New("check.waits.no-note", "Since", w.Since, "Until", w.Until)
 	}
 	if len(waits) == 0 {
 		return Verdict{Status: verdict.Unknown, Expected: w.Bound.Expected(), Detail: whyNone}
@@ -213,45 +210,6 @@ func (c *runChecker) waitVerdict(w expect.Wait) Verdict {
 		c.longWaits = append(c.longWaits, description)
 	}
 	return v
-}
-
-// latencies returns the time from scheduled start to reply of each successful operation of the
-// given kind by the named group of clients. An empty clientGroup or kind matches all.
-func (c *runChecker) latencies(clientGroup string, kind history.Kind) (latencies []time.Duration) {
-	for op := range c.run.ScheduledOperations() {
-		if op.Outcome == history.OK && (clientGroup == "" || clientGroup == op.Side) && (kind == "" || kind == op.Kind) {
-			latencies = append(latencies, time.Duration(op.Return-op.Intended))
-		}
-	}
-	return latencies
-}
-
-// propagationTimes returns how long each update took to reach each node. It matches two kinds of
-// event that nodes report: startKind when an update is made, and arrivalKind when a node receives
-// it. Updates are numbered, and a node that receives a later update counts as having the earlier
-// ones. An update that never arrives is timed to the end of the run.
-func (c *runChecker) propagationTimes(startKind, arrivalKind protocols.NoteKind) (times []time.Duration) {
-	arrivalsByNode := map[string][]Note{}
-	for _, note := range c.run.Notes {
-		if note.Kind == arrivalKind {
-			arrivalsByNode[note.Node] = append(arrivalsByNode[note.Node], note)
-		}
-	}
-	isStarted := map[uint64]bool{}
-	for _, start := range c.run.Notes {
-		if start.Kind != startKind || isStarted[start.Slot] {
-			continue
-		}
-		isStarted[start.Slot] = true
-		for _, arrivals := range arrivalsByNode {
-			end := c.run.Duration
-			if i := slices.IndexFunc(arrivals, func(n Note) bool { return n.Slot >= start.Slot }); i >= 0 {
-				end = max(arrivals[i].At, start.At) // A subscriber may learn of an update before its publisher gets the reply.
-			}
-			times = append(times, end-start.At)
-		}
-	}
-	return times
 }
 
 // inDoubtVerdict compares one measurement of blocking in atomic commit, such as the longest time
@@ -271,103 +229,12 @@ func (c *runChecker) inDoubtVerdict(d expect.InDoubt) Verdict {
 	return compareWithBound(d.Bound, int64(duration), i18n.New("check.measured", "Measurement", d.Describe(), "Value", duration))
 }
 
-// Throughput is the work that a real cluster has completed in a period.
-type Throughput struct {
-	// Seconds is the length of the period.
-	Seconds float64 `json:"seconds"`
-	// Acknowledged counts the operations that succeeded in it.
-	Acknowledged int `json:"acknowledged"`
-	// Sent counts the requests that clients sent in it, and those that were answered within the deadline from then on.
-	Sent measure.Share `json:"sent"`
-}
-
-// PerSecond returns the operations that succeeded in each second, rounded to a tenth.
-func (t Throughput) PerSecond() float64 {
-	if t.Seconds <= 0 {
-		return 0
-	}
-	return math.Round(10*float64(t.Acknowledged)/t.Seconds) / 10
-}
-
-// Work counts the operations that the clients of a real cluster completed.
-type Work struct {
-	// Run is the name of the scenario's run in which the operations were counted.
-	Run string `json:"run"`
-	// Throughput is that from the start of the first fault to the end of the last, including the
-	// gaps between faults.
-	Throughput
-	// Overall is the throughput of the whole run, without its final reads.
-	Overall Throughput `json:"overall"`
-	// Due counts the operations that were scheduled to start between the start of the first fault
-	// and the end of the last.
-	Due int `json:"due"`
-	// Needed is how many operations must have succeeded for the run to be conclusive.
-	Needed int `json:"needed"`
-	// Skipped counts the operations of the entire run that clients left out because they were overdue.
-	Skipped int `json:"skipped"`
-}
-
-// These constants say how many client operations must succeed in a test on real processes. With
-// fewer, the test is inconclusive, because a cluster that does nothing passes every safety check.
-const (
-	// randomWorkDivisor applies to runs on real processes with random faults. At least one in this
-	// many scheduled operations must succeed, or the run is inconclusive.
-	randomWorkDivisor = 5
-	// scriptedWorkDivisor applies to runs on real processes with scripted faults. At least one in
-	// this many scheduled operations must succeed, or the run is inconclusive. It is lenient
-	// because scripted faults need not leave time to recover.
-	scriptedWorkDivisor = 50
-	// maxRequiredRate caps the number of successful operations per second that a run on real
-	// processes must reach to be conclusive. The cap exists because a workload may schedule more
-	// than any cluster can complete.
-	maxRequiredRate = 40
-)
-
-// measureWork counts how many client operations were scheduled, and how many succeeded, between the
-// first and the last fault. It also computes how many must succeed for the run to count as a test,
-// because a cluster that does nothing passes every safety check.
-func (c *runChecker) measureWork() *Work {
-	from, to := c.run.FaultInterval()
-	if c.run.Episodic { // A random fault that is never repaired does not extend the period of faults.
-		to = c.run.LastFaultChange()
-	}
-	to = min(to, c.run.Duration)
-	work := &Work{Run: c.run.Name, Throughput: c.measureThroughput(from, to), Overall: c.measureThroughput(0, c.run.Duration), Skipped: c.run.SkippedOperations}
-	for op := range c.run.ScheduledOperations() {
-		if int64(from) <= op.Intended && op.Intended <= int64(to) {
-			work.Due++
-		}
-	}
-	switch {
-	case c.run.Episodic:
-		work.Needed = min((work.Due+randomWorkDivisor-1)/randomWorkDivisor, int(maxRequiredRate*work.Seconds))
-	case c.run.IsForeign && c.run.FinalReadsAt > 0: // Their verdict requires a write before the faults end.
-	case len(c.expect.Availability) == 0: // A scenario that bounds availability may well expect none.
-		work.Needed = min(work.Due/scriptedWorkDivisor, int(maxRequiredRate*work.Seconds))
-	}
-	return work
-}
-
-// measureThroughput counts the operations that succeeded between two times, and the requests that were sent then.
-func (c *runChecker) measureThroughput(from, to time.Duration) Throughput {
-	t, sent := Throughput{Seconds: (to - from).Seconds()}, measure.Sent(c.run.ScheduledOperations())
-	for op := range sent {
-		if op.Outcome == history.OK && int64(from) <= op.Return && op.Return <= int64(to) {
-			t.Acknowledged++
-		}
-	}
-	for _, side := range c.availabilityOf(sent, []measure.Window{{From: int64(from), To: int64(to)}}) {
-		t.Sent.Add(side.Share)
-	}
-	return t
-}
-
 // checkWork adds a verdict on whether a run on real processes was busy enough to be conclusive. The
 // verdict is unknown if so few operations were acknowledged that the faults had hardly any data to
 // lose.
 func (c *runChecker) checkWork() {
-	c.Work = c.measureWork()
-	if problem := i18n.First(c.run.whyFaultsAreMissing(), c.run.whyFaultsProveNothing(), c.refusedAfterFaults()); !problem.IsZero() {
+	c.Work = stats.MeasureWork(c.run, len(c.expect.Availability) > 0)
+	if problem := i18n.First(c.run.WhyFaultsAreMissing(), c.run.WhyFaultsProveNothing(), c.refusedAfterFaults()); !problem.IsZero() {
 		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: problem})
 		return
 	} else if c.Work.Needed == 0 {
@@ -394,7 +261,7 @@ func (c *runChecker) refusedAfterFaults() i18n.Message {
 	last := c.run.LastFaultChange()
 	isEarlier := func(op history.Operation) bool { return op.Invoke < int64(last) }
 	refused := workloads.RefusedRequests(slices.DeleteFunc(slices.Clone(c.run.History), isEarlier))
-	if refused.IsZero() || len(c.run.nodesThatOweFinalReads()) == 0 {
+	if refused.IsZero() || len(c.run.NodesThatOweFinalReads()) == 0 {
 		return i18n.Message{}
 	}
 	return i18n.Sentences(i18n.New("check.work.refused-after-faults", "From", last.Round(time.Second)), refused)

@@ -6,9 +6,12 @@ import (
 	"time"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/stats"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
@@ -19,7 +22,7 @@ func TestAvailability(t *testing.T) {
 	const r, w = history.Read, history.Write
 	deletion := newOperation("B", w, 6000, 1, history.OK)
 	deletion.In = history.Value{}
-	recording := newRecording(t, []FaultSpan{{From: 2 * time.Second, To: 3 * time.Second}, {From: 5 * time.Second, To: 10 * time.Second}}, history.History{
+	recording := newRecording(t, []faultlog.FaultSpan{{From: 2 * time.Second, To: 3 * time.Second}, {From: 5 * time.Second, To: 10 * time.Second}}, history.History{
 		newOperation("A", r, 1999, 1, history.OK),      // before the faults
 		newOperation("A", r, 2000, 1000, history.OK),   // just in time
 		newOperation("A", r, 3000, 1001, history.OK),   // too late
@@ -39,7 +42,7 @@ func TestAvailability(t *testing.T) {
 		{Side: "A", Kind: w, Bound: share(expect.Below, 500_000)},
 		{Side: "B", Bound: share(expect.AtLeast, 666_666)},
 	}})
-	want := []measure.SideShare{sideShare("A", r, 1, 2), sideShare("A", w, 0, 1), sideShare("B", Delete, 1, 1), sideShare("B", r, 1, 2)}
+	want := []measure.SideShare{sideShare("A", r, 1, 2), sideShare("A", w, 0, 1), sideShare("B", record.Delete, 1, 1), sideShare("B", r, 1, 2)}
 	if !slices.Equal(got.Availability, want) {
 		t.Errorf("%+v, want %+v", got.Availability, want)
 	}
@@ -67,11 +70,11 @@ func TestAvailability(t *testing.T) {
 }
 
 func TestAvailabilityVerdicts(t *testing.T) {
-	partition := []FaultSpan{{Kind: sim.FaultPartition, From: 2 * time.Second, To: 5 * time.Second}}
-	crash := []FaultSpan{{Kind: sim.FaultCrash, Node: "n2", From: 2 * time.Second, To: 5 * time.Second}}
+	partition := []faultlog.FaultSpan{{Kind: sim.FaultPartition, From: 2 * time.Second, To: 5 * time.Second}}
+	crash := []faultlog.FaultSpan{{Kind: sim.FaultCrash, Node: "n2", From: 2 * time.Second, To: 5 * time.Second}}
 	none, all, most := share(expect.Equal, 0), share(expect.Equal, expect.FullShare), share(expect.AtLeast, 950_000)
 	for i, test := range []struct {
-		faults          []FaultSpan
+		faults          []faultlog.FaultSpan
 		answered, total int
 		bound           expect.Bound
 		status          verdict.Status
@@ -141,14 +144,14 @@ func TestRequiredWork(t *testing.T) {
 		{"scripted faults", false, nil, 1000, 20},
 		{"scripted faults, with a bound on availability", false, []expect.Availability{{Bound: share(expect.Equal, 0)}}, 1000, 0},
 	} {
-		r := newRecording(t, []FaultSpan{{From: time.Second, To: 11 * time.Second}}, history.History{
+		r := newRecording(t, []faultlog.FaultSpan{{From: time.Second, To: 11 * time.Second}}, history.History{
 			newOperation("A", history.Read, 2000, 1000, history.OK),
 			newOperation("A", history.Read, 2000, 10_000, history.OK), // The faults have ended by then.
 			newOperation("A", history.Read, 2000, 1000, history.Info),
 		})
 		r.Real, r.Episodic = true, test.episodic
 		for len(r.Schedule) < test.due {
-			r.Schedule = append(r.Schedule, ScheduledOperation{At: 2 * time.Second, Client: 1, Command: kv.Command{Op: kv.Get}})
+			r.Schedule = append(r.Schedule, record.ScheduledOperation{At: 2 * time.Second, Client: 1, Command: kv.Command{Op: kv.Get}})
 		}
 		work := Check(t.Context(), r, Expectations{Availability: test.availability}).Work
 		if work.Due != test.due || work.Acknowledged != 1 || work.Needed != test.needed {
@@ -160,13 +163,13 @@ func TestRequiredWork(t *testing.T) {
 // The queue of a real cluster's clients is not in its figures, but still counts against a bound of the scenario.
 func TestRealRunReportsWhatWasSent(t *testing.T) {
 	for isReal, want := range map[bool]measure.Share{true: {Answered: 2, Total: 2}, false: {Answered: 1, Total: 4}} {
-		r := newRecording(t, []FaultSpan{{From: time.Second, To: 11 * time.Second}}, history.History{
+		r := newRecording(t, []faultlog.FaultSpan{{From: time.Second, To: 11 * time.Second}}, history.History{
 			newOperation("A", history.Read, 500, 10, history.OK),
 			newOperation("A", history.Read, 2000, 10, history.OK),
 			newOperation("A", history.Read, 5000, 10, history.OK),
 		})
 		r.Real, r.Schedule[2].At = isReal, 2*time.Second
-		unsent := ScheduledOperation{At: 3 * time.Second, Client: 1, Command: kv.Command{Op: kv.Get}}
+		unsent := record.ScheduledOperation{At: 3 * time.Second, Client: 1, Command: kv.Command{Op: kv.Get}}
 		r.Schedule = append(r.Schedule, unsent, unsent)
 		got := Check(t.Context(), r, Expectations{Availability: []expect.Availability{{Side: "A", Bound: share(expect.Equal, expect.FullShare)}}})
 		if !slices.Equal(got.Availability, []measure.SideShare{{Side: "A", Kind: history.Read, Share: want}}) {
@@ -175,8 +178,8 @@ func TestRealRunReportsWhatWasSent(t *testing.T) {
 		if v := findVerdict(t, got, property.Availability, "side A"); v.Status != verdict.Violated {
 			t.Errorf("real: %t: %+v", isReal, v)
 		}
-		faults := Throughput{Seconds: 10, Acknowledged: 2, Sent: measure.Share{Answered: 2, Total: 2}}
-		overall := Throughput{Seconds: 12, Acknowledged: 3, Sent: measure.Share{Answered: 3, Total: 3}}
+		faults := stats.Throughput{Seconds: 10, Acknowledged: 2, Sent: measure.Share{Answered: 2, Total: 2}}
+		overall := stats.Throughput{Seconds: 12, Acknowledged: 3, Sent: measure.Share{Answered: 3, Total: 3}}
 		if isReal && (got.Work.Throughput != faults || got.Work.Overall != overall) {
 			t.Errorf("%+v", got.Work)
 		}
@@ -194,7 +197,7 @@ func TestAForeignServerMustTakeWrites(t *testing.T) {
 			}
 			ops = append(ops, newOperation("A", history.Read, at, 1, history.OK), write)
 		}
-		r := newRecording(t, []FaultSpan{{Kind: sim.FaultCrash, Node: "n3", From: time.Second, To: 3 * time.Second}}, ops)
+		r := newRecording(t, []faultlog.FaultSpan{{Kind: sim.FaultCrash, Node: "n3", From: time.Second, To: 3 * time.Second}}, ops)
 		r.Until, r.Episodic, r.IsForeign = r.Duration, true, true
 		if problem := (&runChecker{run: r}).missingWrites(); problem.IsZero() == isMissing {
 			t.Errorf("if writes stop at %d ms: %v", stopsAt, problem)

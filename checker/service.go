@@ -2,14 +2,13 @@ package checker
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/sim"
-	"quorumlab/sim/narrate"
 )
 
 // CheckService returns the verdict on the linearizability of ops, for a protocol that has a protocols.Service.
@@ -25,14 +24,5 @@ func checkService(ctx context.Context, setup *sim.Setup, ops history.History, op
 		}
 		return setup.Protocol.Lab.Service.NewModel(config)
 	}
-	return history.CheckService(ctx, ops, newModel, describeValue, options)
-}
-
-// describeValue formats a request to a protocols.Service, or its result. Nodes and clients have their default names.
-func describeValue(value any) string {
-	narrator := narrate.Narrator{
-		NodeName:   func(id protocols.NodeID) string { return fmt.Sprint("n", id) },
-		ClientName: func(id protocols.ClientID) string { return fmt.Sprint("c", id) },
-	}
-	return narrator.Value(value)
+	return history.CheckService(ctx, ops, newModel, record.DescribeValue, options)
 }

@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
@@ -57,7 +58,7 @@ func Guarantee(name string) i18n.Message {
 // up no such guarantee, the list names long latencies and other violated properties instead, or
 // says "nothing". If maxSides is positive, at most that many groups of clients are named: those
 // with the lowest availability.
-func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Message {
+func Tradeoffs(run *record.Recording, assessment *Assessment, maxSides int) []i18n.Message {
 	var tradeoffs []i18n.Message
 	for _, v := range assessment.Verdicts {
 		if guarantee := brokenGuarantee(v); !guarantee.IsZero() {
@@ -69,7 +70,7 @@ func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Mess
 	}
 	var unavailable []i18n.Message
 	for _, side := range assessment.unavailableSides(maxSides) {
-		unavailable = append(unavailable, describeAvailability(run, run.reportedOperations(), side.Name, "", side.All))
+		unavailable = append(unavailable, describeAvailability(run, run.ReportedOperations(), side.Name, "", side.All))
 	}
 	if unavailable != nil {
 		tradeoffs = append(tradeoffs, i18n.New("check.tradeoff.availability", "Sides", i18n.List(unavailable...)))

@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
@@ -21,7 +22,7 @@ func TestTradeoffs(t *testing.T) {
 	for _, test := range []struct {
 		name       string
 		assessment Assessment
-		inDoubt    *InDoubt
+		inDoubt    *record.InDoubt
 		want       []string
 	}{
 		{"all is well", Assessment{Verdicts: with(property.Linearizable, verdict.Holds), Availability: reads("n1", 3, 3)}, nil, []string{"check.tradeoff.nothing"}},
@@ -35,7 +36,7 @@ func TestTradeoffs(t *testing.T) {
 		},
 		{"a fractured read", Assessment{Verdicts: with("strict-serializable", verdict.Violated)}, nil, []string{"check.tradeoff.isolation"}},
 		{"lost writes", Assessment{lostWrites: 2}, nil, []string{"check.tradeoff.durability"}},
-		{"locks in doubt", Assessment{}, &InDoubt{Branches: 2, LongestSeconds: 2.6}, []string{"check.tradeoff.in-doubt"}},
+		{"locks in doubt", Assessment{}, &record.InDoubt{Branches: 2, LongestSeconds: 2.6}, []string{"check.tradeoff.in-doubt"}},
 		{"another violation", Assessment{Verdicts: with("prefix", verdict.Violated)}, nil, []string{"check.tradeoff.properties"}},
 		{
 			"unanswered users do not hide a stuck lock",

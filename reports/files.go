@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
@@ -210,7 +210,7 @@ func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*repeated
 // writeHistoryPage writes the page on which the checker Porcupine draws a violation of linearizability.
 func (w *rowWriter) writeHistoryPage(ctx context.Context, c *Counterexample, result *runner.Result) error {
 	single, _ := result.History.SplitTransactions()
-	ops := append(checker.InitialWrites(result.Run.Initial), single...)
+	ops := append(record.InitialWrites(result.Run.Initial), single...)
 	violation, err := history.Check(ctx, ops, history.KV(), history.Options{MaxSteps: maxLinearizableSteps})
 	if err != nil || violation.Status != verdict.Violated {
 		return err

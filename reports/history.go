@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/record"
 	"quorumlab/scenarios/runner"
 )
 
@@ -31,7 +31,7 @@ func WriteHistory(r *runner.Result, createFile func(file string, write func(io.W
 	}
 	single, transactions := r.History.SplitTransactions()
 	err := createFile(file, func(w io.Writer) error {
-		return historyfile.Encode(w, append(checker.InitialWrites(r.Initial), single...), r.HistoryFaults()...)
+		return historyfile.Encode(w, append(record.InitialWrites(r.Initial), single...), r.HistoryFaults()...)
 	})
 	if err != nil || len(transactions) == 0 {
 		return err

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/protocols"
@@ -27,7 +27,7 @@ type place struct {
 	kinds, lateKinds []history.Kind
 	// givenUp lists the periods in which no design is expected to serve it, and faultsToSurvive the faults outside them.
 	givenUp         []measure.Window
-	faultsToSurvive []checker.FaultSpan
+	faultsToSurvive []faultlog.FaultSpan
 
 	// shares holds the availability of each kind of request during the faults.
 	shares []measure.SideShare
@@ -133,26 +133,26 @@ func describeReach(result *runner.Result, c *spec.Client) string {
 }
 
 // sideOf returns the index of the group in which a partition leaves a node.
-func sideOf(partition checker.FaultSpan, node string) int {
+func sideOf(partition faultlog.FaultSpan, node string) int {
 	return slices.IndexFunc(partition.Groups, func(group []string) bool { return slices.Contains(group, node) })
 }
 
 // isDown reports whether one of the faults stops the place's own node during a partition. CAP asks nothing of such a node.
-func (p *place) isDown(faults []checker.FaultSpan, partition checker.FaultSpan) bool {
-	return slices.ContainsFunc(faults, func(f checker.FaultSpan) bool {
+func (p *place) isDown(faults []faultlog.FaultSpan, partition faultlog.FaultSpan) bool {
+	return slices.ContainsFunc(faults, func(f faultlog.FaultSpan) bool {
 		return f.Node != "" && f.Node == p.home && separatesReplicas(f) && f.From < partition.To && f.To > partition.From
 	})
 }
 
 // isUnservedDuring reports whether a place has lacked service for most of a fault. If its requests are too
 // few to say for how long, it is enough that none of one kind was answered.
-func (s *sample) isUnservedDuring(p *place, fault checker.FaultSpan) bool {
+func (s *sample) isUnservedDuring(p *place, fault faultlog.FaultSpan) bool {
 	isUnserved := func(share measure.SideShare) bool { return share.Answered == 0 }
-	return s.outlastsFault(p, []checker.FaultSpan{fault}) || slices.ContainsFunc(p.shares, isUnserved) && p.resolution > int64(fault.To-fault.From)/3
+	return s.outlastsFault(p, []faultlog.FaultSpan{fault}) || slices.ContainsFunc(p.shares, isUnserved) && p.resolution > int64(fault.To-fault.From)/3
 }
 
 // mainFaultStart returns when the first partition began that has split the nodes, or else the first fault.
-func mainFaultStart(faults []checker.FaultSpan) time.Duration {
+func mainFaultStart(faults []faultlog.FaultSpan) time.Duration {
 	if len(faults) == 0 {
 		return 0
 	}
@@ -203,7 +203,7 @@ func (s *sample) measurePlace(p *place, requests []measure.Operation) {
 	})
 	p.strip, p.isOutageOver = s.newStrip(p.name, requests)
 	p.resolution = max(s.deadline, s.longestPause(requests))
-	p.missesFault = slices.ContainsFunc(p.faultsToSurvive, func(f checker.FaultSpan) bool {
+	p.missesFault = slices.ContainsFunc(p.faultsToSurvive, func(f faultlog.FaultSpan) bool {
 		isDue := func(op measure.Operation) bool { return int64(f.From) <= op.Intended && op.Intended <= int64(f.To) }
 		return int64(f.To-f.From) > s.deadline && !slices.ContainsFunc(requests, isDue)
 	})
@@ -254,7 +254,7 @@ func (s *sample) outage(p *place) int64 {
 
 // outlastsFault reports whether the outages of a place take up over two thirds of one of the given faults. The service
 // has then hardly come back by itself. Beside a longer fault, one that is shorter than the deadline does not count.
-func (s *sample) outlastsFault(p *place, faults []checker.FaultSpan) bool {
+func (s *sample) outlastsFault(p *place, faults []faultlog.FaultSpan) bool {
 	var windows []measure.Window
 	var longest int64
 	for _, f := range faults {
@@ -269,7 +269,7 @@ func (s *sample) outlastsFault(p *place, faults []checker.FaultSpan) bool {
 
 // hasOnlyBriefFaults reports whether the faults have lasted so briefly that requests may just have waited for their end.
 func (s *sample) hasOnlyBriefFaults() bool {
-	longest := slices.MaxFunc(s.faults, func(a, b checker.FaultSpan) int { return cmp.Compare(a.To-a.From, b.To-b.From) })
+	longest := slices.MaxFunc(s.faults, func(a, b faultlog.FaultSpan) int { return cmp.Compare(a.To-a.From, b.To-b.From) })
 	return longest.To > longest.From && int64(longest.To-longest.From) < 2*s.deadline
 }
 
@@ -279,8 +279,8 @@ func (s *sample) failsLate(p *place, after int64) bool {
 	return slices.ContainsFunc(p.strip.Outages, func(outage measure.Window) bool {
 		at := time.Duration(outage.From)
 		isRecent := func(change time.Duration) bool { return change <= at && at-change <= time.Duration(after) }
-		return slices.ContainsFunc(p.faultsToSurvive, func(f checker.FaultSpan) bool {
+		return slices.ContainsFunc(p.faultsToSurvive, func(f faultlog.FaultSpan) bool {
 			return separatesReplicas(f) && f.From <= at && outage.From+s.deadline < int64(f.To)
-		}) && !slices.ContainsFunc(s.faults, func(f checker.FaultSpan) bool { return isRecent(f.From) || isRecent(f.To) })
+		}) && !slices.ContainsFunc(s.faults, func(f faultlog.FaultSpan) bool { return isRecent(f.From) || isRecent(f.To) })
 	})
 }

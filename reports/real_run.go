@@ -14,6 +14,8 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/stats"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports/internal/charts"
@@ -82,7 +84,7 @@ func (run *RealRun) verdictSection(ctx context.Context, r *Report, create Create
 		return s, nil
 	}
 	single, _ := result.History.SplitTransactions()
-	ops := append(checker.InitialWrites(result.Run.Initial), single...)
+	ops := append(record.InitialWrites(result.Run.Initial), single...)
 	violation, err := history.Check(ctx, ops, history.KV(), history.Options{MaxSteps: checker.DefaultMaxSearchSteps})
 	if err != nil || violation.Status != verdict.Violated {
 		return s, err
@@ -113,7 +115,7 @@ func (run *RealRun) workSections() []section {
 		i18n.New("report.run.period"), i18n.New("report.run.seconds"), i18n.New("report.run.completed"), i18n.New("report.run.per-second"),
 		i18n.New("report.run.sent"), i18n.New("report.run.answered", "Deadline", run.Result.Run.Deadline),
 	}}
-	addRow := func(period string, t checker.Throughput) {
+	addRow := func(period string, t stats.Throughput) {
 		s.Rows = append(s.Rows, []i18n.Message{
 			i18n.New(period), i18n.Plain(formatSeconds(1000 * t.Seconds)), i18n.Plain(fmt.Sprint(t.Acknowledged)), i18n.Plain(fmt.Sprint(t.PerSecond())),
 			i18n.Plain(fmt.Sprint(t.Sent.Total)), percentCell(t.Sent.Answered, t.Sent.Total),

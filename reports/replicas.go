@@ -4,9 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
@@ -23,7 +24,7 @@ type replicaFigures struct {
 }
 
 // measureReplicas returns how far and for how long the replicas differed in the run of s.
-func (s *sample) measureReplicas(truth *checker.GroundTruth) replicaFigures {
+func (s *sample) measureReplicas(truth *record.GroundTruth) replicaFigures {
 	if len(truth.Owners) == 0 {
 		return replicaFigures{}
 	}
@@ -58,7 +59,7 @@ const quietTicks = 20
 // Eventual consistency is a promise about the time after the last update (Vogels, "Eventually Consistent",
 // 2008). A later request, or one that a node is still retrying, repairs its key. The busier the clients, the sooner the replicas
 // would then seem to converge.
-func newQuietRuns(result *runner.Result, faults []checker.FaultSpan) (runs []*spec.Run) {
+func newQuietRuns(result *runner.Result, faults []faultlog.FaultSpan) (runs []*spec.Run) {
 	var starts []time.Duration
 	for _, fault := range faults {
 		from := fault.To
@@ -81,7 +82,7 @@ func newQuietRuns(result *runner.Result, faults []checker.FaultSpan) (runs []*sp
 }
 
 // separatesReplicas reports whether a fault can keep replicas from converging for as long as it lasts.
-func separatesReplicas(f checker.FaultSpan) bool {
+func separatesReplicas(f faultlog.FaultSpan) bool {
 	return slices.Contains([]sim.FaultClass{sim.FaultPartition, sim.FaultCrash, sim.FaultPause, sim.FaultHold}, f.Kind)
 }
 
@@ -138,8 +139,8 @@ func breaksAssumptions(result *runner.Result) bool {
 	return losesData || g.NeedsClocks && hasWrongClocks || mayForgetDeletes
 }
 
-func hasFault(faults []checker.FaultSpan, kind sim.FaultClass) bool {
-	return slices.ContainsFunc(faults, func(f checker.FaultSpan) bool { return f.Kind == kind })
+func hasFault(faults []faultlog.FaultSpan, kind sim.FaultClass) bool {
+	return slices.ContainsFunc(faults, func(f faultlog.FaultSpan) bool { return f.Kind == kind })
 }
 
 // findPromises returns the promises of a run's design. There are none if it declares none, if a node's parameters

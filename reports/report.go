@@ -248,7 +248,7 @@ type ReplicaReport struct {
 type LostWritesReport struct {
 	// Acknowledged is the number of acknowledged writes.
 	Acknowledged int `json:"acknowledged"`
-	// Lost counts the writes that the nodes have thrown away; see checker.GroundTruth.
+	// Lost counts the writes that the nodes have thrown away; see record.GroundTruth.
 	Lost int `json:"lost"`
 	// PerRun is that number in a single run, or LostByReads if the nodes could not be inspected.
 	PerRun *Figure `json:"per_run"`

@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
@@ -31,7 +33,7 @@ type sample struct {
 	isLeaderMisplaced bool
 	steps             uint64
 	// faults lists the faults that took effect, without the set-up.
-	faults []checker.FaultSpan
+	faults []faultlog.FaultSpan
 	// hasPlayedAllFaults is false if a fault of the timeline was skipped, or cut short by the end of the run.
 	hasPlayedAllFaults bool
 	// before spans the time from the end of the set-up to the first fault, and during that from the start of
@@ -62,7 +64,7 @@ type sample struct {
 	lostWrites LostWritesReport
 	promises   promises
 	replicaFigures
-	inDoubt *checker.InDoubt
+	inDoubt *record.InDoubt
 	// decidedTxns counts the transactions that some node committed or aborted, and mixedTxns those
 	// that one node committed and another aborted.
 	decidedTxns, mixedTxns int
@@ -84,18 +86,18 @@ type sample struct {
 
 // hasHealed reports whether the run had faults, and all of them have ended.
 func (s *sample) hasHealed() bool {
-	return len(s.faults) > 0 && !slices.ContainsFunc(s.faults, func(f checker.FaultSpan) bool { return f.Open })
+	return len(s.faults) > 0 && !slices.ContainsFunc(s.faults, func(f faultlog.FaultSpan) bool { return f.Open })
 }
 
 // hasOnlyLinkFaults reports whether nothing has happened in the run but changes of the links' conditions.
 func (s *sample) hasOnlyLinkFaults() bool {
-	return !slices.ContainsFunc(s.faults, func(f checker.FaultSpan) bool { return f.Kind != sim.FaultLinks })
+	return !slices.ContainsFunc(s.faults, func(f faultlog.FaultSpan) bool { return f.Kind != sim.FaultLinks })
 }
 
 // withoutSetUp returns a copy of a result that lists only the faults of its failure, and the time at which it was ready for them.
 func withoutSetUp(result *runner.Result) (failed *runner.Result, ready time.Duration) {
 	failed = new(*result)
-	var setUp []checker.FaultSpan
+	var setUp []faultlog.FaultSpan
 	setUp, failed.Faults = splitFaults(result)
 	start := result.Duration
 	if len(failed.Faults) > 0 {
@@ -175,7 +177,7 @@ const settleTime = 3 * time.Second
 func (s *sample) check(ctx context.Context, result *runner.Result, ops history.History, models []Model) {
 	single, transactions := ops.SplitTransactions()
 	h := checker.MixedHistory{
-		History: single, Initial: checker.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
+		History: single, Initial: record.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
 		SettleTime: int64(settleTime), FaultsEnd: result.FaultsEnd(),
 		Transactions: transactions, TxnModel: history.ListAppend(),
 	}
@@ -239,7 +241,7 @@ func scheduledOperations(result *runner.Result) []measure.Operation {
 // during it, even if another fault is still active.
 func availabilityWindows(result *runner.Result) []measure.Window {
 	partitions := *result
-	partitions.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f checker.FaultSpan) bool { return !splitsCluster(f) || f.To == f.From })
+	partitions.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f faultlog.FaultSpan) bool { return !splitsCluster(f) || f.To == f.From })
 	if len(partitions.Faults) == 0 {
 		return result.FaultWindows()
 	}

@@ -4,8 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
+	"quorumlab/checker/faultlog"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -146,7 +147,7 @@ func withoutFailure(run spec.Run) *spec.Run {
 }
 
 // splitFaults divides the faults that have taken effect in a run into its set-up and its failure.
-func splitFaults(result *runner.Result) (setUp, failure []checker.FaultSpan) {
+func splitFaults(result *runner.Result) (setUp, failure []faultlog.FaultSpan) {
 	start := failureStart(&result.Run)
 	for _, f := range result.Faults {
 		if f.From < start {
@@ -162,12 +163,12 @@ func splitFaults(result *runner.Result) (setUp, failure []checker.FaultSpan) {
 const joiningTicks = 3
 
 // readyTime returns when a cluster has completed its set-up and its first election. failure is when its failure began.
-func readyTime(result *runner.Result, setUp []checker.FaultSpan, failure time.Duration) time.Duration {
+func readyTime(result *runner.Result, setUp []faultlog.FaultSpan, failure time.Duration) time.Duration {
 	var ready time.Duration
 	for _, f := range setUp {
 		ready = max(ready, f.From)
 	}
-	elected := find(result.Notes, func(n *checker.Note) bool { return n.Kind == protocols.Leading && n.At >= ready })
+	elected := find(result.Notes, func(n *record.Note) bool { return n.Kind == protocols.Leading && n.At >= ready })
 	if elected != nil && (elected.At < failure || leaderAt(result, failure).Node == "") {
 		ready = elected.At + joiningTicks*result.Run.Cluster.Tick
 	}
@@ -183,7 +184,7 @@ func keepingNotes(run spec.Run) *spec.Run {
 }
 
 // leaderAt returns the announcement of the leader in the highest term up to the given time. Its Node is "" if there is none.
-func leaderAt(result *runner.Result, at time.Duration) (leader checker.Note) {
+func leaderAt(result *runner.Result, at time.Duration) (leader record.Note) {
 	for _, note := range result.Notes {
 		if note.Kind == protocols.Leading && note.At <= at && note.Term >= leader.Term {
 			leader = note

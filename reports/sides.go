@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/measure"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
@@ -48,7 +48,7 @@ func votersAt(result *runner.Result, at time.Duration) []protocols.NodeID {
 }
 
 // splitsCluster reports whether a fault is a partition that left the nodes in separate groups.
-func splitsCluster(f checker.FaultSpan) bool {
+func splitsCluster(f faultlog.FaultSpan) bool {
 	return f.Kind == sim.FaultPartition && len(f.Groups) > 1
 }
 
@@ -62,14 +62,14 @@ func clientSide(result *runner.Result, client *spec.Client, at time.Duration) st
 
 // nodeSide returns the side of a node at the given time or, if no fault is active then, when the first one began.
 func nodeSide(result *runner.Result, node string, at time.Duration) string {
-	isOver := func(f checker.FaultSpan) bool { return at < f.From || at > f.To }
+	isOver := func(f faultlog.FaultSpan) bool { return at < f.From || at > f.To }
 	faults := slices.DeleteFunc(slices.Clone(result.Faults), isOver)
 	if len(faults) == 0 && len(result.Faults) > 0 {
 		return nodeSide(result, node, result.Faults[0].From)
 	}
 	partition := slices.IndexFunc(faults, splitsCluster)
 	stopsNode := []sim.FaultClass{sim.FaultCrash, sim.FaultPause, sim.FaultDisk} // These take precedence over a partition.
-	isFaulty := func(f checker.FaultSpan) bool {
+	isFaulty := func(f faultlog.FaultSpan) bool {
 		return f.Node == node && (partition < 0 || slices.Contains(stopsNode, f.Kind))
 	}
 	switch {
@@ -77,14 +77,14 @@ func nodeSide(result *runner.Result, node string, at time.Duration) string {
 		return sideFaultyNode
 	case partition >= 0:
 		return partitionSide(result, &faults[partition], node)
-	case slices.ContainsFunc(faults, func(f checker.FaultSpan) bool { return f.Node != "" }):
+	case slices.ContainsFunc(faults, func(f faultlog.FaultSpan) bool { return f.Node != "" }):
 		return sideOtherNodes
 	}
 	return sideAll
 }
 
 // partitionSide returns the side of a partition on which a node is.
-func partitionSide(result *runner.Result, partition *checker.FaultSpan, node string) (side string) {
+func partitionSide(result *runner.Result, partition *faultlog.FaultSpan, node string) (side string) {
 	voters := votersAt(result, partition.From)
 	for _, group := range partition.Groups {
 		isElsewhere := func(id protocols.NodeID) bool { return !slices.Contains(group, result.Run.Cluster.Nodes[id-1].Name) }
@@ -110,12 +110,12 @@ func hasNamedClients(run *spec.Run) bool {
 
 // givenUpPeriods returns when a failure affects a client itself, so that no design is expected to serve it: all its nodes are
 // down, or the scenario cuts it off from the rest. It also returns the faults that are active at any other time.
-func givenUpPeriods(result *runner.Result, client *spec.Client) (periods []measure.Window, otherFaults []checker.FaultSpan) {
+func givenUpPeriods(result *runner.Result, client *spec.Client) (periods []measure.Window, otherFaults []faultlog.FaultSpan) {
 	names := result.Run.Cluster.Names()
 	for _, fault := range result.Faults {
 		downUntil := result.Duration
 		for _, id := range client.Nodes {
-			crash := find(result.Faults, func(f *checker.FaultSpan) bool {
+			crash := find(result.Faults, func(f *faultlog.FaultSpan) bool {
 				return f.Kind == sim.FaultCrash && f.Node == names[id-1] && f.From <= fault.From && fault.From < f.To
 			})
 			if crash == nil {
@@ -135,13 +135,13 @@ func givenUpPeriods(result *runner.Result, client *spec.Client) (periods []measu
 		return nil, result.Faults
 	}
 	periods = measure.FaultWindows(periods, 1, 0)
-	return periods, slices.DeleteFunc(slices.Clone(result.Faults), func(f checker.FaultSpan) bool {
+	return periods, slices.DeleteFunc(slices.Clone(result.Faults), func(f faultlog.FaultSpan) bool {
 		return slices.ContainsFunc(periods, func(w measure.Window) bool { return w.Contains(int64(f.From)) && w.Contains(int64(f.To)) })
 	})
 }
 
 // isolatesNode reports whether a fault cuts a node off from "the rest". A partition into named groups isolates none of them.
-func isolatesNode(run *spec.Run, fault checker.FaultSpan, node protocols.NodeID) bool {
+func isolatesNode(run *spec.Run, fault faultlog.FaultSpan, node protocols.NodeID) bool {
 	if !splitsCluster(fault) {
 		return false
 	}

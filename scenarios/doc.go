@@ -2,7 +2,7 @@
 // (package scenarios/spec) that describes a cluster, its clients, a timeline of faults, and what
 // each run is expected to show.
 //
-// Everything starts from a [Lab]:
+// Everything starts from a [Lab], which knows what its kits bring. Package builtin has the usual one:
 //
 //	lab, err := builtin.NewLab(myProtocol)
 //	s, err := lab.Load("partition.yaml")

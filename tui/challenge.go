@@ -12,7 +12,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/challenge"
+	"quorumlab/scenarios/course/challenge"
 )
 
 // challengeScreen is the terminal screen on which a student plays a challenge, a puzzle whose goal

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/challenge"
+	"quorumlab/scenarios/course/challenge"
 )
 
 // lines implements overlay. It draws the screen of a challenge, a puzzle in which a student tries

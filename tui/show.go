@@ -8,8 +8,8 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/course/challenge"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )

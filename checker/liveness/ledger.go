@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
@@ -131,7 +131,7 @@ func (l *ledger) isOverdue(d debt, now time.Duration, isFinal bool) bool {
 
 // findBinding returns the oldest debt that satisfies a condition and counts against the core c. Of a quorum only one
 // node must serve, so the debt of a node that is merely in it counts if all its nodes have such a one. So does a referral.
-func (l *ledger) findBinding(c *checker.Core, condition func(debt) bool) (debt, bool) {
+func (l *ledger) findBinding(c *record.Core, condition func(debt) bool) (debt, bool) {
 	for _, d := range l.debts {
 		isFree := func(id protocols.NodeID) bool {
 			return !slices.ContainsFunc(l.debts, func(other debt) bool {
@@ -148,5 +148,5 @@ func (l *ledger) findBinding(c *checker.Core, condition func(debt) bool) (debt, 
 
 // describe says what has not been done. debtor names the node.
 func (d debt) describe(debtor i18n.Message, now time.Duration) i18n.Message {
-	return i18n.New(string(d.duty), "Node", debtor, "Failures", d.failures, "For", checker.RoundTime(now-d.since))
+	return i18n.New(string(d.duty), "Node", debtor, "Failures", d.failures, "For", record.RoundTime(now-d.since))
 }

@@ -1,7 +1,7 @@
 // Package liveness checks that the healthy part of a cluster keeps working. The rule is stated in ../verified.md.
 //
 // A period is a time in which no fault begins or ends. In each, the monitor writes into a ledger what the core
-// ([checker.Core]) has yet to do for its clients (requests.go) and by itself (nodes.go). A debt that outlasts the
+// ([record.Core]) has yet to do for its clients (requests.go) and by itself (nodes.go). A debt that outlasts the
 // ledger's limit is a violation, unless a row of the table in excuses.go waives it.
 package liveness
 
@@ -10,10 +10,11 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/boundedcost"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -45,8 +46,8 @@ const delaysPerTimeout = 8
 type period struct {
 	start time.Duration
 	// state and core describe the cluster at the last sample. state is nil until they are needed.
-	state *checker.Recording
-	core  checker.Core
+	state *record.Recording
+	core  record.Core
 	// hasServed is true once the core has served a request. servedAt is when it first did, and servedSlot the last slot
 	// that a node had applied then.
 	hasServed  bool
@@ -65,7 +66,7 @@ type monitor struct {
 	period
 	requestTracker
 	nodeTracker
-	run        checker.MonitoredRun
+	run        record.MonitoredRun
 	guarantees protocols.Guarantees
 	can        protocols.Capabilities
 	timing     timing
@@ -91,17 +92,17 @@ type monitor struct {
 
 // Monitor defines the monitor of property.Liveness. It watches the runs that expect that property or limit the time for
 // recovery.
-func Monitor() checker.MonitorDefinition {
-	return checker.MonitorDefinition{Property: property.Liveness, Rank: checker.RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newMonitor}
+func Monitor() record.MonitorDefinition {
+	return record.MonitorDefinition{Property: property.Liveness, Rank: record.RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newMonitor}
 }
 
-func newMonitor(run checker.MonitoredRun) checker.Monitor {
+func newMonitor(run record.MonitoredRun) record.Monitor {
 	if run.Expect.Liveness == 0 && !run.Expect.Names(property.Liveness) {
 		return nil
 	}
 	m := &monitor{
 		steadySince: sim.Forever, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
-		run: run, guarantees: checker.GuaranteesOf(run.Setup, nil), can: run.Setup.Capabilities(), timing: timingOf(&run), excuses: excuses,
+		run: run, guarantees: boundedcost.GuaranteesOf(run.Setup, nil), can: run.Setup.Capabilities(), timing: timingOf(&run), excuses: excuses,
 		result: verdict.Verdict{Property: property.Liveness, Status: verdict.Holds},
 	}
 	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
@@ -115,7 +116,7 @@ func (m *monitor) ledgers() [3]*ledger {
 	return [...]*ledger{&m.recovery, &m.steady, &m.traffic}
 }
 
-// CheckStep implements checker.Monitor.
+// CheckStep implements record.Monitor.
 func (m *monitor) CheckStep(view invariant.View, step *sim.Step) {
 	if m.result.Status == verdict.Violated {
 		return
@@ -164,13 +165,13 @@ func (m *monitor) beginPeriod(step *sim.Step, now time.Duration) {
 }
 
 // currentCore returns the core. While links lose or hold messages, or are very slow, there is none.
-func (m *monitor) currentCore() *checker.Core {
+func (m *monitor) currentCore() *record.Core {
 	if m.state == nil {
 		m.state = m.stateOfPeriod()
 		m.core = m.state.HealthyCore(m.start)
 		isUnusable := m.state.Health.LinksDegraded && m.state.Health.DelayMax > m.timing.shortest/delaysPerTimeout
 		if isUnusable || m.core.LacksShards && m.guarantees.Owner == nil {
-			m.core = checker.Core{}
+			m.core = record.Core{}
 		}
 		if !slices.Equal(m.unservedCore, m.core.Nodes) {
 			m.unservedCore = m.core.Nodes
@@ -232,7 +233,7 @@ func (m *monitor) violation(detail i18n.Message) verdict.Verdict {
 func (m *monitor) describeOverdueDebt(now time.Duration, isFinal bool) i18n.Message {
 	for _, l := range m.ledgers() {
 		if d, ok := l.findBinding(&m.core, func(d debt) bool { return l.isOverdue(d, now, isFinal && l == &m.recovery && d.lastSeen > m.servedAt) }); ok {
-			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", checker.RoundTime(now), "Since", checker.RoundTime(m.start)))
+			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", record.RoundTime(now), "Since", record.RoundTime(m.start)))
 		}
 	}
 	return i18n.Message{}
@@ -270,7 +271,7 @@ func (m *monitor) hasRecovered(now time.Duration) bool {
 		})
 }
 
-// Verdicts implements checker.Monitor.
+// Verdicts implements record.Monitor.
 func (m *monitor) Verdicts() []verdict.Verdict {
 	if m.result.Status == verdict.Violated {
 		return []verdict.Verdict{m.result}
@@ -344,7 +345,7 @@ func (m *monitor) whyUnknown(now time.Duration) i18n.Message {
 	return i18n.Sentences(i18n.New("check.liveness.not-recovered", "From", m.start), i18n.New(unfinishedID))
 }
 
-// HasRecovered implements checker.RecoveryReporter.
+// HasRecovered implements record.RecoveryReporter.
 func (m *monitor) HasRecovered(now time.Duration) bool {
 	return m.hasRecovered(now) && m.Verdicts()[0].Status == verdict.Holds
 }

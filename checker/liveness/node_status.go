@@ -1,7 +1,7 @@
 package liveness
 
 import (
-	"quorumlab/checker"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/display"
@@ -11,7 +11,7 @@ import (
 
 // describeNodes explains a failure of liveness. It has a sentence for each server, with its role, its
 // voters and what it waits for. It returns the zero Message if the nodes cannot be inspected.
-func describeNodes(r *checker.Recording) i18n.Message {
+func describeNodes(r *record.Recording) i18n.Message {
 	if r.Real {
 		return i18n.Message{}
 	}
@@ -34,7 +34,7 @@ func describeNodes(r *checker.Recording) i18n.Message {
 }
 
 // describeFaultsOf describes the faults that affect a running server.
-func describeFaultsOf(r *checker.Recording, id protocols.NodeID) (facts []i18n.Message) {
+func describeFaultsOf(r *record.Recording, id protocols.NodeID) (facts []i18n.Message) {
 	setup := r.World.Setup()
 	for _, f := range r.Faults {
 		if f.Open && f.Node == setup.Name(id) {
@@ -43,7 +43,7 @@ func describeFaultsOf(r *checker.Recording, id protocols.NodeID) (facts []i18n.M
 	}
 	var unreachable []protocols.NodeID
 	for peer := protocols.NodeID(1); int(peer) <= setup.Servers(); peer++ {
-		if peer != id && !checker.ReachEachOther(r.World, id, peer) {
+		if peer != id && !record.ReachEachOther(r.World, id, peer) {
 			unreachable = append(unreachable, peer)
 		}
 	}

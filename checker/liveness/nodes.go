@@ -5,8 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/boundedcost"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/maelstrom"
@@ -107,7 +108,7 @@ func (m *monitor) observeNode(view invariant.View, step *sim.Step) {
 		}
 	}
 	if isServer {
-		m.work += checker.CountWork(step, servers)
+		m.work += boundedcost.CountWork(step, servers)
 		m.observeLeader(step, m.leaderOf(view, step.Node))
 	}
 }
@@ -181,11 +182,11 @@ func (m *monitor) checkCause(step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Halted:
 		if int(step.Node) <= len(m.nodes) && !m.isNodeExcused(halt, step.Node, step.Time) {
-			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", checker.RoundTime(step.Time), "Reason", note.Text))
+			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", record.RoundTime(step.Time), "Reason", note.Text))
 		}
 	case protocols.Suspended, protocols.ExpiryLearned:
 		if m.hasBeenFaultless(step.Time) && !m.isNodeExcused(lostSession, step.Node, step.Time) && len(m.currentCore().Nodes) > 0 {
-			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", checker.RoundTime(step.Time)))
+			m.violate(step, i18n.New("check.liveness.disconnected", "Node", m.run.Setup.Name(step.Node), "At", record.RoundTime(step.Time)))
 		}
 	}
 }
@@ -243,7 +244,7 @@ func (m *monitor) observeLeader(step *sim.Step, leader protocols.NodeID) {
 		isCalm := m.hasBeenFaultless(step.Time) || m.isUndisturbed(step.Time)
 		if hasStarted && isCalm && !m.isNodeExcused(lostLeader, step.Node, step.Time) {
 			name := m.run.Setup.Name
-			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", checker.RoundTime(step.Time)))
+			m.violate(step, i18n.New("check.liveness.leader-lost", "Node", name(step.Node), "Leader", name(n.leader), "At", record.RoundTime(step.Time)))
 		}
 		m.setSteady(false, step.Time)
 	}
@@ -381,7 +382,7 @@ func (m *monitor) sampleTransactions(now time.Duration) {
 // sampleTraffic updates the debts of the servers that send more than their work explains. They need not be in the core.
 func (m *monitor) sampleTraffic(now time.Duration) {
 	servers := len(m.nodes)
-	usual := checker.IdleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + checker.MessagesPerEvent*m.work
+	usual := boundedcost.IdleMessagesMax(m.run.Setup, max(now-m.sampledAt, m.timing.timeout)) + boundedcost.MessagesPerEvent*m.work
 	mayFlood := m.isNodeExcused(flood, anyNode, now)
 	for i := range servers {
 		isQuiet := slices.Max(m.sent[i*servers:(i+1)*servers]) <= usual || mayFlood || !m.timing.isDeclared
@@ -409,7 +410,7 @@ func (m *monitor) hasWantedVoters() bool {
 	for i := range nodes {
 		nodes[i] = m.state.World.Nodes[i].Node
 	}
-	config := checker.ServerConfig(setup, nil)
+	config := boundedcost.ServerConfig(setup, nil)
 	config.Members = setup.Protocol.Lab.WantedVoters(nodes, m.core.Nodes, m.state.Membership.Latest)
 	if config.Members == nil || slices.Equal(config.Members, m.state.Membership.Latest) {
 		return true

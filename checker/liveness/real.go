@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -16,7 +16,7 @@ import (
 // pastPeriod is a period of a real run.
 type pastPeriod struct {
 	start time.Duration
-	state *checker.Recording
+	state *record.Recording
 }
 
 // checkRealStep is CheckStep for a real cluster.
@@ -76,7 +76,7 @@ func (m *monitor) advanceTo(step *sim.Step) {
 }
 
 // stateOfPeriod returns the state of the cluster in the period that is being checked.
-func (m *monitor) stateOfPeriod() *checker.Recording {
+func (m *monitor) stateOfPeriod() *record.Recording {
 	if len(m.past) < 2 {
 		return m.run.State()
 	}

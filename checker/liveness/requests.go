@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/guest"
@@ -233,10 +234,10 @@ func (m *monitor) isOwed(a *attempt, now time.Duration) bool {
 	case protocols.TransferLeadership:
 		return false
 	case protocols.Reconfigure:
-		return isInCore(a.node) && len(checker.SelectNodes(command.Members, isInCore)) == len(command.Members)
+		return isInCore(a.node) && len(faultlog.SelectNodes(command.Members, isInCore)) == len(command.Members)
 	}
 	switch {
-	case a.node == 0, client.Place != 0 && !checker.ReachEachOther(m.state.World, client.Place, a.node):
+	case a.node == 0, client.Place != 0 && !record.ReachEachOther(m.state.World, client.Place, a.node):
 		return false
 	case m.isExcused(owed, a, now):
 		return false

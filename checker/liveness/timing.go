@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/record"
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
@@ -33,7 +33,7 @@ type timing struct {
 	isDeclared bool
 }
 
-func timingOf(run *checker.MonitoredRun) timing {
+func timingOf(run *record.MonitoredRun) timing {
 	setup := run.Setup
 	timeouts := setup.Protocol.Timeouts
 	t := timing{timeout: run.FailureTimeout(), isDeclared: !run.Real && (timeouts.Failure != "" || timeouts.Latencies != nil)}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -67,7 +67,7 @@ func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
 //
 // If ctx is cancelled, a trace is damaged, or a node behaves differently than recorded, Check
 // returns the report so far together with the error. The report is nil if the replay cannot start.
-func Check(ctx context.Context, protocolCatalog registry.Catalog, monitors []checker.MonitorDefinition, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
+func Check(ctx context.Context, protocolCatalog registry.Catalog, monitors []record.MonitorDefinition, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
 	run, err := NewRun(protocolCatalog, sources)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func Check(ctx context.Context, protocolCatalog registry.Catalog, monitors []che
 	if err != nil {
 		return nil, err
 	}
-	checks := checker.StartMonitors(set, monitors, checker.MonitoredRun{Setup: run.setup, Refine: true}, run.MissingEvidence())
+	checks := record.StartMonitors(set, monitors, record.MonitoredRun{Setup: run.setup, Refine: true}, run.MissingEvidence())
 	noted := map[protocols.NoteKind]bool{}
 	err = run.forEachStep(ctx, func(step *sim.Step) {
 		checks.CheckStep(run, step)

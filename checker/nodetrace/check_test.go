@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/effort"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/record"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
@@ -172,7 +172,7 @@ func checkTraces(t *testing.T, files [][]byte, watchers ...func(*Run, *sim.Step)
 	for i, file := range files {
 		sources = append(sources, Source{fmt.Sprintf("n%d", i+1), bytes.NewReader(file)})
 	}
-	report, err := Check(context.Background(), catalog.All(), []checker.MonitorDefinition{refine.Specification()}, sources, watchers...)
+	report, err := Check(context.Background(), catalog.All(), []record.MonitorDefinition{refine.Specification()}, sources, watchers...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -351,7 +351,7 @@ func TestRolledBackDisk(t *testing.T) {
 }
 
 // monitorObserver shows a simulation's steps to a monitor.
-type monitorObserver struct{ checker.Monitor }
+type monitorObserver struct{ record.Monitor }
 
 func (m monitorObserver) Observe(w *sim.World, step *sim.Step) {
 	m.CheckStep(invariant.ViewOf(w), step)

@@ -3,8 +3,8 @@ package refine
 import (
 	"slices"
 
-	"quorumlab/checker"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -31,10 +31,10 @@ func Description() invariant.Description {
 func Protocols() []string { return []string{"zab", "zookeeper"} }
 
 // Specification defines the monitor of Property, which watches the runs of Zab that ask for refinement.
-func Specification() checker.MonitorDefinition {
-	return checker.MonitorDefinition{
-		Property: Property, Rank: checker.RankSpecification,
-		New: func(run checker.MonitoredRun) checker.Monitor {
+func Specification() record.MonitorDefinition {
+	return record.MonitorDefinition{
+		Property: Property, Rank: record.RankSpecification,
+		New: func(run record.MonitoredRun) record.Monitor {
 			if !run.Refine || !slices.Contains(Protocols(), run.Setup.Protocol.Name) {
 				return nil
 			}
@@ -44,7 +44,7 @@ func Specification() checker.MonitorDefinition {
 }
 
 // Checker checks that everything the Zab nodes do in a run, simulated or recorded, is allowed by
-// the TLA+ specification Zab.tla. It implements checker.MilestoneReporter.
+// the TLA+ specification Zab.tla. It implements record.MilestoneReporter.
 type Checker struct {
 	// options holds the names of the nodes, and a callback that counts the Zab.tla actions that
 	// they perform.

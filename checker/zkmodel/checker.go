@@ -4,9 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -16,10 +17,10 @@ import (
 	"quorumlab/sim"
 )
 
-// Checker compares one simulated run with the model. It implements checker.Monitor.
+// Checker compares one simulated run with the model. It implements record.Monitor.
 type Checker struct {
 	setup  *sim.Setup
-	faults *checker.FaultTracker
+	faults *faultlog.FaultTracker
 	result verdict.Verdict
 	// stopped is true after a violation, or once servers have delivered different logs.
 	stopped bool
@@ -62,10 +63,10 @@ type server struct {
 
 // Model defines the monitor of property.ZooKeeperModel. It watches the runs of the coordination service that
 // have a fuzzer or expect that property.
-func Model() checker.MonitorDefinition {
-	return checker.MonitorDefinition{
-		Property: property.ZooKeeperModel, Rank: checker.RankInvariant, Needs: simulatorEvidence(),
-		New: func(run checker.MonitoredRun) checker.Monitor {
+func Model() record.MonitorDefinition {
+	return record.MonitorDefinition{
+		Property: property.ZooKeeperModel, Rank: record.RankInvariant, Needs: simulatorEvidence(),
+		New: func(run record.MonitoredRun) record.Monitor {
 			if !run.Expect.Names(property.ZooKeeperModel) && !hasFuzzer(&run.Setup.Protocol) {
 				return nil
 			}
@@ -86,7 +87,7 @@ func hasFuzzer(protocol *protocols.Protocol) bool {
 
 // newChecker returns a checker for a run with the given setup, or nil if the setup's servers are not
 // those of the coordination service.
-func newChecker(setup *sim.Setup, faults *checker.FaultTracker) checker.Monitor {
+func newChecker(setup *sim.Setup, faults *faultlog.FaultTracker) record.Monitor {
 	if setup.NewStateMachine == nil {
 		return nil
 	}

@@ -5,9 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -30,7 +31,7 @@ const (
 // A session ends when the leader commits its expiry. Another server may learn of that much later, for
 // example if it is receiving a snapshot.
 type expiryChecker struct {
-	faults *checker.FaultTracker
+	faults *faultlog.FaultTracker
 	// leader is the server that has most recently become the leader, or 0.
 	leader protocols.NodeID
 	// lastCommit is when a leader last applied a log entry.
@@ -49,10 +50,10 @@ type expiryChecker struct {
 }
 
 // SessionExpiry defines the monitor of property.SessionExpiry, which watches the runs that expect that property.
-func SessionExpiry() checker.MonitorDefinition {
-	return checker.MonitorDefinition{
-		Property: property.SessionExpiry, Rank: checker.RankTiming, Needs: simulatorEvidence(),
-		New: func(run checker.MonitoredRun) checker.Monitor {
+func SessionExpiry() record.MonitorDefinition {
+	return record.MonitorDefinition{
+		Property: property.SessionExpiry, Rank: record.RankTiming, Needs: simulatorEvidence(),
+		New: func(run record.MonitoredRun) record.Monitor {
 			if !run.Expect.Names(property.SessionExpiry) {
 				return nil
 			}
@@ -61,7 +62,7 @@ func SessionExpiry() checker.MonitorDefinition {
 	}
 }
 
-// CheckStep implements checker.Monitor.
+// CheckStep implements record.Monitor.
 func (c *expiryChecker) CheckStep(view invariant.View, step *sim.Step) {
 	for _, effect := range step.Effects {
 		if note, ok := effect.(protocols.Note); ok {
@@ -163,7 +164,7 @@ func (c *expiryChecker) check(view invariant.View, step *sim.Step, orphan *orpha
 	if !c.violation.IsZero() || c.faults.HasAffectedServers(view.Setup().Servers()) {
 		return true
 	}
-	if c.leader == 0 || checker.LeaderOf(view, c.leader) != c.leader {
+	if c.leader == 0 || record.LeaderOf(view, c.leader) != c.leader {
 		return false
 	}
 	if _, open := sessionAt(view, c.leader, orphan.id); !open {

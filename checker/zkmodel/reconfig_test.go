@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -22,7 +22,7 @@ func newThreeVoters() (*Checker, *server) {
 		text += fmt.Sprintf("server.%d=s%d:2888:3888:participant;s%d:2181\n", id, id, id)
 	}
 	t.writeConfig(&tree.Operation{Data: text})
-	c := &Checker{setup: &sim.Setup{}, faults: &checker.FaultTracker{}, step: &sim.Step{}, servers: make([]server, 3)}
+	c := &Checker{setup: &sim.Setup{}, faults: &faultlog.FaultTracker{}, step: &sim.Step{}, servers: make([]server, 3)}
 	c.history = []outcome{{state: newState()}, {state: t.state}}
 	c.servers[0] = server{zxid: 1, node: &zookeeper.Server{
 		Members: []protocols.NodeID{1, 2, 3}, Options: zookeeper.Options{ReconfigEnabled: true, Specs: make([]zookeeper.ServerSpec, 3)},

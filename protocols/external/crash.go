@@ -31,7 +31,7 @@ func isGoPanic(line string) bool {
 }
 
 // libraryCalls holds the prefixes of the functions that panic on behalf of their callers.
-var libraryCalls = []string{"panic(", "runtime.", "internal/", "sync.", "log.", "reflect.", "math/rand", "time.", "quorumlab/scenarios/raftlab/"}
+var libraryCalls = []string{"panic(", "runtime.", "internal/", "sync.", "log.", "reflect.", "math/rand", "time.", "quorumlab/scenarios/assignment/raftlab/"}
 
 // goPanicPlace returns ", at FOLDER/FILE:LINE, from …" for the innermost calls of a Go stack trace that are the program's own, or "".
 func goPanicPlace(trace []string) (place string) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/course/challenge"
 	"quorumlab/scenarios/stepper"
 )
 

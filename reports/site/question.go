@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/question"
+	"quorumlab/scenarios/course/question"
 	"quorumlab/scenarios/stepper"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/question"
+	"quorumlab/scenarios/course/challenge"
+	"quorumlab/scenarios/course/question"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"

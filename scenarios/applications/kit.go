@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"slices"
 
-	"quorumlab/checker"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/zkmodel"
 	"quorumlab/protocols"
 	"quorumlab/protocols/recipes"
@@ -33,7 +33,7 @@ func Kit() runner.Kit {
 	}
 	return runner.Kit{
 		Catalog: registry.Catalog{OtherMutants: recipes.Mutants(), OtherTypes: a.Types}, Applications: a,
-		Monitors: []checker.MonitorDefinition{zkmodel.Model(), zkmodel.SessionExpiry()}, Generators: []plan.Generator{{Draw: drawRecipeRun}},
+		Monitors: []record.MonitorDefinition{zkmodel.Model(), zkmodel.SessionExpiry()}, Generators: []plan.Generator{{Draw: drawRecipeRun}},
 	}
 }
 

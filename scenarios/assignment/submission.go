@@ -13,7 +13,7 @@ import (
 
 	"quorumlab/network/wasi/gobuild"
 	"quorumlab/protocols/external"
-	"quorumlab/scenarios/raftlab"
+	"quorumlab/scenarios/assignment/raftlab"
 )
 
 // Submission is what a student has handed in.

@@ -3,11 +3,11 @@ package builtin
 import (
 	"slices"
 
-	"quorumlab/checker"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -69,7 +69,7 @@ func WhyUnchecked(r *runner.Runner, name string) Reasons {
 }
 
 // whyUnmonitored returns the zero Message if m can work without the missing evidence.
-func whyUnmonitored(m checker.MonitorDefinition, missing invariant.MissingEvidence) i18n.Message {
+func whyUnmonitored(m record.MonitorDefinition, missing invariant.MissingEvidence) i18n.Message {
 	if m.Suffices(missing) {
 		return i18n.Message{}
 	}

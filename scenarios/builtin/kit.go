@@ -2,8 +2,8 @@
 package builtin
 
 import (
-	"quorumlab/checker"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/record"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -18,7 +18,7 @@ import (
 // Kit returns the catalogue of protocols, with its scenarios and Zab's specification.
 func Kit() runner.Kit {
 	return runner.Kit{
-		Catalog: catalog.All(), IsBuiltin: true, Scenarios: library.Files, Monitors: []checker.MonitorDefinition{refine.Specification()},
+		Catalog: catalog.All(), IsBuiltin: true, Scenarios: library.Files, Monitors: []record.MonitorDefinition{refine.Specification()},
 		Specification: &search.Specification{
 			Property: refine.Property, Protocols: refine.Protocols(), Types: refine.Types(),
 			New: func(id protocols.NodeID, config *nodes.Config) nodes.Spec {

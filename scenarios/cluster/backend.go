@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/nodetrace"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/checker/zkmodel"
 	"quorumlab/network"
@@ -104,7 +104,7 @@ type backend struct {
 	cutsPending bool
 	// unconfirmed holds the planned times of the faults that are not in injectedAt yet.
 	unconfirmed []time.Duration
-	// injectedAt is checker.Recording.InjectedAt.
+	// injectedAt is record.Recording.InjectedAt.
 	injectedAt map[time.Duration]time.Duration
 	// hadKill is true once a server has been killed, and hadOutage once all have been down at the same time.
 	hadKill, hadOutage bool
@@ -248,7 +248,7 @@ func (b *backend) initialize(ctx context.Context) error {
 	}
 	client := b.connect(ctx, &sim.Client{Name: "c0", Contacts: slices.DeleteFunc(slices.Clone(run.Cluster.Voters()), b.isApplication)}, adminapi.RetryOptions{})
 	defer client.Close()
-	for _, write := range checker.InitialWrites(run.Initial) {
+	for _, write := range record.InitialWrites(run.Initial) {
 		if _, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: write.Key, Value: write.In.Text}); err != nil {
 			return fmt.Errorf("%s cannot be written before the run: %w", write.Key, err)
 		}

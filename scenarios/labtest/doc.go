@@ -9,6 +9,9 @@
 //
 // A failure is shrunk, and saved with its trace as a scenario, which the commands `run` and `step` take.
 //
+// A test links only the lab's engine and the protocol. So it leaves out the runs of other protocols in a scenario, and has no
+// applications, such as the users of a lock, which a sweep by the command gives to a store that detects retries.
+//
 // To test only a state machine, on a built-in protocol, use package quorumlab/tui/replicatest.
 //
 // [Sweep], [Explore] and [Mutants] do in a test what the commands `sweep`, `check` and

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/scenarios/runner"
@@ -77,7 +77,7 @@ func (h *host) Watch(simulator *sim.Simulator) {
 	}
 }
 
-func (h *host) Report(recording *checker.Recording) any {
+func (h *host) Report(recording *record.Recording) any {
 	recording.HandshakeMessages, recording.ServerMessages = h.cluster.StartupMessages()
 	recording.ServerMessages += h.traffic.total
 	recording.IgnoredReplies = h.replies.found

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -41,9 +41,9 @@ type BackendReport struct {
 	Unchecked []spec.Unchecked
 	// SkippedOperations counts the operations that clients left out because they were overdue.
 	SkippedOperations int
-	// FuzzerWrites is checker.Recording.FuzzerWrites.
+	// FuzzerWrites is record.Recording.FuzzerWrites.
 	FuzzerWrites []time.Duration
-	// InjectedAt is checker.Recording.InjectedAt.
+	// InjectedAt is record.Recording.InjectedAt.
 	InjectedAt map[time.Duration]time.Duration
 }
 
@@ -237,13 +237,13 @@ func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, 
 }
 
 // plannedFaults says what has become of each fault of the timeline.
-func (x *Execution) plannedFaults() (faults []checker.PlannedFault) {
+func (x *Execution) plannedFaults() (faults []record.PlannedFault) {
 	for i := range x.run.Timeline {
 		entry := &x.run.Timeline[i]
 		if entry.Action.Kind() == "" {
 			continue
 		}
-		f := checker.PlannedFault{Notation: entry.Notation(x.run), At: entry.At, WasPlayed: x.nemesis.WasPlayed(i)}
+		f := record.PlannedFault{Notation: entry.Notation(x.run), At: entry.At, WasPlayed: x.nemesis.WasPlayed(i)}
 		f.LeaderAwaitedUntil = x.nemesis.LeaderAwaitedUntil(i)
 		faults = append(faults, f)
 	}

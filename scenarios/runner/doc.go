@@ -6,7 +6,7 @@
 // A run goes through three calls:
 //
 //  1. [Runner.Prepare] draws the random operations, builds the cluster, and attaches the observers:
-//     a checker.Recorder, the event log and the trace.
+//     a record.Recorder, the event log and the trace.
 //  2. [Execution.Execute] lets the nemesis inject the faults of the timeline until the run ends.
 //  3. [Execution.Check] passes the recording to checker.Check and returns a [Result].
 //

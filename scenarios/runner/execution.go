@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/guest"
@@ -40,7 +41,7 @@ type Execution struct {
 	stepNodes stepNodes
 
 	members  *nemesis.Membership
-	recorder *checker.Recorder
+	recorder *record.Recorder
 	// The following observers are nil unless the run or the options call for them.
 	log          *eventLog
 	applications ApplicationMeter
@@ -146,7 +147,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 func (x *Execution) addObservers(r *Runner, clients []sim.Client, options Options) (err error) {
 	plan := r.planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
-	config := checker.RecorderConfig{
+	config := record.RecorderConfig{
 		Plan: plan, Expect: x.expect, Monitors: r.Monitors, Links: initialLinks(x.run),
 		Fsync: x.run.Cluster.Disk.Latency, ClientDelay: x.run.Links.ClientDelay,
 		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote, Membership: x.membership,
@@ -154,7 +155,7 @@ func (x *Execution) addObservers(r *Runner, clients []sim.Client, options Option
 	if x.sim != nil {
 		config.HasHeldMessage = x.sim.HasHeldMessage
 	}
-	if x.recorder, err = checker.NewRecorder(x.World(), config); err != nil {
+	if x.recorder, err = record.NewRecorder(x.World(), config); err != nil {
 		return err
 	}
 	if !options.SkipEvents {
@@ -174,8 +175,8 @@ func (x *Execution) addObservers(r *Runner, clients []sim.Client, options Option
 }
 
 // membership returns the sets of voters that may be in force now.
-func (x *Execution) membership() checker.Membership {
-	return checker.Membership{
+func (x *Execution) membership() record.Membership {
+	return record.Membership{
 		Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed(),
 		Unadmitted: x.members.Unadmitted(), Dropped: x.members.Dropped(),
 	}
@@ -203,9 +204,9 @@ func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.No
 
 // planOf returns the settings of run that the property checker needs before the run starts, such as
 // its length and the keys' initial values. The caller must fill in the clients.
-func (r *Runner) planOf(run *spec.Run) checker.Plan {
+func (r *Runner) planOf(run *spec.Run) record.Plan {
 	can := run.Capabilities()
-	plan := checker.Plan{
+	plan := record.Plan{
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
 		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic, IsForeign: can.IsRemote, DrawsCrashes: can.DrawsCrashes,
 		FinalReadsAt: finalReadsAt(run),

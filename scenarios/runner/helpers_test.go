@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/scenarios/internal/workload"
@@ -141,7 +141,7 @@ func newTestLab(t testing.TB) *Runner {
 }
 
 // recording returns what the recorder has observed so far.
-func (s *testRun) recording() *checker.Recording { return s.recorder.Finish(s.sim.Steps, nil) }
+func (s *testRun) recording() *record.Recording { return s.recorder.Finish(s.sim.Steps, nil) }
 
 func must[T any](value T, err error) T {
 	if err != nil {

@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/registry"
@@ -21,7 +21,7 @@ type Kit struct {
 	IsBuiltin bool
 	// Scenarios holds files NAME.yaml.
 	Scenarios  fs.FS
-	Monitors   []checker.MonitorDefinition
+	Monitors   []record.MonitorDefinition
 	Generators []plan.Generator
 
 	// Of the following, a runner takes those of the last kit that has them.

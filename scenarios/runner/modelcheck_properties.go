@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -53,13 +54,13 @@ func historyChecks(run *spec.Run, waived ...string) *nodes.HistoryChecks {
 	}
 	isWaived := func(name string) bool { return slices.Contains(waived, name) }
 	models, levels = slices.DeleteFunc(models, isWaived), slices.DeleteFunc(levels, isWaived)
-	checks := &nodes.HistoryChecks{Initial: checker.InitialValues(run.Initial)}
+	checks := &nodes.HistoryChecks{Initial: record.InitialValues(run.Initial)}
 	for _, name := range slices.Concat(models, levels) {
 		checks.Properties = append(checks.Properties, findProperty(property.All(), name))
 	}
 	checks.Record = func(op *history.Operation, command protocols.Command, result protocols.Result) {
-		if checker.SetRequest(op, command); result != nil {
-			checker.SetResponse(op, result)
+		if record.SetRequest(op, command); result != nil {
+			record.SetResponse(op, result)
 		}
 	}
 	checks.Check = func(setup *sim.Setup, ops history.History) (results []nodes.HistoryVerdict) {

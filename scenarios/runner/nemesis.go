@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
@@ -118,7 +118,7 @@ func (x *Execution) logNemesisEvent(e nemesis.Event) {
 
 // faultLog gives the fault injector access to the checker's record of the faults that took effect.
 // It implements nemesis.FaultLog.
-type faultLog struct{ *checker.FaultTracker }
+type faultLog struct{ *faultlog.FaultTracker }
 
 // RecordAdminRequest adds a membership change or a leadership transfer to the run's record of
 // faults. It appears there as a fault that happens at the given time and has no duration.

@@ -9,6 +9,8 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/record"
+	"quorumlab/checker/stats"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/nemesis"
@@ -18,7 +20,7 @@ import (
 // Result is the outcome of one run of a scenario: the recorded client history and faults, the
 // checker's verdicts, and a human-readable log.
 type Result struct {
-	checker.Recording
+	record.Recording
 	checker.Assessment
 	// Run is the definition of the run that was executed, including the random operations that were
 	// generated for it.
@@ -94,11 +96,11 @@ type Report struct {
 	// and kind of operation.
 	Availability []Availability `json:"availability"`
 	// InDoubt has an entry for each run in which a transaction was in doubt.
-	InDoubt []checker.InDoubt `json:"in_doubt,omitempty"`
+	InDoubt []record.InDoubt `json:"in_doubt,omitempty"`
 	// Cost has an entry for each run if Options.Cost was set.
 	Cost []RunCost `json:"cost,omitempty"`
 	// Stats has Maelstrom's measurements of each run whose nodes are an external program.
-	Stats []checker.ProgramStats `json:"stats,omitempty"`
+	Stats []stats.ProgramStats `json:"stats,omitempty"`
 	// Unplayed describes the scheduled faults and other actions that could not be executed, without
 	// repetitions.
 	Unplayed []i18n.Message `json:"unplayed,omitempty"`
@@ -106,7 +108,7 @@ type Report struct {
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 	// Work counts, for each run on real processes, the operations that clients completed while
 	// faults were injected.
-	Work []checker.Work `json:"work,omitempty"`
+	Work []stats.Work `json:"work,omitempty"`
 	// Runs holds the complete result of each run.
 	Runs []Result `json:"-"`
 }

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"quorumlab/checker"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -27,7 +28,7 @@ type Host interface {
 	// Stop frees everything when the run has ended.
 	Stop()
 	// Report adds its findings to those of the recorder.
-	Report(*checker.Recording) (transcript any)
+	Report(*record.Recording) (transcript any)
 }
 
 // SubjectOf returns what a run tests.
@@ -56,9 +57,9 @@ func (goProtocol) Host(*spec.Run, *sim.Setup, Options) (Host, error) { return No
 // NoHost is the Host of a subject that needs none.
 type NoHost struct{}
 
-func (NoHost) Watch(*sim.Simulator)          {}
-func (NoHost) Stop()                         {}
-func (NoHost) Report(*checker.Recording) any { return nil }
+func (NoHost) Watch(*sim.Simulator)         {}
+func (NoHost) Stop()                        {}
+func (NoHost) Report(*record.Recording) any { return nil }
 
 // NodeNames returns the names of all nodes of a run, with those that its subject adds.
 func NodeNames(run *spec.Run) []string {

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/swarm"
@@ -224,7 +224,7 @@ func (r *Runner) WaiveForForeignServer(run *spec.Run) {
 }
 
 // uncheckedFailover says which nodes a foreign server has never been seen to do without.
-func uncheckedFailover(run *spec.Run, recording *checker.Recording) []spec.Unchecked {
+func uncheckedFailover(run *spec.Run, recording *record.Recording) []spec.Unchecked {
 	names := recording.NeverDoneWithout()
 	if names == nil {
 		return nil

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/checker/record"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
@@ -24,7 +24,7 @@ const (
 	Stale      Outcome = "stale"      // A read has missed a write that was acknowledged or read before it began.
 	Refused    Outcome = "refused"    // The request has certainly had no effect.
 	Unanswered Outcome = "unanswered" // The client has given up, and the request may still take effect.
-	Lost       Outcome = "lost"       // A write was acknowledged, and then thrown away; see checker.GroundTruth.
+	Lost       Outcome = "lost"       // A write was acknowledged, and then thrown away; see record.GroundTruth.
 )
 
 // Answer is what one cluster has made of a request or a fault.
@@ -126,7 +126,7 @@ func (b *Branch) findOutcomes() map[int]*finalOutcome {
 			isStale: len(ops) <= maxLinearizedOperations && b.missesTransfer(&ops[i]),
 		}
 	}
-	for _, read := range measure.Staleness(append(checker.InitialWrites(b.Run.Initial), ops...)) {
+	for _, read := range measure.Staleness(append(record.InitialWrites(b.Run.Initial), ops...)) {
 		if f := outcomes[read.ID]; f != nil {
 			f.isStale = read.K > 0 || len(ops) <= maxLinearizedOperations && b.goesBack(f.operation)
 		}

@@ -7,9 +7,9 @@ import (
 	"sort"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
+	"quorumlab/checker/record"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -149,7 +149,7 @@ func (b *Branch) Check(ctx context.Context) error {
 // and may be called on any goroutine. It returns a second function, record, which stores the
 // verdicts in b and must be called on the goroutine that owns b.
 func (b *Branch) prepareCheck() func(context.Context) (record func(), err error) {
-	running, initial := b.execution, checker.InitialWrites(b.Run.Initial)
+	running, initial := b.execution, record.InitialWrites(b.Run.Initial)
 	return func(ctx context.Context) (func(), error) {
 		var points map[int]int64
 		result, err := running.Check(ctx)
@@ -180,7 +180,7 @@ func (b *Branch) Result() *runner.Result { return b.result }
 // user can step through them later.
 type branchRecorder struct {
 	branch  *Branch
-	leaders checker.LeaderTracker
+	leaders record.LeaderTracker
 	// owesReply holds the one-way links whose sender still has to answer a message that was more
 	// than a heartbeat. The next response on such a link must be shown to the user, even if it
 	// looks like the reply to a heartbeat.

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
+	"quorumlab/checker/record"
 	"quorumlab/network"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -155,7 +155,7 @@ func (c *ModelRun) recordHistory(b *Branch) history.History {
 		// A model step may consist of several simulator steps. An operation is invoked in the first
 		// of them and returns in the last.
 		step := int(op.Invoke / history.TicksPerStep)
-		steps := checker.StepRange{Invoke: uint64(b.simSteps[max(step, 1)-1] + min(step, 1))}
+		steps := record.StepRange{Invoke: uint64(b.simSteps[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
 			steps.Return = uint64(max(1, b.simSteps[op.Return/history.TicksPerStep]))
 		}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -93,8 +92,8 @@ func (m *Model) deliverRequest(s *mutableState, client int) {
 	}
 	c.phase = phaseAwaitingReply
 	s.setClient(client, m.clients.Intern(c))
-	s.apply(node, s.transitionOf(node, input.Event{
-		Kind: input.Request, Client: protocols.ClientID(client + 1), Request: uint64(c.invoked), Members: c.members.wanted,
+	s.apply(node, s.transitionOf(node, inputEvent{
+		Kind: inputRequest, Client: protocols.ClientID(client + 1), Request: uint64(c.invoked), Members: c.members.wanted,
 	}))
 }
 
@@ -152,8 +151,8 @@ func (m *Model) deliverLateRequest(s *mutableState, client, lateIndex int) {
 	c.late[maxLateRequests-1] = lateRequest{}
 	s.setClient(client, m.clients.Intern(c))
 	if node := protocols.NodeID(late.node); s.isUp(node) {
-		s.apply(node, s.transitionOf(node, input.Event{
-			Kind: input.Request, Client: protocols.ClientID(client + 1), Request: uint64(late.request),
+		s.apply(node, s.transitionOf(node, inputEvent{
+			Kind: inputRequest, Client: protocols.ClientID(client + 1), Request: uint64(late.request),
 		}))
 	}
 }

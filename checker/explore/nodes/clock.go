@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -107,7 +106,7 @@ func (x *expander) expandClockTick() bool {
 		if len(x.node(id).dueTimers()) > 0 {
 			x.wakeClients(s)
 		}
-		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Tick}))
+		s.apply(id, s.transitionOf(id, inputEvent{Kind: inputTick}))
 		x.setIdleField(int(id)%x.nodeCount + 1)
 		x.finishStep(kindClockTick, int(id), 0, 0)
 		return true

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -214,7 +213,7 @@ func (c *Config) validate() error {
 }
 
 // maxClusterSize is the largest number of nodes that the model's bit sets and cache keys can hold.
-const maxClusterSize = input.MaxPeer
+const maxClusterSize = maxInputPeer
 
 // Types returns this package's types that occur in encoded states. The caller must register them
 // with the codec that it passes in Config.

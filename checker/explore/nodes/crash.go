@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -88,7 +87,7 @@ func (x *expander) crash(id protocols.NodeID, keptWrites int, lost lostPackets) 
 			s.words[at] = x.linkTransitionOf(s.words[at], v).link
 		}
 	}
-	s.words[id-1] = x.transitionOf(s.nodeWord(id), input.Event{Kind: input.Crash, Variant: keptWrites}).node
+	s.words[id-1] = x.transitionOf(s.nodeWord(id), inputEvent{Kind: inputCrash, Variant: keptWrites}).node
 	s.upNodes &^= 1 << (id - 1)
 	s.observeCrash(id)
 	x.disconnectClients(s, id)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
@@ -47,7 +46,7 @@ func (s *mutableState) isUp(node protocols.NodeID) bool { return s.upNodes>>(nod
 
 // transitionOf returns what node would do if it handled the input a, such as a message or a timer,
 // in the model state s: its next state and its output. It does not change s.
-func (s *mutableState) transitionOf(node protocols.NodeID, a input.Event) *transition {
+func (s *mutableState) transitionOf(node protocols.NodeID, a inputEvent) *transition {
 	a.InstantFsync = s.instantFsync
 	return s.m.transitionOf(s.nodeWord(node), a)
 }
@@ -325,7 +324,7 @@ func (x *expander) expandNode(id protocols.NodeID) {
 	}
 	if word&nodeSyncing != 0 && !x.advisoryFirst {
 		s := x.beginStep()
-		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Fsync}))
+		s.apply(id, s.transitionOf(id, inputEvent{Kind: inputFsync}))
 		x.finishStep(kindSync, int(id), 0, 0)
 	}
 	if x.hasBudget(usedCrashes, x.budgets.Crashes) {
@@ -355,7 +354,7 @@ func (x *expander) expandRestarts(id protocols.NodeID) {
 	}
 	for _, variant := range x.variants {
 		s := x.beginStep()
-		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Restart, Variant: variant}))
+		s.apply(id, s.transitionOf(id, inputEvent{Kind: inputRestart, Variant: variant}))
 		x.finishStep(kindRestart, int(id), variant, 0)
 	}
 }
@@ -460,14 +459,14 @@ func (x *expander) deliver(linkAt int, sender, receiver protocols.NodeID, direct
 	case network.Held:
 		return false
 	case network.Delivered:
-		o := s.transitionOf(receiver, input.Event{Kind: input.Message, Peer: sender, Message: d.message})
+		o := s.transitionOf(receiver, inputEvent{Kind: inputMessage, Peer: sender, Message: d.message})
 		if x.skipNoOps && o.node == s.nodeWord(receiver) && o.isSilent() {
 			return false // Leaving the datagram in flight covers this case.
 		}
 		s.apply(receiver, o)
 		x.finishStep(kindDeliver, int(sender), int(receiver), d.message)
 	case network.Broken:
-		s.apply(receiver, s.transitionOf(receiver, input.Event{Kind: input.Disconnect, Peer: sender}))
+		s.apply(receiver, s.transitionOf(receiver, inputEvent{Kind: inputDisconnect, Peer: sender}))
 		x.finishStep(kindDisconnect, int(sender), int(receiver), 0)
 	case network.Dropped:
 		if x.skipNoOps {

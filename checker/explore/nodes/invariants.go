@@ -7,7 +7,6 @@ import (
 	"unsafe"
 
 	"quorumlab/checker/explore/intern"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -410,7 +409,7 @@ func (x *expander) isFinal(state []uint32) bool {
 				if item == 0 {
 					return false
 				}
-				if o := x.transitionOf(state[i], input.Event{Kind: input.Message, Peer: from, Message: item - 1}); o.node != state[i] || !o.isSilent() {
+				if o := x.transitionOf(state[i], inputEvent{Kind: inputMessage, Peer: from, Message: item - 1}); o.node != state[i] || !o.isSilent() {
 					return false
 				}
 			}

@@ -3,7 +3,6 @@ package nodes
 import (
 	"slices"
 
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 )
 
@@ -114,7 +113,7 @@ func (x *expander) completeFsyncs(s *mutableState) {
 	s.instantFsync = true
 	for _, id := range x.ids {
 		if both := nodeUp | nodeSyncing; s.nodeWord(id)&both == both {
-			s.apply(id, s.transitionOf(id, input.Event{Kind: input.Fsync}))
+			s.apply(id, s.transitionOf(id, inputEvent{Kind: inputFsync}))
 		}
 	}
 }
@@ -158,7 +157,7 @@ func (x *expander) expandNodeTimers(id protocols.NodeID, counterShift int) {
 			continue
 		}
 		s, number := x.beginStep(), x.timers.Intern(timer)
-		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Timer, Timer: number}))
+		s.apply(id, s.transitionOf(id, inputEvent{Kind: inputTimer, Timer: number}))
 		if !x.inWarmUp {
 			x.useBudget(counterShift)
 		}

@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 )
 
@@ -202,7 +201,7 @@ func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	for at, timer := range x.node(id).Timers {
 		s, number := x.beginStep(), x.timers.Intern(timer)
 		x.wakeClients(s)
-		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Timer, Timer: number}))
+		s.apply(id, s.transitionOf(id, inputEvent{Kind: inputTimer, Timer: number}))
 		x.setIdleField(1) // The state records only that some timer has fired, so that cycles can close.
 		x.finishStep(kindFire, int(id), at, number)
 	}

@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"quorumlab/checker/explore/intern"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/steprule"
@@ -81,21 +80,21 @@ func (r *rareEffects) isEmpty() bool {
 	return len(r.sends) == 0 && len(r.replies) == 0 && r.violation.IsZero() && r.hits == 0 && r.timers == 0
 }
 
-// packedSend is an outgoing message in one uint32. The low input.DetailBits bits hold the ID of
+// packedSend is an outgoing message in one uint32. The low detailBits bits hold the ID of
 // the message, and the bits above them hold the receiver.
 type packedSend uint32
 
 // packSend packs the receiver of an outgoing message and the message's ID into one uint32.
 func (m *Model) packSend(e protocols.Send) packedSend {
-	return packedSend(e.To)<<input.DetailBits | packedSend(input.MustFit(m.internMessage(e.Message)))
+	return packedSend(e.To)<<detailBits | packedSend(mustFitDetail(m.internMessage(e.Message)))
 }
 
 // to returns the receiver of the message.
-func (s packedSend) to() protocols.NodeID { return protocols.NodeID(s >> input.DetailBits) }
+func (s packedSend) to() protocols.NodeID { return protocols.NodeID(s >> detailBits) }
 
 // message returns the ID of the message that s sends. The model checker stores each distinct
 // message once, and refers to it by this ID.
-func (s packedSend) message() uint32 { return uint32(s) & (1<<input.DetailBits - 1) }
+func (s packedSend) message() uint32 { return uint32(s) & (1<<detailBits - 1) }
 
 // send returns the i-th message, counted from 0, that a node sent while it handled one event. It
 // returns 0 if the node sent no more than i messages.
@@ -180,7 +179,7 @@ func shiftNumber(number uint32, bits int) uint32 {
 // transitionOf returns a node's next state and output when it handles nodeInput, such as a message
 // or a timer. nodeStateID identifies the node's interned state before. The node's code runs only
 // the first time, and the result is cached.
-func (m *Model) transitionOf(nodeStateID uint32, nodeInput input.Event) *transition {
+func (m *Model) transitionOf(nodeStateID uint32, nodeInput inputEvent) *transition {
 	what := nodeInput.Key()
 	if known, ok := m.transitionCache.Get(nodeStateID, what); ok {
 		return m.transitions.At(known)
@@ -200,28 +199,28 @@ func (m *Model) transitionOf(nodeStateID uint32, nodeInput input.Event) *transit
 
 // computeTransition applies an input to a copy of a node's state, and returns the next state and
 // the node's output. It bypasses the cache of such results.
-func (m *Model) computeTransition(before *nodeState, a input.Event) *transition {
+func (m *Model) computeTransition(before *nodeState, a inputEvent) *transition {
 	c := m.codec.Clone(before).(*nodeState)
 	var event protocols.Event
 	switch a.Kind {
-	case input.Message:
+	case inputMessage:
 		event = protocols.Received{From: a.Peer, Message: m.messages.At(a.Message)}
-	case input.Disconnect:
+	case inputDisconnect:
 		event = protocols.Disconnected{Peer: a.Peer}
-	case input.Timer:
+	case inputTimer:
 		timer := m.timers.At(a.Timer)
 		c.cancelTimer(timer)
 		event = protocols.TimerFired{Timer: timer}
-	case input.Fsync:
+	case inputFsync:
 		event = m.completeFsync(c)
-	case input.Request:
+	case inputRequest:
 		client := &m.config.Clients[a.Client-1]
 		event = protocols.Requested{Client: client.id, Request: client.requestNumber(int(a.Request)), Command: m.command(a)}
-	case input.Restart:
+	case inputRestart:
 		m.prepareRestart(c, a.Variant)
 		c.Up, c.Node = true, m.newNode(c)
 		event = protocols.Recovered{Disk: c.Disk.Image()}
-	case input.Crash:
+	case inputCrash:
 		m.rememberCrashedNode(c)
 		c.Disk.Crash(a.Variant&^snapshotLost, a.Variant&snapshotLost == 0)
 		c.Up, c.Node, c.Timers, c.TimerTicks, c.Spec = false, nil, nil, nil, nil
@@ -231,9 +230,9 @@ func (m *Model) computeTransition(before *nodeState, a input.Event) *transition 
 	o := &transition{rareEffects: &rareEffects{}}
 	var emitted []protocols.Note
 	switch a.Kind {
-	case input.Tick:
+	case inputTick:
 		emitted = m.tickClock(c, o)
-	case input.Timer:
+	case inputTimer:
 		o.timers = m.timerClass(c.ID, m.timers.At(a.Timer))
 		fallthrough
 	default:

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -117,7 +116,7 @@ func membersOf(set uint8) (ids []protocols.NodeID) {
 // command returns the command that a client's request carries. The argument is that request, as it
 // is about to reach a node in the model. The result is one of the commands configured for that
 // client, or a membership change.
-func (m *Model) command(a input.Event) protocols.Command {
+func (m *Model) command(a inputEvent) protocols.Command {
 	if int(a.Client)-1 == m.operator {
 		return protocols.Reconfigure{Members: membersOf(a.Members)}
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 )
 
@@ -157,7 +156,7 @@ func (x *expander) writeBootState(s *mutableState) {
 	}
 	s.upNodes = 1<<x.nodeCount - 1
 	for _, id := range x.ids {
-		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Restart}))
+		s.apply(id, s.transitionOf(id, inputEvent{Kind: inputRestart}))
 	}
 }
 

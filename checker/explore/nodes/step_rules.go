@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore/intern"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
@@ -130,7 +129,7 @@ func (m *Model) forgetCrashedNode(c *nodeState) {
 	b := &m.config.Budgets
 	variants := appendRestarts(nil, c, allowedRestarts{isEdited: b.Edits > 0, isDamaged: b.DamagedRecords > 0})
 	if m.config.Limits.NoRestarts || !slices.ContainsFunc(variants, func(variant int) bool {
-		return m.computeTransition(c, input.Event{Kind: input.Restart, Variant: variant}).hits&m.ruleBits != 0
+		return m.computeTransition(c, inputEvent{Kind: inputRestart, Variant: variant}).hits&m.ruleBits != 0
 	}) {
 		c.Rules = 0
 	}

@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/display"
@@ -153,7 +152,7 @@ func (m *Model) OnlyRemovesMessage(state []uint32, label explore.Label) bool {
 		return label.Kind() == kindDrop
 	}
 	sender, receiver, message := operands(label)
-	o := m.transitionOf(state[receiver-1], input.Event{Kind: input.Message, Peer: protocols.NodeID(sender), Message: message})
+	o := m.transitionOf(state[receiver-1], inputEvent{Kind: inputMessage, Peer: protocols.NodeID(sender), Message: message})
 	return o.node == state[receiver-1] && o.isSilent()
 }
 

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -21,7 +22,7 @@ import (
 type Exploration struct {
 	// Plan holds the name of the scenario's run, and the time within which client operations must
 	// succeed.
-	checker.Plan
+	record.Plan
 	// Expect lists the properties and measurements that the scenario expects of the run.
 	Expect expect.Expectations
 	// HasFaults is true if the scenario plans at least one fault in this run.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/support/display/textwidth"
 	"quorumlab/protocols/support/lazyregexp"
 )
 
@@ -130,7 +129,7 @@ func expandTabs(line string) string {
 	var expanded strings.Builder
 	parts := strings.Split(line, "\t")
 	for _, part := range parts[:len(parts)-1] {
-		expanded.WriteString(part + strings.Repeat(" ", 8-textwidth.Columns(part)%8))
+		expanded.WriteString(part + strings.Repeat(" ", 8-columnsOf(part)%8))
 	}
 	return expanded.String() + parts[len(parts)-1]
 }
@@ -151,7 +150,7 @@ type notationParser struct {
 }
 
 // column returns the column of the next character, from 1.
-func (p *notationParser) column() int { return textwidth.Columns(p.line[:p.at]) + 1 }
+func (p *notationParser) column() int { return columnsOf(p.line[:p.at]) + 1 }
 
 // take consumes what pattern matches, and returns the submatches or nil.
 func (p *notationParser) take(pattern *regexp.Regexp) []string {

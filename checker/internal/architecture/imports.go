@@ -56,8 +56,8 @@ func (m *module) checkDependencies() {
 				continue
 			}
 			if chain := m.findImportChain(folder, rule.ignorantOf); chain != nil {
-				m.addFinding(folder, 0, Imports, "depends on a protocol that it must not know: "+strings.Join(chain, " imports "),
-					"let a catalogue or the caller pass in what belongs to that protocol")
+				m.addFinding(folder, 0, Imports, "depends on a protocol or a product that it must not know: "+strings.Join(chain, " imports "),
+					"let a runner.Kit or the caller pass in what belongs to that")
 			}
 		}
 	}

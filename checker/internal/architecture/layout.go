@@ -78,6 +78,8 @@ func (m *module) checkFile(fullPath string) error {
 	}
 	if !test {
 		m.documented[folder] = m.documented[folder] || syntax.Doc != nil
+	}
+	if !test && slices.Contains(PublicPackages, folder) {
 		m.checkFieldComments(name, syntax)
 	}
 	m.checkLength(name, string(text))

@@ -55,7 +55,10 @@ protocols/i18n pure:
 protocols/support/hint pure:
 protocols/support/lazyregexp pure: sync
 protocols/support/display pure:
-protocols/support/display/textwidth pure: golang.org/x/text
+protocols/support/guest pure:
+protocols/support/maelstrom pure:
+protocols/support/nodestate pure: protocols/codec protocols/support/maelstrom
+protocols/support/registry pure: protocols/codec protocols/kv protocols/mutant
 protocols/support/steprule pure:
 protocols/support/grayfailure pure:
 protocols/mutant pure:
@@ -90,7 +93,7 @@ protocols/external/examples/etcdraft/...: protocols/external/adapter tui/command
 protocols/external/examples/glomers: protocols/support/maelstrom
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
-protocols/external/... pure: protocols/codec protocols/external/...
+protocols/external/... pure: protocols/codec protocols/external/... protocols/support/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... protocols/support/restore compress/gzip crypto/sha256 hash/adler32 hash/crc32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/support/grayfailure protocols/support/pages
 	protocols/support/restore protocols/internal/pending protocols/zookeeper/... net/netip
@@ -116,7 +119,7 @@ network/replica: protocols/bootstrap protocols/codec protocols/support/statemach
 network/replica/replicabench: network/replica scenarios/cluster/load github.com/lni/dragonboat/v4
 	github.com/hashicorp/raft github.com/hashicorp/raft-wal github.com/hashicorp/go-hclog
 network/replica/examples/pgtransfer: network/replica github.com/jackc/pgx/v5
-network/wasi: protocols/external/... network/unixprocess github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
+network/wasi: protocols/external/... protocols/support/guest network/unixprocess github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
 network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
 network/server/commitbench: protocols/kv network/server/adminapi scenarios/cluster/load scenarios/cluster/supervisor github.com/jackc/pgx/v5
@@ -149,30 +152,34 @@ checker/effort tests:
 checker/history/elements pure:
 checker/history pure: protocols/codec checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
 checker/history/linearizability: checker/history checker/verdict github.com/anishathalye/porcupine
-checker/history/historyfile pure: protocols/external/... network checker/history/... checker/verdict protocols/support/display/textwidth
+checker/history/historyfile pure: network checker/history/... checker/verdict golang.org/x/text
 	compress/bzip2 compress/gzip
-checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
+checker/history/... pure: protocols/support/guest protocols/support/maelstrom network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/soundness tests:
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict
 checker pure ranges reflection: protocols/... network sim sim/narrate checker/...
+checker/faultlog pure ranges: network sim
+checker/record pure ranges reflection: protocols/... network sim sim/narrate checker/...
+checker/stats pure ranges: sim checker/record checker/history checker/measure
+checker/boundedcost pure ranges reflection: protocols/... network sim sim/narrate checker/...
 checker/liveness pure ranges: protocols/... network sim sim/narrate checker checker/...
 checker/nodetrace: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
 checker/zkmodel pure: protocols/... network sim sim/narrate checker/... github.com/cespare/xxhash/v2
-checker/builtin: protocols/... checker checker/...
 checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...
 
 # Scenarios: the language, the simulated backend and the real one.
-scenarios/spec: protocols/codec protocols/kv protocols/external/... network sim checker/expect checker/history checker/history/workloads checker/property
+scenarios/spec: protocols/codec protocols/kv protocols/support/guest protocols/support/maelstrom network sim checker/expect checker/history checker/history/workloads checker/property
 	github.com/goccy/go-yaml
-scenarios/raftlab/harness:
-scenarios/raftlab: network/wasi/gobuild
+scenarios/assignment/raftlab/harness:
+scenarios/assignment/raftlab: network/wasi/gobuild
 scenarios/assignment/reference:
-scenarios/assignment: protocols/... network/wasi network/wasi/gobuild sim sim/trace checker/property checker/verdict scenarios scenarios/runner scenarios/spec scenarios/raftlab
+scenarios/assignment: protocols/... network/wasi network/wasi/gobuild sim sim/trace checker/property checker/verdict scenarios scenarios/runner scenarios/spec scenarios/programs scenarios/assignment/raftlab
 scenarios/labtest/... tests: protocols/... network sim/... checker/... scenarios/... pgregory.net/rapid
 scenarios/cluster/...: protocols/... network/... sim sim/narrate sim/trace checker/... scenarios/...
 	github.com/prometheus/procfs github.com/goccy/go-yaml golang.org/x/sys/unix
-scenarios/...: protocols/... network network/version network/server/simulated/realserver sim sim/narrate sim/trace checker/... scenarios/...
+scenarios/programs: protocols/... network network/wasi network/server/simulated/realserver sim checker/... scenarios/...
+scenarios/...: protocols/... network network/version sim sim/narrate sim/trace checker/... scenarios/...
 
 # What people see.
 reports/internal/charts: gonum.org/v1/plot
@@ -192,11 +199,18 @@ const (
 	allProtocols = teachingProtocols + " protocols/paxos protocols/raft protocols/zab protocols/zookeeper/... protocols/recipes"
 )
 
+// engine matches the packages that make, run, judge and shrink the runs of any subject, and products matches what plugs into them.
+const (
+	engine = "scenarios scenarios/spec scenarios/runner scenarios/internal/... scenarios/stepper scenarios/labtest sim/... " +
+		"checker checker/record checker/liveness checker/invariant checker/expect checker/history/... checker/explore/... checker/nodetrace"
+	products = allProtocols + " protocols/bootstrap protocols/catalog protocols/external/... network/wasi/... network/server/... network/replica/... " +
+		"checker/refine checker/zkmodel scenarios/builtin scenarios/applications scenarios/programs/... scenarios/assignment/... scenarios/course/... scenarios/cluster/..."
+)
+
 // independence lists the packages that may not depend on certain protocols or folders, even through other packages.
 var independence = []struct{ packages, ignorantOf string }{
-	{"network network/tcp network/wal network/wasi/... protocols/external protocols/external/adapter sim/...", allProtocols},
-	{"checker checker/liveness checker/invariant checker/expect checker/history/... checker/explore/...", allProtocols},
-	{"scenarios/spec scenarios/internal/nemesis scenarios/internal/swarm", allProtocols},
+	{"network network/tcp network/wal network/wasi/... protocols/external protocols/external/adapter", allProtocols},
+	{engine, products},
 	{"network/server", teachingProtocols},
 	{"network/replica", teachingProtocols + " protocols/zookeeper/... protocols/recipes protocols/external/... network/server/... sim/... checker/... scenarios/..."},
 	{"tui/command/quorumlab-server", teachingProtocols + " protocols/paxos protocols/raft protocols/external/... network/wasi sim/... checker scenarios/... reports/... tui"},

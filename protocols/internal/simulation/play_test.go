@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/checker/record"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
 	"quorumlab/sim/render"
@@ -25,7 +25,7 @@ func play(t *testing.T, protocol, text string, seed uint64) history.History {
 }
 
 // run is play for a test that needs more than the history.
-func run(t *testing.T, protocol, text string, seed uint64) checker.Recording {
+func run(t *testing.T, protocol, text string, seed uint64) record.Recording {
 	t.Helper()
 	lab, err := builtin.NewLab()
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode"
 
-	"quorumlab/checker"
 	"quorumlab/checker/history"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/display"
@@ -201,14 +201,14 @@ func (r *Recorder) recordClient(c *sim.ClientStep) {
 		return
 	}
 	var op history.Operation
-	checker.SetRequest(&op, c.Command)
+	record.SetRequest(&op, c.Command)
 	client := r.Narrator.ClientName(c.Client)
-	fields := eventFields{operation: string(checker.KindOf(&op)), value: op.In.Text}
+	fields := eventFields{operation: string(record.KindOf(&op)), value: op.In.Text}
 	if c.Invoked {
 		r.add(spec.EventInvoke, client, fields)
 	}
 	if c.Returned {
-		if c.Outcome == sim.OK && checker.SetResponse(&op, c.Result) && op.Out.Present {
+		if c.Outcome == sim.OK && record.SetResponse(&op, c.Result) && op.Out.Present {
 			fields.value = op.Out.Text
 		}
 		fields.outcome = string(c.Outcome)

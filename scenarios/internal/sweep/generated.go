@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"slices"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
 	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
@@ -107,7 +107,7 @@ func (r *Report) addCoverage(result *runner.Result, kinds []sim.FaultClass) {
 		countIf(r.Reached, prefix+readSuccessKey, slices.ContainsFunc(result.History, isGoodRead))
 	}
 	for _, kind := range kinds {
-		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f checker.FaultSpan) bool { return string(f.Kind) == string(kind) }))
+		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f faultlog.FaultSpan) bool { return string(f.Kind) == string(kind) }))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/checker"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/property"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
@@ -38,13 +39,13 @@ func isOverdue(v *checker.Verdict) bool { return v.Detail.Has("check.liveness.ca
 // hasNewOpenFault reports whether one of the faults lasts until the end of its run, although no such
 // fault among the original ones does. Only a crash or a partition must affect the same nodes. Any
 // other fault is not ended by a repair, but may follow the leader to another node.
-func hasNewOpenFault(faults, original []checker.FaultSpan) bool {
+func hasNewOpenFault(faults, original []faultlog.FaultSpan) bool {
 	unmatched := slices.Clone(original)
 	for _, f := range faults {
 		if !f.Open {
 			continue
 		}
-		i := slices.IndexFunc(unmatched, func(other checker.FaultSpan) bool {
+		i := slices.IndexFunc(unmatched, func(other faultlog.FaultSpan) bool {
 			hasSameNodes := other.Node == f.Node && other.FormatGroups() == f.FormatGroups()
 			return other.Open && other.Kind == f.Kind && (hasSameNodes || f.Kind != sim.FaultCrash && f.Kind != sim.FaultPartition)
 		})

@@ -1,4 +1,4 @@
-# Package scenarios/coursebuild: what the check of a course has found.
+# Package scenarios/course/coursebuild: what the check of a course has found.
 course.checked.no-claim: "The question has no line \"answer:\", so there was no claim to check."
 course.unused-translation: "The translation has the key \"{{.Key}}\", which is no text of the lesson. Copy the English text exactly."
 course.in-run: "in the run {{.Run}}: {{.Problem}}"

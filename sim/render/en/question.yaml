@@ -1,4 +1,4 @@
-# Package scenarios/question: "can this happen?"
+# Package scenarios/course/question: "can this happen?"
 question.error.at: "line {{.Line}}: {{.Reason}}"
 question.error.too-long: "A question has at most {{.Bytes}} bytes."
 question.error.repeated: "There is a second line for {{.Key}}. Keep one."

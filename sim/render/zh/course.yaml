@@ -1,4 +1,4 @@
-# Package scenarios/coursebuild: what the check of a course has found.
+# Package scenarios/course/coursebuild: what the check of a course has found.
 course.checked.no-claim: "这个问题没有“answer:”一行，所以没有要检查的断言。"
 course.unused-translation: "译文里的键“{{.Key}}”不是这一课的文字。请原样复制英文原文。"
 course.in-run: "在运行 {{.Run}} 中：{{.Problem}}"

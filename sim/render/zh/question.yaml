@@ -1,4 +1,4 @@
-# Package scenarios/question: "can this happen?"
+# Package scenarios/course/question: "can this happen?"
 question.error.at: "第 {{.Line}} 行：{{.Reason}}"
 question.error.too-long: "一个问题至多 {{.Bytes}} 字节。"
 question.error.repeated: "{{.Key}} 出现了两次。请只保留一行。"

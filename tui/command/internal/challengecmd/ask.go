@@ -14,7 +14,7 @@ import (
 	"quorumlab/checker/predicate"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/question"
+	"quorumlab/scenarios/course/question"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"

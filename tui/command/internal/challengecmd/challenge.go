@@ -17,8 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/course/challenge"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"

@@ -3,7 +3,7 @@ package challengecmd
 import (
 	"github.com/spf13/cobra"
 
-	"quorumlab/scenarios/challenge"
+	"quorumlab/scenarios/course/challenge"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
 )

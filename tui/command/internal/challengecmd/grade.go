@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/scenarios/challenge"
+	"quorumlab/scenarios/course/challenge"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"

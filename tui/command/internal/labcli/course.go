@@ -13,7 +13,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/coursebuild"
+	"quorumlab/scenarios/course/coursebuild"
 	"quorumlab/tui/command/internal/cli"
 )
 

@@ -19,7 +19,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/assignment"
-	"quorumlab/scenarios/raftlab"
+	"quorumlab/scenarios/assignment/raftlab"
 	"quorumlab/scenarios/runner"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"

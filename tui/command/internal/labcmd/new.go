@@ -13,10 +13,10 @@ import (
 
 	"quorumlab/reports"
 	"quorumlab/scenarios/assignment"
-	"quorumlab/scenarios/coursebuild"
-	"quorumlab/scenarios/scaffold"
+	"quorumlab/scenarios/course/coursebuild"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
+	"quorumlab/tui/command/internal/scaffold"
 )
 
 // newNew returns the command `new`. Its subcommand `protocol` writes a Go module with a small

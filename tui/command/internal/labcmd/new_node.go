@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/scenarios/scaffold/nodetemplate"
+	"quorumlab/scenarios/programs/nodetemplate"
 	"quorumlab/tui/command/internal/cli"
 )
 

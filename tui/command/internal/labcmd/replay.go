@@ -26,7 +26,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/cluster/supervisor"
-	"quorumlab/scenarios/question"
+	"quorumlab/scenarios/course/question"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
+	"quorumlab/checker/stats"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
@@ -295,7 +295,7 @@ func (l *lab) printWork(result *runner.Result) {
 	if result.Work == nil || result.Work.Overall.Sent.Total == 0 {
 		return
 	}
-	printPeriod := func(id string, t checker.Throughput) {
+	printPeriod := func(id string, t stats.Throughput) {
 		period := i18n.New(id, "Duration", fromSeconds(t.Seconds).Round(100*time.Millisecond))
 		l.printParagraph(i18n.New("command.run.work", "Period", period, "Completed", t.Acknowledged, "Rate", fmt.Sprint(t.PerSecond()),
 			"Share", t.Sent, "Deadline", result.Run.Deadline))

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/course/challenge"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"

@@ -10,7 +10,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/question"
+	"quorumlab/scenarios/course/question"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui/command/internal/cli"
 )

@@ -18,11 +18,11 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/scheduler"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
+	"quorumlab/tui/command/internal/scheduler"
 )
 
 // sweepFlags holds the flags of `sweep`, the command that simulates scenarios with many seeds.

@@ -20,9 +20,9 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/scheduler"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
+	"quorumlab/tui/command/internal/scheduler"
 )
 
 // maxListedUndecided is the number of undecided runs that the report of a sweep lists one by one.

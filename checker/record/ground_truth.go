@@ -1,0 +1,320 @@
+package record
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"quorumlab/checker/faultlog"
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
+)
+
+// GroundTruth holds facts about a run that no client can observe, because they come from the
+// state of the nodes. Reports compare them with the client history.
+type GroundTruth struct {
+	// Replicas holds the values of the nodes that expose their data (protocols.Replica).
+	measure.Replicas
+	// Requests lists the client requests that reached a node, in order.
+	Requests []measure.Request
+	// Decisions lists the nodes' decisions to commit or abort transactions, in order.
+	Decisions []measure.Decision
+	// Lost lists the IDs of the acknowledged writes that no node has at the end, although no other
+	// write can have overwritten them, and of those that measure.Replicas.DiscardedWrites finds.
+	Lost []int
+	// UndoneAt adds to Lost, by their IDs, the acknowledged operations of any kind whose log entries were undone by all
+	// nodes that had applied them. It says when the last did so.
+	UndoneAt map[int]time.Duration
+	// LostKnown is true if Lost could be computed, which requires that at least one replica is running at the end of the run.
+	LostKnown bool
+	// HasUntracedWrites is true if Lost may lack writes because their values do not identify them, as with deletes and transfers.
+	HasUntracedWrites bool
+	// HasHalted is true if the cluster, or one of its shards, has not gone on after a crash. What its disks hold is then unknown, so
+	// Lost has only the writes that were lost before.
+	HasHalted bool
+	// BeyondSurvivors lists, for a cluster that has halted, acknowledged writes that no running node has. They are lost
+	// if the other nodes never return.
+	BeyondSurvivors []int
+}
+
+// truthRecorder collects facts that clients cannot observe, such as the values that each replica
+// held over time, by inspecting the nodes after every step.
+type truthRecorder struct {
+	truth GroundTruth
+	// clients is the highest ID of a client whose requests are recorded. Higher IDs belong to
+	// special clients, such as an operator who changes the membership.
+	clients int
+	// values[i] is a copy of the data that node i+1 had when it was last inspected.
+	values []map[string]string
+	// unanswered maps each request that awaits a reply to its index in truth.Requests.
+	unanswered map[requestAtNode]int
+	// electedAt is when a node last announced that it led.
+	electedAt time.Duration
+	// entries follows the log entry of each request. The node of its keys is 0.
+	entries map[requestAtNode]*appliedEntry
+	// undone lists those of them that some node has discarded.
+	undone []*appliedEntry
+}
+
+// appliedEntry is a client's log entry that some node has applied.
+type appliedEntry struct {
+	session protocols.ClientID
+	holders []protocols.NodeID
+	// ackedAt is the time of its first successful reply, and undoneAt that at which a holder last discarded it.
+	ackedAt, undoneAt time.Duration
+}
+
+// requestAtNode identifies a client's request at one of the nodes that received it.
+type requestAtNode struct {
+	node    protocols.NodeID
+	client  protocols.ClientID
+	request uint64
+}
+
+// newTruthRecorder returns a recorder of facts that clients cannot observe, such as each replica's
+// values, for a run with the given numbers of nodes and clients.
+func newTruthRecorder(nodes, clients int) *truthRecorder {
+	return &truthRecorder{
+		clients: clients, values: make([]map[string]string, nodes),
+		unanswered: map[requestAtNode]int{}, entries: map[requestAtNode]*appliedEntry{},
+	}
+}
+
+// Observe records the client requests, replies, commit or abort decisions and changes of replica
+// data in a simulator step.
+func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
+	if step.Stopped != 0 {
+		t.recordCrash(step)
+	}
+	if step.Node == 0 {
+		return
+	}
+	mayHaveChanged := false // A node's data changes only if it syncs, recovers or emits a note.
+	switch e := step.Event.(type) {
+	case protocols.Requested:
+		key := requestAtNode{step.Node, e.Client, e.Request}
+		if _, isRetry := t.unanswered[key]; !isRetry && int(e.Client) <= t.clients {
+			t.unanswered[key] = len(t.truth.Requests)
+			t.truth.Requests = append(t.truth.Requests, measure.Request{At: int64(step.Time), Node: step.Node, Client: e.Client})
+		}
+	case protocols.Persisted, protocols.Recovered:
+		mayHaveChanged = true
+	}
+	for _, effect := range step.Effects {
+		switch e := effect.(type) {
+		case protocols.Reply:
+			key := requestAtNode{step.Node, e.Client, e.Request}
+			if i, ok := t.unanswered[key]; ok {
+				t.truth.Requests[i].Answered, t.truth.Requests[i].Refusal = e.Refusal == "", e.Refusal
+				delete(t.unanswered, key)
+			}
+			if entry := t.entries[requestAtNode{0, e.Client, e.Request}]; entry != nil && entry.ackedAt == 0 && e.Refusal == "" {
+				entry.ackedAt = step.Time
+			}
+		case protocols.Note:
+			t.recordEntry(w, step, &e)
+			mayHaveChanged = true
+			if e.Kind == protocols.Leading {
+				t.electedAt = step.Time
+			}
+			if e.Kind == protocols.Decided || e.Kind == protocols.Heuristic {
+				t.truth.Decisions = append(t.truth.Decisions, measure.Decision{Transaction: e.Slot, Commit: e.Text == protocols.Commit})
+			}
+		}
+	}
+	if mayHaveChanged {
+		t.recordValues(w, step)
+	}
+}
+
+// recordEntry records that a node has applied or discarded a client's entry, if the note says so.
+func (t *truthRecorder) recordEntry(w *sim.World, step *sim.Step, note *protocols.Note) {
+	carrier, ok := note.Value.(protocols.CommandCarrier)
+	if !ok {
+		return
+	}
+	var key requestAtNode
+	key.client, key.request = carrier.Origin()
+	switch entry := t.entries[key]; {
+	case note.Kind == protocols.Delivered && entry == nil:
+		t.entries[key] = &appliedEntry{session: key.client, holders: []protocols.NodeID{step.Node}}
+		if key.client > 0 && int(key.client) <= len(w.Clients) {
+			t.entries[key].session = w.Clients[key.client-1].Session()
+		}
+	case note.Kind == protocols.Delivered:
+		entry.holders = append(entry.holders, step.Node)
+	case note.Kind == protocols.Discarded && entry != nil:
+		entry.holders = slices.DeleteFunc(entry.holders, func(id protocols.NodeID) bool { return id == step.Node })
+		entry.undoneAt = step.Time
+		t.undone = append(t.undone, entry)
+	}
+}
+
+// findUndoneWrites records the acknowledged operations whose entries no node has kept.
+func (t *truthRecorder) findUndoneWrites(ops history.History) {
+	t.truth.UndoneAt = map[int]time.Duration{}
+	for _, entry := range t.undone {
+		i := slices.IndexFunc(ops, func(op history.Operation) bool {
+			return op.Session == uint64(entry.session) && op.Outcome == history.OK && op.Invoke < int64(entry.ackedAt) && int64(entry.ackedAt) <= op.Return
+		})
+		if i >= 0 && len(entry.holders) == 0 && (ops[i].MayWrite() || ops[i].Swapped) {
+			t.truth.UndoneAt[ops[i].ID] = entry.undoneAt
+			t.truth.Lost = append(t.truth.Lost, ops[i].ID)
+		}
+	}
+}
+
+// recordCrash records that a node has stopped, and that it will never answer its open requests.
+func (t *truthRecorder) recordCrash(step *sim.Step) {
+	for key, i := range t.unanswered {
+		if key.node == step.Stopped {
+			t.truth.Requests[i].Crashed = true
+			delete(t.unanswered, key)
+		}
+	}
+}
+
+// recordValues inspects the node that acted in the given simulator step, and records the keys whose
+// values have changed since its last inspection.
+func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
+	machine := &w.Nodes[step.Node-1]
+	if !machine.Up {
+		return
+	}
+	store, ok := narrate.StoreOf(machine.Node).(*kv.KV)
+	before := t.values[step.Node-1]
+	if !ok || before != nil && maps.Equal(before, store.Values) {
+		return
+	}
+	changed := map[string]history.Value{}
+	for key, value := range store.Values {
+		if old, had := before[key]; !had || old != value {
+			changed[key] = history.Some(value)
+		}
+	}
+	for key := range before {
+		if _, has := store.Values[key]; !has {
+			changed[key] = history.Value{}
+		}
+	}
+	name := w.Setup().Name(step.Node)
+	applied := appliedValues(step)
+	for _, key := range slices.Sorted(maps.Keys(changed)) {
+		update := measure.ReplicaValue{At: int64(step.Time), Node: name, Key: key, Value: changed[key], Applied: applied[key]}
+		t.truth.ReplicaValues = append(t.truth.ReplicaValues, update)
+	}
+	t.values[step.Node-1] = maps.Clone(store.Values)
+}
+
+// appliedValues returns, by key, the values in the writes that a node has applied in a step.
+func appliedValues(step *sim.Step) map[string][]history.Value {
+	values := map[string][]history.Value{}
+	for _, effect := range step.Effects {
+		note, _ := effect.(protocols.Note)
+		if carrier, ok := note.Value.(protocols.CommandCarrier); ok && note.Kind == protocols.Delivered {
+			if command, ok := carrier.ClientCommand().(kv.Command); ok && command.Op != kv.Get {
+				values[command.Key] = append(values[command.Key], history.Some(command.Value))
+			}
+		}
+	}
+	return values
+}
+
+// finish returns the facts that were collected by inspecting the nodes during the run. It first
+// adds those that depend on the final state: which replicas store each key, and which acknowledged
+// writes are missing.
+func (t *truthRecorder) finish(r *Recording) *GroundTruth {
+	replicas, writes := r.Replicas(), IndexWrites(r.History)
+	if t.truth.LostKnown = len(replicas) > 0; !t.truth.LostKnown {
+		return &t.truth
+	}
+	for _, replica := range replicas {
+		t.truth.Running = append(t.truth.Running, replica.Name)
+	}
+	halt := t.haltTime(r)
+	t.truth.HasHalted = halt != history.Never || r.World.Setup().Protocol.Sharded && len(replicas) < len(r.World.Nodes)
+	t.truth.HasUntracedWrites = true
+	if !r.World.Setup().Protocol.Sharded {
+		t.truth.Owners = t.owners(replicas)
+		t.findDiscardedWrites(r, halt)
+		if t.truth.HasHalted {
+			t.truth.BeyondSurvivors = writesBeyondSurvivors(r, replicas)
+		}
+	}
+	t.findUndoneWrites(r.History)
+	for i := range r.History {
+		if op := &r.History[i]; !t.truth.HasHalted && op.Outcome == history.OK && op.MayWrite() && writes.IsLast(op) && !AnyReplicaHas(replicas, op.Key, op.In) {
+			t.truth.Lost = append(t.truth.Lost, op.ID)
+		}
+	}
+	slices.Sort(t.truth.Lost)
+	t.truth.Lost = slices.Compact(t.truth.Lost)
+	return &t.truth
+}
+
+// recoveryTicks is the time after the last fault within which restarted nodes are expected to have applied their logs.
+const recoveryTicks = 50
+
+// haltTime returns the time of the first crash after which the cluster has had no new leader, no successful write and no time
+// to recover. It returns history.Never if there is none.
+func (t *truthRecorder) haltTime(r *Recording) int64 {
+	recovery := recoveryTicks * r.World.Setup().Tick
+	if !slices.ContainsFunc(r.Faults, func(f faultlog.FaultSpan) bool { return f.To+recovery > r.World.Now }) {
+		return history.Never
+	}
+	for _, f := range r.Faults {
+		isLaterWrite := func(op history.Operation) bool {
+			return op.MayWrite() && op.Outcome == history.OK && op.Invoke > int64(f.From)
+		}
+		if f.Kind == sim.FaultCrash && f.From >= t.electedAt && !slices.ContainsFunc(r.History, isLaterWrite) {
+			return int64(f.From)
+		}
+	}
+	return history.Never
+}
+
+// findDiscardedWrites records the writes that the replicas have thrown away before the given time.
+func (t *truthRecorder) findDiscardedWrites(r *Recording, until int64) {
+	var faults []history.Fault
+	for _, f := range r.Faults {
+		faults = append(faults, history.Fault{From: int64(f.From), To: int64(f.To)})
+	}
+	replicas := t.truth.Replicas
+	if t.truth.HasHalted {
+		replicas.ReplicaValues = slices.DeleteFunc(slices.Clone(replicas.ReplicaValues), func(v measure.ReplicaValue) bool { return v.At > until })
+		replicas.Running = nil
+		for i := range r.World.Nodes {
+			replicas.Running = append(replicas.Running, r.World.Setup().Name(r.World.Nodes[i].ID))
+		}
+	}
+	discarded, isComplete := replicas.DiscardedWrites(r.History, faults)
+	t.truth.HasUntracedWrites = !isComplete
+	for _, op := range r.History {
+		if _, isDiscarded := slices.BinarySearch(discarded, op.ID); isDiscarded && op.Return <= until {
+			t.truth.Lost = append(t.truth.Lost, op.ID)
+		}
+	}
+}
+
+// owners returns a map from each key that was stored during the run to the names of the replicas
+// that are responsible for it. Only the given replicas are considered.
+func (t *truthRecorder) owners(replicas []Replica) map[string][]string {
+	owners := map[string][]string{}
+	for _, v := range t.truth.ReplicaValues {
+		if _, done := owners[v.Key]; done {
+			continue
+		}
+		names := []string{}
+		for i := range replicas {
+			if replicas[i].Owns(v.Key) {
+				names = append(names, replicas[i].Name)
+			}
+		}
+		owners[v.Key] = names
+	}
+	return owners
+}
