@@ -15,35 +15,40 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// The page "What verified means" has its figures between these two lines.
+// A page has its generated part between these two lines.
 const (
-	verifiedPage = "../checker/verified.md"
 	figuresBegin = "<!-- The test TestVerifiedPage writes what follows. -->\n"
 	figuresEnd   = "<!-- The test TestVerifiedPage has written what precedes. -->\n"
 )
 
 func TestVerifiedPage(t *testing.T) {
-	page, err := os.ReadFile(verifiedPage)
+	summary, models := describeProtocols(t, newLab(t))
+	compareFigures(t, "../checker/verified.md", summary)
+	compareFigures(t, "../checker/models.md", models)
+}
+
+func compareFigures(t *testing.T, file, figures string) {
+	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	before, rest, hasBegin := strings.Cut(string(page), figuresBegin)
 	_, after, hasEnd := strings.Cut(rest, figuresEnd)
 	if !hasBegin || !hasEnd {
-		t.Fatalf("%s lacks the lines that enclose its figures", verifiedPage)
+		t.Fatalf("%s lacks the lines that enclose its figures", file)
 	}
-	want := before + figuresBegin + describeProtocols(t, newLab(t)) + figuresEnd + after
+	want := before + figuresBegin + figures + "\n" + figuresEnd + after
 	if *update {
-		if err := os.WriteFile(verifiedPage, []byte(want), 0o666); err != nil {
+		if err := os.WriteFile(file, []byte(want), 0o666); err != nil {
 			t.Fatal(err)
 		}
 	} else if string(page) != want {
-		t.Errorf("%s is out of date; run this test with -update", verifiedPage)
+		t.Errorf("%s is out of date; run this test with -update", file)
 	}
 }
 
-// describeProtocols returns a table of all protocols, followed by the details of each.
-func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
+// describeProtocols returns a table of all protocols, and the details of each.
+func describeProtocols(t *testing.T, lab *scenarios.Lab) (summary, models string) {
 	var table, details strings.Builder
 	table.WriteString("\n| Protocol | Models | Planted bugs | Found by the default `check` | With bounds of their own | Only by sweeps |\n|---|--:|--:|--:|--:|--:|\n")
 	for _, protocol := range lab.Catalog.Protocols {
@@ -65,7 +70,7 @@ func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
 		}
 		fmt.Fprintf(&table, "| %s | %d | %d | %s | %d | %d |\n", protocol.Name, len(plan.Models), len(plan.Mutants), found, len(withOwnBounds), len(skipped))
 		searched, swept := propertiesOf(t, lab, protocol, plan)
-		fmt.Fprintf(&details, "\n<details><summary>%s</summary>\n\n", protocol.Name)
+		fmt.Fprintf(&details, "\n## %s\n\n", protocol.Name)
 		writeNames(&details, "Exercised in some model", searched)
 		writeNames(&details, "Left to sweeps", swept)
 		writeNames(&details, "Bugs that `check --mutant` finds within bounds chosen for them", withOwnBounds)
@@ -74,7 +79,6 @@ func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
 		for _, model := range plan.Models {
 			fmt.Fprintf(&details, "| %s | %s |\n", model.Name, describeBounds(protocol, model))
 		}
-		details.WriteString("\n</details>\n")
 	}
 	var others []string
 	for _, m := range lab.Catalog.Mutants() {
@@ -83,9 +87,9 @@ func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
 		}
 	}
 	fmt.Fprintf(&table, "| applications of ZooKeeper | 0 | %d | 0 | 0 | %[1]d |\n", len(others))
-	details.WriteString("\n<details><summary>applications of ZooKeeper</summary>\n\n")
+	details.WriteString("\n## applications of ZooKeeper\n\n")
 	writeNames(&details, "Bugs that only sweeps find", others)
-	return table.String() + details.String() + "\n</details>\n\n"
+	return table.String(), details.String()
 }
 
 // propertiesOf returns the properties that some model of the default check exercises, and the others that generated runs have.

@@ -110,7 +110,7 @@ func TestDocumentsAreWithinTwoLinks(t *testing.T) {
 		}
 	}
 	for _, file := range repo.paths {
-		isTemplate := strings.Contains(file, "/testdata/") || strings.HasPrefix(file, "tui/command/internal/scaffold/")
+		isTemplate := strings.Contains(file, "/testdata/") || strings.HasPrefix(file, "scenarios/programs/nodetemplate/")
 		if path.Ext(file) == ".md" && !isTemplate && !slices.Contains(found, file) {
 			t.Errorf("%s is more than two links away from the README", file)
 		}
