@@ -105,7 +105,7 @@
 // # Use in the model checker
 //
 // A Server is exported plain data, so it can be part of a model's state. For a correct node, nearly
-// all of a Server is determined by the node's own state, so it adds few states (0.9 % in `check
-// zab`). The caller must pass the Server every event of its node from Recovered on, and create a
+// all of a Server is determined by the node's own state, so it adds few states.
+// The caller must pass the Server every event of its node from Recovered on, and create a
 // new Server for each restart. The package uses no clock, randomness, I/O, goroutine or map order.
 package refine

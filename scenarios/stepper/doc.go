@@ -25,8 +25,8 @@
 // A branch stores each step as the choice or fault that caused it, in 64 bytes, and keeps copies
 // of the world only at intervals. The world after any step is computed by copying the last
 // snapshot before that step and replaying the steps in between. A branch keeps at most 64
-// snapshots, at least 256 steps apart, and only the three branches viewed last keep theirs. A run
-// of Zab with 112,538 steps, viewed to its end, takes 42 MiB.
+// snapshots, at least 256 steps apart, and only the three branches viewed last keep theirs. The
+// benchmarks in long_run_test.go measure a long run.
 //
 // # Guarantees
 //

@@ -22,8 +22,8 @@ const shorteningFactor, shorteningSteps = 3, 100_000
 type Options struct {
 	// MaxSteps limits the search in all objects together, and with it the time and the memory. A step
 	// is one call of the model's step function, or four comparisons of states. A state that the search
-	// keeps counts as 40 more, and one for every 16 of its bytes. With integers as states, 100 million steps
-	// took 3 s and 400 MB; states that refer to maps or slices need more of both. 0 means a billion.
+	// keeps counts as 40 more, and one for every 16 of its bytes. States that refer to maps or slices
+	// need more time and memory for each step. 0 means a billion.
 	//
 	// Shortening a counterexample takes at most three times the steps that its object took, plus 100,000.
 	MaxSteps int
