@@ -3,28 +3,21 @@
 //
 // It starts at the README and follows every relative link. A link to a source file or a folder gets
 // a page too, which shows that file or lists that folder, so no link dangles and the site needs no
-// server for the source. The pages have the same layout of folders as the source.
+// server for the source. The pages have the same layout of folders as the source. Two more pages hold
+// the contents and the search.
 package guides
 
 import (
-	"bytes"
-	_ "embed"
 	"fmt"
 	"html/template"
 	"io/fs"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 
 	"quorumlab/reports/site"
 	"quorumlab/scenarios/course"
-)
-
-// These are the paths of the entry pages, relative to the site's folder.
-const (
-	// IndexPage is the page of the README, which links to the guide of each folder.
-	IndexPage = Folder + "/index.html"
-	// TutorialPage is the table of contents of the tutorial.
-	TutorialPage = Folder + "/protocols/tutorial/index.html"
 )
 
 const (
@@ -34,20 +27,32 @@ const (
 	readme = "README.md"
 )
 
-// style is the style sheet of the pages.
-//
-//go:embed guides.css
-var style string
+// page is a page of the manual.
+type page struct {
+	// Path is relative to the site's folder.
+	Path  string
+	Title string
+	Body  template.HTML
+	// source is the file or folder that the page shows.
+	source string
+	// sections is empty unless the source is a Markdown document.
+	sections []section
+	script   template.JS
 
-// publisher turns documents and source files of this project into HTML pages for its web site. It
-// holds the pages made so far.
+	// These give the page's place in the contents, if it has one.
+	Reader                 *reader
+	Parent, Previous, Next *page
+	Children               []*page
+}
+
+// publisher turns documents and source files of this project into HTML pages for its web site.
 type publisher struct {
 	// source is the root folder of quorumlab's source.
 	source fs.FS
-	// queue holds the files and folders that are linked to, and have no page yet.
-	queue []string
-	// pages holds each page by its path in the site. The content is nil while it is in the queue.
-	pages map[string][]byte
+	// queue holds the pages that are linked to, and are not rendered yet.
+	queue []*page
+	// pages holds each page by its path.
+	pages map[string]*page
 }
 
 // Pages converts the project's Markdown documents to web pages, and returns the pages by their
@@ -55,35 +60,37 @@ type publisher struct {
 // document links to a file that is not in that folder. The files that the lessons in chapters list
 // under `code` get pages too.
 func Pages(source fs.FS, chapters []course.Chapter) (map[string][]byte, error) {
-	p := &publisher{source: source, pages: map[string][]byte{}}
-	if _, err := p.publish(readme); err != nil {
+	p := &publisher{source: source, pages: map[string]*page{}}
+	overview, err := p.publish(readme)
+	if err != nil {
 		return nil, err
 	}
 	for _, f := range listedFunctions(chapters) {
 		_, _ = p.publish(f.File) // CheckCode reports a missing file, with its lesson.
 	}
 	for ; len(p.queue) > 0; p.queue = p.queue[1:] {
-		if err := p.writePage(p.queue[0]); err != nil {
-			return nil, fmt.Errorf("%s: %w", p.queue[0], err)
+		if err := p.render(p.queue[0]); err != nil {
+			return nil, fmt.Errorf("%s: %w", p.queue[0].source, err)
 		}
 	}
-	return p.pages, nil
+	return writePages(slices.Collect(maps.Values(p.pages)), arrange(overview))
 }
 
-// publish queues the named file or folder of the repository to be rendered as a page of the
-// documentation website, and returns the page's path. A folder that has a README gets the page of
-// that README.
-func (p *publisher) publish(name string) (page string, err error) {
+// publish returns the page of the named file or folder of the repository, and queues it to be rendered
+// if it is new. A folder that has a README gets the page of that README.
+func (p *publisher) publish(name string) (*page, error) {
 	if _, err := fs.Stat(p.source, path.Join(name, readme)); err == nil {
 		name = path.Join(name, readme)
 	}
-	if page, err = p.pagePath(name); err != nil {
-		return "", err
+	file, err := p.pagePath(name)
+	if err != nil {
+		return nil, err
 	}
-	if _, isKnown := p.pages[page]; !isKnown {
-		p.pages[page], p.queue = nil, append(p.queue, name)
+	if p.pages[file] == nil {
+		p.pages[file] = &page{Path: file, Title: name, source: name}
+		p.queue = append(p.queue, p.pages[file])
 	}
-	return page, nil
+	return p.pages[file], nil
 }
 
 // pagePath returns the path, within the generated website, of the HTML page that shows the named
@@ -104,68 +111,43 @@ func (p *publisher) pagePath(name string) (string, error) {
 	return path.Join(Folder, strings.TrimSuffix(name, ".md")+".html"), nil
 }
 
-// link returns the relative URL that leads from the web page of the source file `from` to the page
-// of the file or folder `target`. It queues the target's page for generation if necessary.
-func (p *publisher) link(from, target string) (string, error) {
-	page, err := p.publish(target)
-	return siteRoot(path.Join(Folder, from)) + page, err
-}
+// Root returns the relative URL that leads from the page to the site's folder.
+func (p *page) Root() string { return strings.Repeat("../", strings.Count(p.Path, "/")) }
 
-// siteRoot returns the relative URL that leads from the given page to the root folder of the
-// generated website.
-func siteRoot(page string) string { return strings.Repeat("../", strings.Count(page, "/")) }
-
-// writePage renders the document, source file or folder with the given path as an HTML page of the
-// site, and stores it in p.pages.
-func (p *publisher) writePage(name string) error {
-	page, err := p.pagePath(name)
+// render fills a page with its document, source file or folder.
+func (p *publisher) render(shown *page) error {
+	heading := "<h1>" + template.HTMLEscapeString(shown.source) + "</h1>\n"
+	if entries, err := fs.ReadDir(p.source, shown.source); err == nil {
+		list, err := p.renderFolder(shown, entries)
+		shown.Body = template.HTML(heading + list)
+		return err
+	}
+	text, err := fs.ReadFile(p.source, shown.source)
 	if err != nil {
 		return err
 	}
-	title, body, err := p.renderBody(name)
-	if err != nil {
-		return err
+	if isDocument(shown.source) {
+		return p.renderMarkdown(shown, text)
 	}
-	navigation := fmt.Sprintf(`<nav><a href="%[1]sindex.html">quorumlab</a> <a href="%[1]s%[2]s">Tutorial</a> <a href="%[1]s%[3]s#documents">Guides</a></nav>`,
-		siteRoot(page), TutorialPage, IndexPage)
-	var content bytes.Buffer
-	err = site.Page{Title: title, Style: template.CSS(style), Body: template.HTML(navigation + "\n<main>\n" + body + "</main>\n")}.Write(&content)
-	p.pages[page] = content.Bytes()
-	return err
+	shown.Body = template.HTML(heading + renderSource(shown.source, string(text)))
+	return nil
 }
 
-// renderBody returns the title and the HTML content of the documentation website's page for the
-// named document, source file or folder of the repository.
-func (p *publisher) renderBody(name string) (title, body string, err error) {
-	heading := "<h1>" + template.HTMLEscapeString(name) + "</h1>\n"
-	if entries, err := fs.ReadDir(p.source, name); err == nil {
-		list, err := p.renderFolder(name, entries)
-		return name, heading + list, err
-	}
-	text, err := fs.ReadFile(p.source, name)
-	if err != nil {
-		return "", "", err
-	}
-	if path.Ext(name) == ".md" {
-		return p.renderMarkdown(name, text)
-	}
-	return name, heading + renderSource(name, string(text)), nil
-}
+func isDocument(name string) bool { return path.Ext(name) == ".md" }
 
 // renderFolder returns a list of links to the files in a folder. It leaves out subfolders, which
 // would add most of the source to the site.
-func (p *publisher) renderFolder(name string, entries []fs.DirEntry) (string, error) {
+func (p *publisher) renderFolder(folder *page, entries []fs.DirEntry) (string, error) {
 	var list strings.Builder
 	for _, entry := range entries {
 		if entry.IsDir() || strings.HasPrefix(entry.Name(), ".") {
 			continue
 		}
-		file := path.Join(name, entry.Name())
-		url, err := p.link(file, file)
+		file, err := p.publish(path.Join(folder.source, entry.Name()))
 		if err != nil {
 			return "", err
 		}
-		fmt.Fprintf(&list, "<li><a href=\"%s\">%s</a></li>\n", template.HTMLEscapeString(url), template.HTMLEscapeString(entry.Name()))
+		fmt.Fprintf(&list, "<li><a href=\"%s\">%s</a></li>\n", template.HTMLEscapeString(folder.Root()+file.Path), template.HTMLEscapeString(entry.Name()))
 	}
 	return "<ul>\n" + list.String() + "</ul>\n", nil
 }

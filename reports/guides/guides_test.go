@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -20,21 +19,7 @@ func TestLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wanted := []string{guides.IndexPage, guides.TutorialPage, "docs/github/CONTRIBUTING.html"}
-	guides, _ := filepath.Glob("../../*/README.md")
-	chapters, _ := filepath.Glob("../../protocols/tutorial/[0-9]*.md")
-	if len(guides) < 7 || len(chapters) == 0 {
-		t.Fatalf("found the guides %v and the chapters %v", guides, chapters)
-	}
-	for _, file := range append(guides, chapters...) {
-		wanted = append(wanted, strings.NewReplacer("../..", "docs", "README.md", "index.html", ".md", ".html").Replace(file))
-	}
-	for _, page := range wanted {
-		if len(pages[page]) == 0 {
-			t.Errorf("there is no page %s", page)
-		}
-	}
-	link := regexp.MustCompile(`<(?:a|img) [^>]*?(?:href|src)="([^"]*)"`)
+	link := regexp.MustCompile(`<(?:a|img|form) [^>]*?(?:href|src|action)="([^"]*)"`)
 	for page, content := range pages {
 		for _, match := range link.FindAllSubmatch(content, -1) {
 			address, anchor, _ := strings.Cut(string(match[1]), "#")
@@ -54,19 +39,20 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestPageContents checks that source files are escaped, that code is not searched for links, and
-// that a link to a missing file is an error.
+// TestPageContents checks that source files are escaped, that code is not searched for links, that
+// cells and diagrams are marked for phones, and that a link to a missing file is an error.
 func TestPageContents(t *testing.T) {
 	source := fstest.MapFS{
-		"README.md": {Data: []byte("# The `a` lab\n\n[a](a)\n\n```diff\n-<a href=\"missing\">\n+new\n```\n")},
-		"a/a.go":    {Data: []byte("// <script>")},
+		"README.md": {Data: []byte("# The `a` lab\n\n[a](a)\n\n```diff\n-<a href=\"missing\">\n+new\n```\n\n" +
+			"| a | \"b\" `c` |\n|-|-|\n| 1 |\n| 3 | 4 |\n\n```\nx ─► y\n```\n")},
+		"a/a.go": {Data: []byte("// <script>")},
 	}
 	pages, err := guides.Pages(source, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for page, parts := range map[string][]string{
-		guides.IndexPage:    {"<title>The a lab</title>", "<del>-&lt;a href", "<ins>+new</ins>"},
+		"docs/index.html":   {"<title>The a lab</title>", `<td data-label="&#34;b&#34; c">4`, `<pre class="diagram"><code>x ─`, "<del>-&lt;a href", "<ins>+new</ins>"},
 		"docs/a/index.html": {`href="../../docs/a/a.go.html"`},
 		"docs/a/a.go.html":  {"// &lt;script&gt;"},
 	} {

@@ -183,7 +183,7 @@ scenarios/...: protocols/... network network/version sim sim/narrate sim/trace c
 
 # What people see.
 reports/internal/charts: gonum.org/v1/plot
-reports/guides: reports/site scenarios/course scenarios/spec github.com/yuin/goldmark
+reports/guides: reports/site scenarios/course scenarios/spec github.com/yuin/goldmark/v2
 reports/...: protocols/... network network/version sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site
 	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2
