@@ -5,14 +5,19 @@ package procedures
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
+	"math"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"quorumlab/network/tcp"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -32,11 +37,14 @@ func (r *run) backUp(f fault) {
 	for ; ; f = noFault {
 		stop := r.startClients(false)
 		r.sleep(r.upTo(20 * time.Millisecond))
-		began, former := r.ledger.now(), r.readFile(r.nightly())
+		began, former, start := r.ledger.now(), r.readFile(r.nightly()), time.Now()
 		attempt, isDisturbed := r.disturb(f, 15*time.Millisecond+r.transferTime, func(ctx context.Context) result { return r.tools.backUp(ctx, r.nightly()) })
 		stop()
 		if !isDisturbed {
 			r.mustSucceed("the scheduled backup", attempt)
+			if age, isServer := r.backupAge(); isServer && age > time.Since(start).Seconds()+1 {
+				r.fail("the alert does not know of a good backup", "its age is %v s", age)
+			}
 		}
 		if attempt.code == 0 {
 			r.keepNightly(began)
@@ -47,6 +55,28 @@ func (r *run) backUp(f fault) {
 			return
 		}
 	}
+}
+
+// backupAge returns the lowest value of the metric on which the alert BackupTooOld rests. Embedded replicas have none.
+func (r *run) backupAge() (seconds float64, isServer bool) {
+	if r.kind.isEmbedded {
+		return 0, false
+	}
+	client := http.Client{Transport: &http.Transport{DialContext: tcp.Dial, DisableKeepAlives: true}}
+	seconds = math.Inf(1)
+	for _, address := range r.addresses(adminPort) {
+		response, err := client.Get("http://" + operatorLogin + "@" + address + "/metrics")
+		r.must(err)
+		metrics, err := io.ReadAll(response.Body)
+		r.must(errors.Join(err, response.Body.Close()))
+		_, value, _ := strings.Cut(string(metrics), "\nquorumlab_backup_age_seconds")
+		var labels string
+		var age float64
+		_, err = fmt.Sscan(value, &labels, &age)
+		r.must(err)
+		seconds = min(seconds, age)
+	}
+	return seconds, true
 }
 
 // keepNightly checks the file that the job has just written, and keeps a copy.
@@ -104,6 +134,9 @@ func (r *run) restoreIntoNewCluster(b backup, f fault, intrusion int) (isRestore
 	r.start(nodeIDs...)
 	r.confirm(r.kind.empty)
 	r.awaitLeader()
+	if age, isServer := r.backupAge(); isServer && !math.IsInf(age, 1) {
+		r.fail("the alert takes a new cluster for backed up", "the age is %v s", age)
+	}
 	formed := r.ledger.acknowledgedCount
 	switch {
 	case intrusion == writesBefore || intrusion == deletesBefore:
@@ -180,11 +213,15 @@ func (r *run) attemptRestore(b backup, f fault, hasData, mayHaveData bool, visit
 	isDone = r.checkAttempt("a restore", attempt, isDisturbed, whole, &write{b.contents, began, began, acknowledged}, &write{rootACL, ended, ended, acknowledged})
 	switch former := r.readFile(r.nightly()); {
 	case mayHaveData:
-	case !isDone && former != nil:
-		if r.tools.backUp(r.ctx, r.nightly()); !bytes.Equal(former, r.readFile(r.nightly())) {
-			r.fail("a backup of a cluster that awaits its restore has replaced a good one", "%s", r.nightly())
-		}
 	case !isDone:
+		if file := r.newName("unrestored"); r.tools.backUp(r.ctx, file).code == 0 {
+			r.check("a backup has a part of a restore", r.ledger.violationsSince(r.ledger.now(), r.tools.contents(file)))
+		}
+		if former != nil {
+			if r.tools.backUp(r.ctx, r.nightly()); !bytes.Equal(former, r.readFile(r.nightly())) {
+				r.fail("a backup of a cluster that awaits its restore has replaced a good one", "%s", r.nightly())
+			}
+		}
 	case attempt.code == 0 && r.random.IntN(3) > 0:
 		file := r.newName("restored")
 		r.mustSucceed("the backup of a restored cluster", r.tools.backUp(r.ctx, file))
