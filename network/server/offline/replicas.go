@@ -38,7 +38,7 @@ func combineReplicas(folders []State, backup *State) (State, error) {
 	if backup != nil {
 		result = result.withBackup(*backup)
 	}
-	if result.Header.Missing > 0 {
+	if isIncomplete(&result.Header) { // A Paxos log shows no gap for a lost vote if it was the last, or if another node has an older one.
 		result.Doubts = append(result.Doubts, doubtsAbout(suspectedKeys(folders, result), MayLackWrite)...)
 	}
 	return result, nil
