@@ -123,7 +123,7 @@ func (x *stepChecker) checkFollowerInfo(to protocols.NodeID, m zab.FollowerInfo)
 		x.deviate(Connect, did, i18n.New("refine.why.not-looking", "State", x.State))
 	case m.AcceptedEpoch < x.AcceptedEpoch || m.AcceptedEpoch > max(x.AcceptedEpoch, x.ChoosableEpoch):
 		x.deviate(Connect, did, i18n.New("refine.why.accepted-epoch", "Epoch", x.AcceptedEpoch))
-	case m.Disk != x.Disk && !m.Disk.Damaged():
+	case m.Disk != x.Disk:
 		x.deviate(Connect, did, i18n.New("refine.why.other-disk", "Disk", x.Disk))
 	}
 	x.AcceptedEpoch, x.ChoosableEpoch = m.AcceptedEpoch, 0
@@ -146,7 +146,7 @@ func (x *stepChecker) checkAckEpoch(to protocols.NodeID, m zab.AckEpoch) {
 		x.deviate(action, did, i18n.New("refine.why.durable-accepted-epoch", "Epoch", x.Durable.Accepted))
 	case m.LastZxid != x.lastZxid():
 		x.deviate(action, did, i18n.New("refine.why.history-end", "Zxid", x.lastZxid()))
-	case m.CountsForQuorum && (!f.EpochIsNew || x.Damage.LastZxid == unknownZxid):
+	case m.CountsForQuorum && !f.EpochIsNew:
 		x.deviate(action, did, i18n.New("refine.why.must-not-count", "Epoch", m.Epoch))
 	case m.LastZxidBeforeDamage < x.Damage.LastZxid:
 		x.deviate(action, did, i18n.New("refine.why.still-damaged", "Zxid", x.Damage.LastZxid))
@@ -174,8 +174,6 @@ func (x *stepChecker) checkAckNewLeader(to protocols.NodeID, m zab.AckNewLeader)
 		x.deviate(action, did, i18n.New("refine.why.newleader-not-durable", "Zxid", f.NewLeaderZxid, "Epoch", m.Epoch))
 	case m.Zxid < f.NewLeaderZxid || m.Zxid > x.lastZxid() || !durableKnown || onDisk < m.Zxid:
 		x.deviate(action, did, i18n.New("refine.why.wrong-newleader-zxid", "Zxid", f.NewLeaderZxid, "Durable", x.describeDurableHistory()))
-	case m.Disk != x.Disk:
-		x.deviate(action, did, i18n.New("refine.why.other-disk", "Disk", x.Disk))
 	}
 	x.reportAction(action, to, f.NewLeaderZxid)
 	if m.Zxid > f.NewLeaderZxid {

@@ -134,7 +134,7 @@ func (x *stepChecker) onLearnerMessage(peerIndex int, message protocols.Message)
 		x.finishDiscovery()
 	case zab.AckNewLeader:
 		if m.Epoch == leader.Epoch && m.Attempt == p.Attempt && p.Stage == SentNEWLEADER {
-			p.Stage, p.InAckldRecv, p.LastAcked, p.Disk = ReceivedACKLD, true, m.Zxid, m.Disk
+			p.Stage, p.InAckldRecv, p.LastAcked = ReceivedACKLD, true, m.Zxid
 			x.gotAck = true
 			x.reportAction(LeaderProcessACKLD, x.Nodes[peerIndex], m.Zxid)
 		}

@@ -68,7 +68,7 @@ func (x *stepChecker) onRestart(disk *protocols.Disk) {
 	}
 	switch d.LastZxid = meta.LastZxidBeforeDamage; {
 	case d.Tail != nil && d.LastZxid == 0:
-		d.LastZxid = d.formerEnd(x.AcceptedEpoch)
+		d.LastZxid = d.formerEnd(x.CurrentEpoch, max(meta.Checkpoint, snapshot.Zxid))
 	case d.Tail == nil && d.LastZxid <= x.lastZxid():
 		d.LastZxid = 0 // The node crashed at the very end of a repair.
 	}
@@ -124,18 +124,31 @@ func (d *Damage) zxidBefore(index int) zab.Zxid {
 	return d.Tail[index-1].Zxid
 }
 
-// formerEnd returns the highest zxid that the damaged log may have held. Unreadable records at its
-// end can be numbered only if they cannot belong to a later epoch than the record before them.
-func (d *Damage) formerEnd(accepted zab.Epoch) zab.Zxid {
+// formerEnd returns the highest zxid that the server may have acknowledged. It counts the unreadable records at the end
+// of the log one by one. Those after the checkpoint belong to the epoch current.
+func (d *Damage) formerEnd(current zab.Epoch, checkpoint zab.Zxid) zab.Zxid {
 	readable := len(d.Tail)
 	for readable > 0 && isUnreadable(d.Tail[readable-1]) {
 		readable--
 	}
 	last := d.zxidBefore(readable)
-	if readable < len(d.Tail) && last.Epoch() != accepted {
-		return unknownZxid
+	if readable == 0 && d.SnapshotLost {
+		if checkpoint == 0 {
+			return unknownZxid
+		}
+		last, readable = checkpoint, 1
 	}
-	return last + zab.Zxid(len(d.Tail)-readable)
+	if readable == len(d.Tail) || last.Epoch() >= current {
+		return last + zab.Zxid(len(d.Tail)-readable)
+	}
+	for range d.Tail[readable:] {
+		epoch := current
+		if last < checkpoint {
+			epoch = checkpoint.Epoch()
+		}
+		last = max(last, zab.Zxid(epoch)<<32) + 1
+	}
+	return max(last, checkpoint)
 }
 
 // discardDamagedTail records that the node must truncate its log on disk at the first unreadable
@@ -171,9 +184,11 @@ func (d *Damage) fillFirstGap(m zab.RepairReply, accepted zab.Epoch, last zab.Zx
 	for to < len(d.Tail) && isUnreadable(d.Tail[to]) {
 		to++
 	}
-	next := d.formerEnd(accepted) + 1 // This overflows to 0 if the end is unknown.
+	var next zab.Zxid
 	if to < len(d.Tail) {
 		next = d.Tail[to].Zxid
+	} else if before := d.zxidBefore(from); before.Epoch() == accepted && !d.SnapshotLost {
+		next = before + zab.Zxid(to-from) + 1
 	}
 	unfilled := to - from - len(m.Transactions)
 	if d.SnapshotLost {

@@ -320,7 +320,7 @@ func (w *testCluster) checkStorage(h *host) {
 	}
 	if s.Durable >= s.MetaWrite && s.MetaWrite > 0 {
 		want := Meta{
-			AcceptedEpoch: h.node.AcceptedEpoch, CurrentEpoch: h.node.CurrentEpoch, Incarnation: h.node.Incarnation, Seal: h.node.Seal,
+			AcceptedEpoch: h.node.AcceptedEpoch, CurrentEpoch: h.node.CurrentEpoch, Incarnation: h.node.Incarnation, Seal: h.node.Seal, Checkpoint: h.node.Checkpoint,
 			LastZxidBeforeDamage: h.node.LastZxidBeforeDamage, ConfigVersion: metaOf(h.disk).ConfigVersion, // A configuration learned from a vote is not written.
 		}
 		if h.disk.Meta != want {

@@ -153,7 +153,7 @@ func (n *Node) sendAckEpoch(out *protocols.Effects) {
 	}
 	f.Stage = AwaitingSyncMode
 	out.Send(f.Leader, AckEpoch{
-		Attempt: f.Attempt, Epoch: f.Epoch, CountsForQuorum: f.CountsForQuorum && !n.Disks[n.Position].Damaged(),
+		Attempt: f.Attempt, Epoch: f.Epoch, CountsForQuorum: f.CountsForQuorum,
 		CurrentEpoch: n.CurrentEpoch, LastZxid: n.History.Last(), LastZxidBeforeDamage: n.LastZxidBeforeDamage, Diverged: n.Diverged,
 	})
 }

@@ -36,7 +36,7 @@ func TestFollowerWaitsForEachWrite(t *testing.T) {
 		}
 		p.finishWrite()
 	}
-	if want := (protocols.SetMeta{Meta: Meta{AcceptedEpoch: 2, CurrentEpoch: 2, Incarnation: 1}}); len(p.persist.Writes) != 1 || p.persist.Writes[0] != want {
+	if want := (protocols.SetMeta{Meta: Meta{AcceptedEpoch: 2, CurrentEpoch: 2, Incarnation: 1, Checkpoint: makeZxid(1, 2)}}); len(p.persist.Writes) != 1 || p.persist.Writes[0] != want {
 		t.Fatalf("after the history goes %v to disk, not currentEpoch", p.persist.Writes)
 	}
 	if got := sent[AckNewLeader](p); got != nil {

@@ -52,6 +52,8 @@ type Meta struct {
 	ConfigVersion Zxid
 	// Seal is the latest seal of the log (seal.go).
 	Seal Seal
+	// Checkpoint is as in Node.
+	Checkpoint Zxid
 }
 
 // History is the part of the transaction log that is in memory. It holds the undelivered
@@ -209,8 +211,16 @@ func (n *Node) truncateDisk(start uint64) {
 func (n *Node) writeMeta() {
 	n.Storage.MetaWrite = n.Storage.Queue(protocols.SetMeta{Meta: Meta{
 		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: n.CurrentEpoch, Incarnation: n.Incarnation, LastZxidBeforeDamage: n.LastZxidBeforeDamage,
-		ConfigVersion: n.ActiveConfig.Configuration.Version, Seal: n.Seal,
+		ConfigVersion: n.ActiveConfig.Configuration.Version, Seal: n.Seal, Checkpoint: n.Checkpoint,
 	}})
+}
+
+// saveSnapshot queues the write of s, after which the log on disk begins at the index before. The metadata goes first,
+// because nothing else may be left to say how far a damaged snapshot has reached.
+func (n *Node) saveSnapshot(s Snapshot, before uint64, isRedundant bool) (write uint64) {
+	n.Checkpoint = s.Zxid
+	n.writeMeta()
+	return n.Storage.Queue(protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: isRedundant})
 }
 
 // flush passes all queued writes to the disk as one batch, unless a batch is still in flight.
@@ -283,7 +293,7 @@ func (n *Node) compactLog() {
 	}
 	n.SavedSnapshot = n.takeSnapshot()
 	h.Compaction.Reset(n.SavedSnapshot.State)
-	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: n.SavedSnapshot, Before: h.First, Redundant: true})
+	n.saveSnapshot(n.SavedSnapshot, h.First, true)
 	n.SavedSnapshot.State = nil
 	h.SnapshotIndex = h.Applied
 	n.Storage.FirstIndex = h.First
@@ -347,7 +357,7 @@ func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
 	protocols.Assert(s.Zxid > n.History.Last() || n.Diverged, "a snapshot replaces only a log that is shorter or has diverged")
 	n.discardDamagedTail()
 	n.Diverged = false
-	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: s})
+	n.saveSnapshot(s, 0, false)
 	n.truncateDisk(n.Storage.FirstIndex)
 	n.adoptSnapshot(s, out)
 }

@@ -179,13 +179,11 @@ func (n *Node) ReportStatus() display.Status {
 	return s
 }
 
-// String returns the disk's serial number, or "none", "damaged" or "unknown" for the special IDs.
+// String returns the disk's serial number, or "none" or "unknown" for the special IDs.
 func (d DiskID) String() string {
 	switch d {
 	case noDisk:
 		return "none"
-	case damagedDisk:
-		return "damaged"
 	case unknownDisk:
 		return "unknown"
 	}

@@ -195,7 +195,7 @@ var changedByRestart = []string{
 	// These describe the health of one process.
 	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
-	"AcceptedEpoch", "LastZxidBeforeDamage", "Seal", "Incarnation", "History", "SavedSnapshot", "Sessions", "ActiveConfig", "PendingConfig",
+	"AcceptedEpoch", "LastZxidBeforeDamage", "Checkpoint", "Seal", "Incarnation", "History", "SavedSnapshot", "Sessions", "ActiveConfig", "PendingConfig",
 }
 
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
@@ -212,7 +212,9 @@ func checkRecovery(s *steprule.Step, n *Node) {
 	}
 	if previous, ok := steprule.PreviousNode[*Node](s); ok && !previous.Halted {
 		meta = Meta{AcceptedEpoch: previous.AcceptedEpoch, CurrentEpoch: previous.CurrentEpoch, Incarnation: previous.Incarnation, LastZxidBeforeDamage: previous.LastZxidBeforeDamage}
-		last = previous.History.Last()
+		if isIntact || previous.AcceptedEpoch == previous.CurrentEpoch { // An unfinished synchronization acknowledges nothing.
+			last = previous.History.Last()
+		}
 		if isIntact {
 			version := max(n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version)
 			expected := max(previous.ActiveConfig.Configuration.Version, previous.PendingConfig.Configuration.Version)

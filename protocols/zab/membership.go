@@ -65,7 +65,7 @@ type QuorumVerifier struct {
 }
 
 // DiskID identifies a node's disk, so that a node whose disk was replaced can be kept from voting.
-// It is the disk's serial number, or one of the special values noDisk, damagedDisk and unknownDisk.
+// It is the disk's serial number, or one of the special values noDisk and unknownDisk.
 type DiskID uint64
 
 // These are the special disk IDs, which are not the serial number of any disk.
@@ -73,16 +73,9 @@ const (
 	// noDisk marks a non-member in QuorumVerifier.Voters, which lists the disk that each node must
 	// have for its vote to count.
 	noDisk DiskID = math.MaxUint64
-	// damagedDisk is the disk ID reported by a node whose log is damaged and of unknown former
-	// length. The vote of such a node never counts.
-	damagedDisk = noDisk - 1
 	// unknownDisk stands for the disk of a node from which no message has arrived yet.
 	unknownDisk = DiskID(protocols.UnknownDisk)
 )
-
-// Damaged reports whether d is the special ID that a node reports when its log is damaged and it
-// cannot tell how long that log was.
-func (d DiskID) Damaged() bool { return d == damagedDisk }
 
 // addNode returns the position of a node, and first appends the node to n.Nodes if it is not there.
 // The new entries are those of a node from which nothing has been heard. So a node that learns of a
@@ -204,7 +197,7 @@ func (n *Node) assumeVotingDisks() {
 			}
 		}
 	}
-	n.updateOwnDisk()
+	n.Disks[n.Position] = n.DiskSerial
 }
 
 // reportQuorumLoss reports in the trace, once, if so many members have lost their disks that no
@@ -223,17 +216,6 @@ func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 		out.Note(protocols.QuorumLostNote(lostMembers))
 	}
 	n.QuorumLossReported = lost
-}
-
-// updateOwnDisk sets the disk ID that this node reports to its peers. They count the node's vote
-// only if the ID matches the one in the cluster's configuration. The ID is normally the disk's
-// serial number. It is the constant damagedDisk if the log is damaged and the node cannot tell how
-// long the log was.
-func (n *Node) updateOwnDisk() {
-	n.Disks[n.Position] = n.DiskSerial
-	if n.LastZxidBeforeDamage == unknownZxid {
-		n.Disks[n.Position] = damagedDisk
-	}
 }
 
 // lastSeenVersion returns the zxid of the last membership change in the log, whether committed or
@@ -320,7 +302,7 @@ func (n *Node) reconfigure(w protocols.Requested, command protocols.Reconfigure,
 	command.Addresses = n.memberAddresses(command)
 	command.Disks = n.votingDisks(command)
 	for i, disk := range command.Disks {
-		if DiskID(disk) == damagedDisk || DiskID(disk) == unknownDisk && !hasAddress(command, i) {
+		if DiskID(disk) == unknownDisk && !hasAddress(command, i) {
 			return protocols.NotCaughtUp // A member without a usable disk could never vote.
 		}
 	}
@@ -423,7 +405,7 @@ func (n *Node) readmitReplacedDisks(out *protocols.Effects) {
 		return
 	}
 	for p := range n.Leading.Learners {
-		hasNewDisk := n.ActiveConfig.Voters[p] != noDisk && !n.ActiveConfig.isVoter(n.Disks, p) && n.Disks[p] != damagedDisk
+		hasNewDisk := n.ActiveConfig.Voters[p] != noDisk && !n.ActiveConfig.isVoter(n.Disks, p)
 		if hasNewDisk && n.isCaughtUp(p) {
 			n.reconfigure(protocols.Requested{}, protocols.Reconfigure{Members: n.ActiveConfig.Configuration.Members}, out)
 			return

@@ -88,8 +88,8 @@ type AckEpoch struct {
 	// Epoch is the epoch that the sender has accepted.
 	Epoch Epoch
 	// CountsForQuorum is true if the leader may count this message toward a quorum. It is false if
-	// the sender had already accepted Epoch earlier (ZooKeeper then sends the current epoch -1), or
-	// cannot tell how long its damaged log was. Such a sender may still follow the leader.
+	// the sender had already accepted Epoch earlier (ZooKeeper then sends the current epoch -1). Such a
+	// sender may still follow the leader.
 	CountsForQuorum bool
 	// CurrentEpoch is the epoch of the last leader whose history the sender adopted.
 	CurrentEpoch Epoch
@@ -185,10 +185,6 @@ type NewLeader struct {
 // AckNewLeader (ACK of NEWLEADER) reports that the sender has written the leader's history to disk,
 // and after that has stored the leader's epoch as its current epoch.
 type AckNewLeader struct {
-	// Disk identifies the sender's disk, which decides whether its vote counts. It may differ from
-	// the ID sent earlier in the handshake, because adopting the leader's history repairs a disk
-	// that was reported as damaged.
-	Disk DiskID
 	// Attempt is the sequence number of the sender's attempt to join the leader. Messages of
 	// earlier attempts are dropped.
 	Attempt uint64

@@ -39,6 +39,7 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	n.Incarnation = meta.Incarnation
 	n.LastZxidBeforeDamage = meta.LastZxidBeforeDamage
 	n.SavedSnapshot, _ = disk.Snapshot.(Snapshot)
+	n.Checkpoint = max(meta.Checkpoint, n.SavedSnapshot.Zxid)
 	if disk.Salvaged {
 		n.inferEpochs(disk.Log)
 	}

@@ -17,12 +17,11 @@ import (
 // The earlier ones it has delivered, so it sends its state instead, which replaces the damaged log up to there.
 //
 // Until its gaps are filled the node cannot lead, and its disk keeps everything, because the
-// records after a gap may be the last copy of a committed transaction. But the node can tell how
-// long its log was, from any record after the first damaged one or, if there is none, from the
-// epoch. So it supports, and counts for, a leader whose history is at least that long, and
-// therefore has everything the node ever acknowledged. From then on the log may be truncated,
-// because the node still demands that length (Meta.LastZxidBeforeDamage). Only if the length is
-// unknown is the node's vote ignored, until a leader has sent it a complete history.
+// records after a gap may be the last copy of a committed transaction. But the node can tell how far
+// its log has reached, from the last readable record or from the metadata. So it supports, and counts
+// for, a leader whose history is at least that long, and therefore has everything the node ever
+// acknowledged. From then on the log may be truncated, because the node still demands that length
+// (Meta.LastZxidBeforeDamage).
 
 // DamagedTail is the part of a log on disk that begins with the first damaged record.
 type DamagedTail struct {
@@ -327,7 +326,7 @@ func (n *Node) restoreRepairedTail(out *protocols.Effects) {
 	} else {
 		// The old log goes with this write, not before it: a crash during a long write must not lose the last copy of a record.
 		n.DamagedTail = DamagedTail{}
-		n.Storage.LogWrite = n.Storage.Queue(protocols.SaveSnapshot{Snapshot: d.Snapshot, Before: d.End})
+		n.Storage.LogWrite = n.saveSnapshot(d.Snapshot, d.End, false)
 		n.Storage.FirstIndex = d.End
 		n.adoptSnapshot(d.Snapshot, out)
 	}
@@ -338,7 +337,6 @@ func (n *Node) restoreRepairedTail(out *protocols.Effects) {
 	}
 	n.clearDamageIfRepaired()
 	n.writeMeta()
-	n.updateOwnDisk()
 }
 
 // discardDamagedTail truncates the log on disk at its first damaged record. Call it only when
@@ -356,25 +354,40 @@ func (n *Node) discardDamagedTail() {
 	n.DamagedTail = DamagedTail{}
 }
 
-// unknownZxid stands for the end of a damaged log whose former length cannot be determined.
+// unknownZxid stands for the end of a damaged log whose former length cannot be determined. Its node supports only
+// a leader with a later currentEpoch.
 const unknownZxid Zxid = math.MaxUint64
 
-// damagedLogEnd returns the highest zxid that the log may have held before it was damaged, or
-// unknownZxid.
+// damagedLogEnd returns the highest zxid that the node may have acknowledged before its log was damaged, or unknownZxid.
+// A higher bound would be safe too, but perhaps no history would ever reach it. Whatever the node has logged since it
+// accepted an epoch after currentEpoch does not count, because it has acknowledged none of that.
 func (n *Node) damagedLogEnd() Zxid {
-	records := n.DamagedTail.Records
-	last := n.DamagedTail.After
-	readable := len(records)
-	for readable > 0 && records[readable-1] == nil {
+	d := &n.DamagedTail
+	readable := len(d.Records)
+	for readable > 0 && d.Records[readable-1] == nil {
 		readable--
 	}
-	if readable > 0 {
-		last = zxidOfRecord(records[readable-1])
+	last, lost := d.After, Zxid(len(d.Records)-readable)
+	switch {
+	case readable > 0:
+		last = zxidOfRecord(d.Records[readable-1])
+	case d.SnapshotDamaged:
+		if n.Checkpoint == 0 { // Folders of format 7 have none.
+			return unknownZxid
+		}
+		last, lost = n.Checkpoint, lost-1
 	}
-	if readable < len(records) && last.Epoch() != n.AcceptedEpoch {
-		return unknownZxid // The last records may belong to a later epoch.
+	if lost == 0 || last.Epoch() >= n.CurrentEpoch {
+		return last + lost
 	}
-	return last + Zxid(len(records)-readable)
+	if last < n.Checkpoint { // The first of the lost records lead up to it.
+		lost -= min(lost, n.Checkpoint-max(last, makeZxid(n.Checkpoint.Epoch(), 0)))
+		last = n.Checkpoint
+	}
+	if lost > 0 {
+		last = max(last, makeZxid(n.CurrentEpoch, 0))
+	}
+	return last + lost
 }
 
 // clearDamageIfRepaired ends the repair of a log that was found damaged on disk. It does so only

@@ -120,3 +120,33 @@ func TestLargeRepairComesInSeveralReplies(t *testing.T) {
 		t.Errorf("after %d replies the node has delivered %v of %v", replies, p.node.History.Committed(), p.node.History.Last())
 	}
 }
+
+// The node has adopted epoch 3 with a history up to the checkpoint.
+func TestEndOfADamagedLog(t *testing.T) {
+	log := []Transaction{txn(1, 1), txn(1, 2), txn(1, 3), txn(3, 1), txn(3, 2)}
+	for name, c := range map[string]struct {
+		logged, damaged  int
+		checkpoint, want Zxid
+		lacksSnapshot    bool
+	}{
+		"an epoch without transactions":    {3, 1, makeZxid(1, 3), makeZxid(1, 3), false},
+		"the first of an epoch":            {4, 1, makeZxid(1, 3), makeZxid(3, 1), false},
+		"records of two epochs":            {5, 4, makeZxid(1, 3), makeZxid(3, 2), false},
+		"a node that has joined late":      {5, 2, makeZxid(3, 1), makeZxid(3, 2), false},
+		"format 7":                         {4, 1, 0, makeZxid(3, 1), false},
+		"a snapshot alone":                 {0, 0, makeZxid(1, 3), makeZxid(1, 3), true},
+		"a snapshot and its only record":   {1, 1, makeZxid(1, 3), makeZxid(3, 1), true},
+		"a snapshot alone, under format 7": {0, 0, 0, unknownZxid, true},
+	} {
+		disk := diskOf(3, 3, log[:c.logged]...)
+		meta := metaOf(disk)
+		meta.Checkpoint = c.checkpoint
+		disk.Meta, disk.SnapshotDamaged = meta, c.lacksSnapshot
+		for i := c.logged - c.damaged; i < c.logged; i++ {
+			disk.Damaged = append(disk.Damaged, uint64(i+1))
+		}
+		if got := newNodeDriver(t, 1, copyDisk(disk), nil).node.LastZxidBeforeDamage; got != c.want {
+			t.Errorf("%s: the log has reached %v, want %v", name, got, c.want)
+		}
+	}
+}

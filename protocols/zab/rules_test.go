@@ -87,9 +87,9 @@ func TestReplacedDiskIsReadmittedOnlyInAnEstablishedEpoch(t *testing.T) {
 	p.receive(1, FollowerInfo{Attempt: 7})
 	p.receive(2, FollowerInfo{Attempt: 7, Disk: 1})
 	p.finishWrite()
-	for disk, id := range []protocols.NodeID{1, 2} {
+	for _, id := range []protocols.NodeID{1, 2} {
 		p.receive(id, AckEpoch{Attempt: 7, Epoch: 1, CountsForQuorum: true})
-		p.receive(id, AckNewLeader{Attempt: 7, Epoch: 1, Disk: DiskID(disk)})
+		p.receive(id, AckNewLeader{Attempt: 7, Epoch: 1})
 	}
 	p.fireTick()
 	p.fireTick()
@@ -118,13 +118,6 @@ func TestChangeDoesNotFollowALaterRequestOfItsClient(t *testing.T) {
 	p.step(protocols.Requested{Client: 1, Request: 2, Command: increment{}})
 	p.receive(1, Request{Epoch: 1, Client: 1, Request: 1, Command: members(1, 3)})
 	p.expectSent(RequestRefused{Epoch: 1, Client: 1, Request: 1, Refusal: protocols.Conflict})
-}
-
-func TestDamagedDiskIsNotAdmitted(t *testing.T) {
-	p := newLeader(t)
-	p.receive(4, ObserverInfo{Attempt: 8, Disk: damagedDisk})
-	p.step(protocols.Requested{Client: 1, Request: 1, Command: members(1, 3, 4)})
-	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NotCaughtUp})
 }
 
 func TestUnknownNodeConnectsDuringAChange(t *testing.T) {

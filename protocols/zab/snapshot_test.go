@@ -59,7 +59,7 @@ func TestNoSnapshotBeforeLeading(t *testing.T) {
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: increment{}})
 	p.finishWrite()
 	p.receive(1, Ack{Epoch: 2, Zxid: makeZxid(2, 1)})
-	if len(p.persist.Writes) != 1 || len(replies(p)) != 1 {
+	if len(p.persist.Writes) != 2 || len(replies(p)) != 1 { // They are the checkpoint and the snapshot.
 		t.Fatalf("after a write there go to disk %v, and %v is answered", p.persist.Writes, replies(p))
 	}
 }
@@ -76,10 +76,10 @@ func TestSnapshotCrashes(t *testing.T) {
 		p.finishWrite()
 		p.receive(1, Ack{Epoch: 1, Zxid: makeZxid(1, uint32(i+1))})
 	}
-	if len(p.persist.Writes) != 1 {
-		t.Fatalf("no snapshot, but %v", p.persist.Writes)
+	if len(p.persist.Writes) != 2 {
+		t.Fatalf("no checkpoint and snapshot, but %v", p.persist.Writes)
 	}
-	for keep := range 2 {
+	for keep := range 3 {
 		disk := copyDisk(p.disk)
 		for _, write := range p.persist.Writes[:keep] {
 			applyWrite(&disk, write)
@@ -87,7 +87,7 @@ func TestSnapshotCrashes(t *testing.T) {
 		again := newNodeDriver(t, 3, disk, set)
 		again.finishWrite()
 		h := &again.node.History
-		if h.Last() != makeZxid(1, 4) || h.Base != []Zxid{0, makeZxid(1, 2)}[keep] {
+		if h.Last() != makeZxid(1, 4) || h.Base != []Zxid{0, 0, makeZxid(1, 2)}[keep] {
 			t.Fatalf("with %d writes the log goes from %v to %v", keep, h.Base, h.Last())
 		}
 		if again.disk.First != h.First || len(again.disk.Log) != len(h.Entries) {
@@ -139,7 +139,7 @@ func TestSnap(t *testing.T) {
 		}
 		again := newNodeDriver(t, 1, disk, nil)
 		want, count := makeZxid(1, 2), 0
-		if keep > 0 {
+		if keep > 1 { // The checkpoint comes first.
 			want, count = makeZxid(2, 40), 40
 		}
 		if n := again.node; n.History.Last() != want || n.Sessions.Machine.(*counterMachine).Count != count || n.CurrentEpoch != 1 {

@@ -28,7 +28,7 @@ type Node struct {
 	Options Options
 
 	// Disks holds the ID of the disk that each node in Nodes last reported, including this node's
-	// own. A member whose disk was replaced or is damaged does not count toward a quorum.
+	// own. A member whose disk was replaced does not count toward a quorum.
 	Disks []DiskID
 
 	// ActiveConfig is the latest configuration that is known to be committed.
@@ -41,6 +41,9 @@ type Node struct {
 	// LastZxidBeforeDamage is 0 if the log is intact. Otherwise it is the last zxid that the log
 	// may have held before records were damaged, or unknownZxid.
 	LastZxidBeforeDamage Zxid
+	// Checkpoint is the end of the history that the node has adopted with CurrentEpoch, or that of a later snapshot. What
+	// it has acknowledged after that is from CurrentEpoch, so unreadable records at the end of the log can be numbered.
+	Checkpoint Zxid
 	// DamagedTail holds the log from its first damaged record on, until peers have supplied the
 	// missing records or a leader's history replaces them (repair.go).
 	DamagedTail DamagedTail

@@ -1,0 +1,23 @@
+# seed: 2
+#
+# The node could not tell where its log had ended, and so never supported the only other node.
+name: zab-first-record-of-an-epoch-is-damaged
+title: The last record of a log is damaged, and is the first of its epoch
+about: The node supports a leader that has that record.
+protocol: zab
+cluster: {nodes: 3, tick: 100ms}
+clients: [{name: ann, at: n3, timeout: 2s}]
+workload:
+  script:
+    - {at: 4s, client: ann, write: x, value: A}
+    - {at: 4500ms, client: ann, write: x, value: B}
+    - {at: 12050ms, client: ann, write: x, value: C}
+timeline:
+  - {at: 10ms, crash: n1}
+  - {at: 5s, crash: n3, keep: all, for: 200ms}
+  - {at: 9s, lead: n3}
+  - {at: 12200ms, crash: n3, keep: all}
+  - {at: 12300ms, disk: n3, rot: 1}
+  - {at: 14s, restart: n3}
+until: 20s
+expect: {all: {happens: [{note: leading, count: 3}]}}
