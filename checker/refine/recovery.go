@@ -275,7 +275,7 @@ func (x *stepChecker) checkRepairReply(to protocols.NodeID, m zab.RepairReply) {
 	for _, record := range slices.Backward(m.Transactions) {
 		t, _ := txnOf(record)
 		successor := x.txnAfter(t.Zxid)
-		valid = valid && isSuccessor(next, t.Zxid) && (t.Zxid < x.Base || successor == nil || successor.Zxid == next || next == t.Zxid+1)
+		valid = valid && isSuccessor(next, t.Zxid) && (t.Zxid < x.Base || successor == nil || successor.Zxid >= next)
 		next = t.Zxid
 	}
 	if !valid {

@@ -13,7 +13,9 @@ import (
 // different one, every committed transaction still exists (Alagappan et al., "Protocol-aware
 // recovery for consensus-based storage", FAST 2018). A zxid identifies a transaction and the log
 // before it. So any node that has the transaction after a gap, or the transaction numbered just
-// before that, has exactly the missing ones. It sends those that it has in memory, the last ones first.
+// before that, has exactly the missing ones. What precedes the first transaction of an epoch is that
+// epoch's initial history. It is committed, so any node that has adopted that epoch or a later one has
+// it, and no orphan beside it. A node sends what it has in memory, the last transactions first.
 // The earlier ones it has delivered, so it sends its state instead, which replaces the damaged log up to there.
 //
 // Until its gaps are filled the node cannot lead, and its disk keeps everything, because the
@@ -193,6 +195,9 @@ func (n *Node) recordsBefore(next Zxid) (records []protocols.Record, isDelivered
 	isFirst := end == 0 && len(h.Entries) > 0 && h.Entries[0].Zxid == next
 	if end < 0 && next.Counter() > 1 {
 		end = 1 + slices.IndexFunc(records, func(record protocols.Record) bool { return zxidOfRecord(record) == next-1 })
+	} else if end < 0 && n.CurrentEpoch >= next.Epoch() && n.isLogIntact() {
+		end = h.countUpTo(next)
+		isFirst = end == 0
 	}
 	return records[:max(end, 0)], isFirst || next <= h.Base+1
 }

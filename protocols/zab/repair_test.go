@@ -150,3 +150,24 @@ func TestEndOfADamagedLog(t *testing.T) {
 		}
 	}
 }
+
+// The damaged log is 1:1, a gap, and 3:1. Only a peer that has adopted epoch 3 can tell that the gap is not an orphan of epoch 2.
+func TestRepairOfTheLastRecordOfAnEpoch(t *testing.T) {
+	for name, c := range map[string]struct {
+		peer       protocols.Disk
+		isRepaired bool
+	}{
+		"the same epoch":      {diskOf(3, 3, txn(1, 1), txn(1, 2)), true},
+		"a later epoch":       {diskOf(4, 4, txn(1, 1), txn(1, 2), txn(4, 1)), true},
+		"an orphan":           {diskOf(3, 2, txn(1, 1), txn(2, 1)), false},
+		"an unknown position": {diskOf(3, 1, txn(1, 1), txn(1, 2), txn(1, 3)), false},
+	} {
+		disk := diskOf(3, 3, txn(1, 1), txn(1, 2), txn(3, 1))
+		disk.Damaged = []uint64{2}
+		p := newNodeDriver(t, 1, copyDisk(disk), nil)
+		repairFrom(p, newNodeDriver(t, 2, c.peer, nil))
+		if _, hasRecord := p.node.History.findNonce(makeZxid(1, 2)); p.node.Repaired() != c.isRepaired || hasRecord != c.isRepaired {
+			t.Errorf("%s: the log is %v", name, p.node.History.Entries)
+		}
+	}
+}
