@@ -17,36 +17,36 @@ const maxOpenBytes = 16 << 20
 
 // onReceiving handles the arrival of some bytes of a long message from n.Nodes[from]. A candidate sends no
 // heartbeats yet, so it tells all nodes that its attempt goes on.
-func (n *Node) onReceiving(from int, out *protocols.Effects) {
+func (n *Node) onReceiving(now time.Duration, from int, out *protocols.Effects) {
 	receivers := bit(from)
 	if n.Proposer.Stage == Preparing {
 		receivers = allNodes
 	}
 	n.broadcast(receivers, StillReceiving{}, out)
-	n.onBytes(from, out)
+	n.onBytes(now, from, out)
 }
 
 // handle records that n.Nodes[from] is receiving a long message.
-func (StillReceiving) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
-	n.onBytes(from, out)
+func (StillReceiving) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	n.onBytes(now, from, out)
 }
 
 // onBytes records that a long message is crossing a link of n.Nodes[peer], which is therefore not silent.
-func (n *Node) onBytes(peer int, out *protocols.Effects) {
+func (n *Node) onBytes(now time.Duration, peer int, out *protocols.Effects) {
 	if r := n.receiverAt(peer); r != nil {
 		r.OnBytes()
 	}
 	switch proposer := &n.Proposer; {
 	case proposer.Stage >= Preparing:
 		proposer.Silence[peer] = 0
-		n.Writes.OnBytes()
+		n.Writes.OnBytes(now)
 		if n.openSlotVoters()&bit(peer) != 0 {
 			proposer.Age = 0
 			proposer.Progress = grayfailure.Watchdog{}
 		}
 	case proposer.Stage == 0 && n.Nodes[peer] == cmp.Or(n.Leader, n.Promised.Leader()) && !n.IsSuccessor:
 		n.resetElectionTimer(out)
-		n.Writes.OnBytes()
+		n.Writes.OnBytes(now)
 	}
 }
 

@@ -48,7 +48,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		}
 	case protocols.Receiving:
 		if position, known := n.positionOf(e.From); known && !n.DiskHealth.Stalled {
-			n.onReceiving(position, out)
+			n.onReceiving(now, position, out)
 		}
 	case protocols.Persisted:
 		n.onPersisted(now, e.Mark, out)

@@ -21,9 +21,9 @@ func (n *Node) onBytes(now time.Duration, peer protocols.NodeID, out *protocols.
 		p.MissedHeartbeats = 0
 		p.CatchUp.OnBytes()
 		n.resetCommitWatchdog(p)
-		n.Writes.OnBytes()
+		n.Writes.OnBytes(now)
 	} else if peer == n.Leader {
 		n.followLeader(now, peer, out)
-		n.Writes.OnBytes()
+		n.Writes.OnBytes(now)
 	}
 }

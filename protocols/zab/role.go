@@ -187,7 +187,7 @@ func (n *Node) onReceiving(e protocols.Receiving, out *protocols.Effects) {
 // node is the leader or a learner of this one, in the given epoch.
 func (n *Node) onBytes(position int, epoch Epoch) bool {
 	if n.checkFromLeader(n.Nodes[position], epoch) {
-		n.Writes.OnBytes()
+		n.Writes.OnBytes(n.Now)
 		return true
 	}
 	l := n.checkFromLearner(position, epoch)
@@ -195,7 +195,7 @@ func (n *Node) onBytes(position int, epoch Epoch) bool {
 		return false
 	}
 	l.CatchUp.OnBytes()
-	n.Writes.OnBytes()
+	n.Writes.OnBytes(n.Now)
 	if leading := &n.Leading; n.isVoter(position) {
 		leading.Progress = grayfailure.Watchdog{}
 		leading.PhaseStartTick = max(leading.PhaseStartTick, l.HeardTick)

@@ -55,6 +55,13 @@ func (w *Window) DropOldest() {
 	w.InFlight = w.InFlight[1:]
 }
 
+// RestartWait records that the path works, although nothing has been acknowledged.
+func (w *Window) RestartWait(now time.Duration) {
+	if w.WaitingSince != 0 {
+		w.WaitingSince = now
+	}
+}
+
 // Refusal returns why a request finds no room. An outage fills a window just as an overload does, but then nothing leaves it,
 // even in the time that its oldest message takes on the thinnest link.
 func (w *Window) Refusal(now, timeout time.Duration) string {

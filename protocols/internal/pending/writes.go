@@ -332,9 +332,10 @@ func (q *Writes) WatchLargeWrites(leader protocols.NodeID) {
 const LargeWriteBytes = 16 << 10
 
 // OnBytes records that a long message is crossing a link that this node's writes need. A large write may be that message, or
-// wait behind it, so it is not taken for lost yet.
-func (q *Writes) OnBytes() {
+// wait behind it, so it is not taken for lost yet. Nor is the wait for any write a sign of an outage.
+func (q *Writes) OnBytes(now time.Duration) {
 	q.BytesSeen = true
+	q.Window.RestartWait(now)
 	q.Starvation.Ticks = 0
 	for i := range q.Sent {
 		if w := &q.Sent[i]; w.size() >= LargeWriteBytes {

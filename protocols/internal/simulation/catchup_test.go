@@ -20,7 +20,6 @@ until: 60s
 `
 
 	const add = "  - {at: 5s, crash: n3}\n  - {at: 20s, reconfigure: {add: n4}}\n"
-	timeouts := map[string]string{"raft": "{electionTimeout: 10}", "paxos": "{electionTimeout: 10}", "zab": "{syncLimit: 10}"}
 	for _, c := range []struct {
 		name, fsync, steps string
 		rate               int
@@ -31,7 +30,7 @@ until: 60s
 		// Without its vote, n4 would not be missed.
 		{"vote for a disk that is only slow", "600ms", add + "  - {at: 35s, crash: n4}", 10, false},
 	} {
-		for protocol, parameters := range timeouts {
+		for protocol, parameters := range timeoutsOfASecond {
 			t.Run(c.name+"/"+protocol, func(t *testing.T) {
 				operations := play(t, protocol, fmt.Sprintf(scenario, parameters, c.rate, c.fsync, c.steps), 1)
 				if count := completedIn(operations, 36*time.Second, 60*time.Second); count > 12*c.rate != c.isServed {

@@ -15,6 +15,8 @@ import (
 var (
 	consensusProtocols = []string{"raft", "paxos", "zab"}
 	commitProtocols    = []string{"twopc", "threepc", "paxoscommit"}
+	// timeoutsOfASecond holds parameters for ticks of 100 ms.
+	timeoutsOfASecond = map[string]string{"raft": "{electionTimeout: 10}", "paxos": "{electionTimeout: 10}", "zab": "{syncLimit: 10}"}
 )
 
 // play runs a scenario, in which no property may be violated, and returns its history.

@@ -59,3 +59,27 @@ until: 11s
 		}
 	}
 }
+
+// largeWriteScenario has a write of 1 MB at n1, which takes 5 s on the link to n2, while that node's clients fill its window.
+var largeWriteScenario = `cluster: {nodes: 3, tick: 100ms}
+clients: [{name: big, at: n1, timeout: 30s}, {name: w, count: 100, at: n2, timeout: 30s}]
+workload:
+  random: {from: 8s, rate: 1/s, keys: 100, size: 100, mix: {write: 1}}
+  script: [{at: 10s, client: big, write: large, value: ` + strings.Repeat("x", 1_000_000) + `}]
+timeline: [{at: 2s, lead: n1}, {at: 5s, crash: n3}, {at: 6s, links: {bandwidth: 200KB/s}}]
+until: 25s
+`
+
+func TestWaitBehindALargeWriteIsNoOutage(t *testing.T) {
+	for protocol, parameters := range timeoutsOfASecond {
+		t.Run(protocol, func(t *testing.T) {
+			refusals := map[string]int{}
+			for _, op := range play(t, protocol, "parameters: "+parameters+"\nlinks: {delay: 3ms}\n"+largeWriteScenario, 1) {
+				refusals[op.Error]++
+			}
+			if refusals[protocols.NoQuorum] > 0 || refusals[protocols.Busy] == 0 {
+				t.Errorf("the operations end with %v", refusals)
+			}
+		})
+	}
+}
