@@ -195,14 +195,16 @@ type ReadIndexReply struct {
 	Index uint64
 }
 
-// RepairRequest asks any node for an entry that is damaged on the sender's disk.
+// RepairRequest asks any node for consecutive entries that the sender's damaged log lacks.
 type RepairRequest struct {
-	// At is the term and index of the damaged entry.
+	// At is the term and index of the last of them.
 	At Position
 	// Last names the receiver's state of which the sender has some chunks, if any.
 	Last Position
 	// Received is the number of those chunks.
 	Received uint32
+	// Count is the distance from the end of the sender's intact log to At. No earlier entry is missing.
+	Count uint64
 }
 
 // RepairChunk answers a RepairRequest for an entry that the sender has compacted, with a piece of its state.
@@ -217,8 +219,8 @@ type RepairChunk struct {
 
 // RepairReply answers a RepairRequest. A node that lacks the entry sends no reply.
 type RepairReply struct {
-	// Entry is the requested entry.
-	Entry Entry
+	// Entries holds the last of the requested entries, from the one at RepairRequest.At backwards.
+	Entries []Entry
 }
 
 // termMessage is a message that is valid only in its sender's term. The method term returns that

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
@@ -167,10 +168,10 @@ func (n *Node) finishRepair(entries []Entry, out *protocols.Effects) {
 	out.SetTimer(electionTimer, n.Options.Tick, n.Options.electionTimeout()/2+n.Options.Tick)
 }
 
-// requestRepair asks a peer for the entry at the given position, or else for the next chunk of its state.
+// requestRepair asks a peer for the missing entries that end at the given position, or else for the next chunk of its state.
 func (n *Node) requestRepair(peer protocols.NodeID, at Position, out *protocols.Effects) {
 	source := n.Storage.Repair.Sources[peer]
-	out.Send(peer, RepairRequest{At: at, Last: source.Last, Received: source.Parts.Next() - 1})
+	out.Send(peer, RepairRequest{At: at, Count: at.Index - n.Log.last().Index, Last: source.Last, Received: source.Parts.Next() - 1})
 }
 
 // Repair holds the states that nodes without a leader send each other in place of compacted entries.
@@ -189,7 +190,7 @@ type RepairSource struct {
 	Parts kv.Assembly
 }
 
-// SentRepair is a large entry or chunk that this node has sent to a peer with a damaged log.
+// SentRepair is a large reply that this node has sent to a peer with a damaged log.
 type SentRepair struct {
 	// Request is what the peer has asked for.
 	Request RepairRequest
@@ -200,7 +201,7 @@ type SentRepair struct {
 // repairTimeouts is the largest number of election timeouts for which a RepairReply is not repeated.
 const repairTimeouts = 32
 
-// onRepairRequest replies with the requested entry, if this node has it, so that the sender
+// onRepairRequest replies with the requested entries, if this node has them, so that the sender
 // can repair its damaged log. It sends no copy while the last may be in the link, or votes would
 // wait behind ever more copies.
 func (n *Node) onRepairRequest(now time.Duration, from protocols.NodeID, m RepairRequest, out *protocols.Effects) {
@@ -223,26 +224,39 @@ func (n *Node) onRepairRequest(now time.Duration, from protocols.NodeID, m Repai
 
 // newRepairReply returns the answer to m and its size, or nil. The state is offered only if no other node leads, which would send it anyway.
 func (n *Node) newRepairReply(from protocols.NodeID, m RepairRequest) (reply protocols.Message, bytes int) {
-	e, isSalvaged := n.Storage.Salvaged[m.At]
-	switch isCompacted := m.At.Index <= n.Log.Base.Index; {
-	case isSalvaged:
-	case isCompacted && m.At.Index > 0 && (n.Leader == 0 || n.Leader == from):
-		offer := &n.Storage.Repair.Offer
-		if offer.Last != n.Log.positionAt(n.CommitIndex) {
-			*offer = n.newSnapshotTransfer()
-		}
-		chunk := offer.Chunks[0]
-		if m.Last == offer.Last && uint64(m.Received) < uint64(len(offer.Chunks)) {
-			chunk = offer.Chunks[m.Received]
-		}
-		chunk = chunk.Built()
-		return RepairChunk{Last: offer.Last, Configuration: offer.Configuration, Chunk: chunk}, chunk.EncodedSize()
-	case isCompacted || !n.Log.matches(m.At):
-		return nil, 0
-	default:
-		e = n.Log.entriesAfter(m.At.Index - 1)[0]
+	if entries, bytes := n.entriesForRepair(m); entries != nil {
+		return RepairReply{Entries: entries}, bytes
 	}
-	return RepairReply{Entry: e}, kv.SizeOf(e.Value)
+	if m.At.Index > n.Log.Base.Index || m.At.Index == 0 || n.Leader != 0 && n.Leader != from {
+		return nil, 0
+	}
+	offer := &n.Storage.Repair.Offer
+	if offer.Last != n.Log.positionAt(n.CommitIndex) {
+		*offer = n.newSnapshotTransfer()
+	}
+	chunk := offer.Chunks[0]
+	if m.Last == offer.Last && uint64(m.Received) < uint64(len(offer.Chunks)) {
+		chunk = offer.Chunks[m.Received]
+	}
+	chunk = chunk.Built()
+	return RepairChunk{Last: offer.Last, Configuration: offer.Configuration, Chunk: chunk}, chunk.EncodedSize()
+}
+
+// entriesForRepair returns the value of RepairReply.Entries, and its size. It takes no more once it is as large as a chunk.
+func (n *Node) entriesForRepair(m RepairRequest) (entries []Entry, bytes int) {
+	for at := m.At; uint64(len(entries)) < m.Count && bytes < n.Options.ChunkBytes; {
+		e, isSalvaged := n.Storage.Salvaged[at]
+		if !isSalvaged {
+			if at.Index <= n.Log.Base.Index || !n.Log.matches(at) {
+				break
+			}
+			e = n.Log.entriesAfter(at.Index - 1)[0]
+		}
+		entries = append(entries, e)
+		bytes += catchup.SizeOf(e.Value)
+		at = e.previous()
+	}
+	return entries, bytes
 }
 
 // onRepairChunk collects a peer's state, if the damaged log has had its last entry. By log matching, the state is then
@@ -288,12 +302,13 @@ func (n *Node) replaceDamagedLog(s Snapshot, out *protocols.Effects) {
 	n.restoreSnapshot(s, end, out)
 }
 
-// onRepairReply handles e, a peer's intact copy of an entry that is damaged in this node's log. It
-// stores the copy and continues to repair the log. If a leader is known, the repair is left to the
-// leader's normal replication.
-func (n *Node) onRepairReply(e Entry, out *protocols.Effects) {
-	if _, known := n.Storage.Salvaged[e.At]; !known && n.isDamaged() && n.Leader == 0 {
-		n.Storage.salvage(e)
+// onRepairReply stores a peer's intact copies of entries that this node's damaged log lacks, and continues to
+// repair the log. If a leader is known, the repair is left to the leader's normal replication.
+func (n *Node) onRepairReply(entries []Entry, out *protocols.Effects) {
+	if _, known := n.Storage.Salvaged[entries[0].At]; !known && n.isDamaged() && n.Leader == 0 {
+		for _, e := range entries {
+			n.Storage.salvage(e)
+		}
 		n.repairLog(out)
 	}
 }

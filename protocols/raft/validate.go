@@ -2,6 +2,7 @@ package raft
 
 import (
 	"math"
+	"slices"
 
 	"quorumlab/protocols"
 )
@@ -24,7 +25,7 @@ func isWellFormed(message protocols.Message) bool {
 	case RepairChunk:
 		return m.Configuration.Index <= m.Last.Index
 	case RepairReply:
-		return m.Entry.isWellFormed()
+		return len(m.Entries) > 0 && !slices.ContainsFunc(m.Entries, func(e Entry) bool { return !e.isWellFormed() })
 	}
 	return true
 }
