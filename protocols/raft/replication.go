@@ -126,7 +126,12 @@ func (n *Node) onAppendReply(now time.Duration, from protocols.NodeID, m AppendR
 			n.skipCompacted(p)
 		}
 	case len(p.PendingSnapshot.Chunks) > 0, p.Probing && m.Rejected != p.Next-1: // A snapshot or another probe is already in flight.
-	default:
+	case m.Round >= p.ProbeRound:
+		if p.Window.IsBusy() { // A few bytes are cheap to repeat, and a model has fewer states without new rounds.
+			own := n.progressOf(n.Self.Node)
+			own.Round++
+			p.ProbeRound = own.Round
+		}
 		// Match goes down as well if the follower's disk has lost what it acknowledged.
 		guess, inLog := n.Log.findConflictByTerm(m.Match)
 		p.Match = min(p.Match, m.Match.Index)

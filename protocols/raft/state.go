@@ -161,6 +161,9 @@ type Progress struct {
 	Probing bool
 	// Probes counts the probes since the last heartbeat, or since Match rose. Probes <= maxProbes.
 	Probes uint64
+	// ProbeRound is the first round of heartbeats after the leader has last given up a busy window. Earlier
+	// rejections answer that window's batches, and say nothing about the copies that have been sent since.
+	ProbeRound uint64
 	// PendingSnapshot is the snapshot that is being sent to the server. It has no chunks if
 	// there is none.
 	PendingSnapshot SnapshotTransfer

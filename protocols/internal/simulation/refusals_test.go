@@ -83,3 +83,14 @@ func TestWaitBehindALargeWriteIsNoOutage(t *testing.T) {
 		})
 	}
 }
+
+// The links reorder messages, so the follower may reject the large entry once. The rejections of the messages
+// behind it arrive only after the leader has sent it again.
+func TestLateRejectionsDoNotRepeatALargeEntry(t *testing.T) {
+	for seed := range uint64(4) {
+		operations := play(t, "raft", "parameters: {electionTimeout: 10}\n"+largeWriteScenario, 1+seed)
+		if completedIn(operations, 22*time.Second, 25*time.Second) == 0 {
+			t.Errorf("seed %d: two copies have had time to cross the link, but no write succeeds", 1+seed)
+		}
+	}
+}
