@@ -92,7 +92,6 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 	heard := 0
 	for p := range n.Nodes {
 		proposer.Silence[p]++
-		proposer.Peers[p].Durability.OnTick(now, n.Options.electionTimeout())
 		if p == n.Position || proposer.Silence[p] <= proposer.Timeout && (proposer.AckedRound[p] == 0 || c.hasAcceptor(n.Nodes[p], proposer.AckedDisk[p])) {
 			heard += int(c.Voters >> uint(p) & 1)
 		}

@@ -141,10 +141,25 @@ func (n *Node) isValidMembership(members []protocols.NodeID) bool {
 	return protocols.ValidMembers(members, n.Nodes) && n.Options.quorumProblem(len(members)) == ""
 }
 
-// mustPostpone reports whether a command is a change of members that the leader cannot propose yet.
+// mustPostpone reports whether a command is a change of members that the leader cannot propose yet. It may queue a no-op.
 func (n *Node) mustPostpone(command protocols.Command) bool {
 	change, isChange := command.(protocols.Reconfigure)
-	return isChange && !n.hasReadyQuorum(change.Members)
+	return isChange && (n.probeDisks(change.Members...) || !n.hasReadyQuorum(change.Members))
+}
+
+// probeDisks reports whether a change must wait, because one of the given nodes seems to have caught up but lacks proof.
+// If that node has nothing to write, the leader queues a no-op.
+func (n *Node) probeDisks(ids ...protocols.NodeID) (mustWait bool) {
+	proposer := &n.Proposer
+	for p, id := range n.Nodes {
+		if d := &proposer.Peers[p].Durability; d.LacksProof && slices.Contains(ids, id) && n.isCaughtUp(p) {
+			mustWait = true
+			if d.Index+1 >= proposer.Next && len(proposer.Queue) == 0 {
+				proposer.Queue = append(proposer.Queue, Noop{})
+			}
+		}
+	}
+	return mustWait
 }
 
 func isChangeOfMembers(value protocols.Record) bool {
@@ -329,7 +344,7 @@ func (n *Node) proposeReadmissions(now time.Duration, out *protocols.Effects) {
 	for p, id := range n.Nodes {
 		r := Readmission{Node: id, Disk: proposer.AckedDisk[p]}
 		isSame := func(value protocols.Record) bool { return value == r }
-		if proposer.AckedRound[p] > 0 && n.Disks[p] != r.Disk && n.isCaughtUp(p) && !n.isProposing(isSame) {
+		if proposer.AckedRound[p] > 0 && n.Disks[p] != r.Disk && n.isCaughtUp(p) && !n.isProposing(isSame) && !n.probeDisks(id) {
 			proposer.Queue = append(proposer.Queue, r)
 		}
 	}

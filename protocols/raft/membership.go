@@ -142,12 +142,26 @@ func (n *Node) isReady(p *Progress) bool {
 	return p.Match > 0 && p.Match >= n.configuration().Index && n.isCaughtUp(p)
 }
 
+// probeDisks reports whether a change must wait, because one of the given nodes seems to have caught up but lacks proof.
+// If that node has nothing to write, the leader appends a no-op.
+func (n *Node) probeDisks(ids []protocols.NodeID, out *protocols.Effects) (mustWait bool) {
+	for _, id := range ids {
+		if p := n.progressOf(id); id != n.Self.Node && p.Durability.LacksProof && n.isCaughtUp(p) {
+			mustWait = true
+			if p.Durability.Index >= n.Log.last().Index {
+				n.propose(Noop{}, out)
+			}
+		}
+	}
+	return mustWait
+}
+
 // reconfigure starts to change the cluster's members to ids, on behalf of a client's request. It
 // returns false if the change is not possible now, for example because a new member has not caught
 // up.
 func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protocols.Effects) bool {
 	current := n.configuration()
-	if !n.canChangeMembers() || current.isJoint() || !protocols.ValidMembers(ids, n.Nodes) {
+	if !n.canChangeMembers() || current.isJoint() || !protocols.ValidMembers(ids, n.Nodes) || n.probeDisks(ids, out) {
 		return false
 	}
 	var voters []Server

@@ -43,7 +43,7 @@ func (n *Node) submit(w pending.Write, out *protocols.Effects) pending.Outcome {
 		out.Send(n.Following.Leader, Request{Epoch: n.Following.Epoch, Client: w.Client, Request: w.Request, Command: w.Command})
 		return pending.Sent
 	}
-	if n.isHandingOver() {
+	if n.isHandingOver() || w.IsChange() && n.probeDisks(out) {
 		return pending.Postponed
 	}
 	if refusal := n.propose(w.Requested, out); refusal != "" {
@@ -76,6 +76,11 @@ func (n *Node) refuseWrite(w pending.Write, refusal string, out *protocols.Effec
 func (m Request) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if n.Phase != Broadcast || l.Stage != Serving || n.isHandingOver() {
+		return
+	}
+	// A service's change has no session. It derives from the present members, so it must not wait.
+	if _, isChange := m.Command.(protocols.Reconfigure); isChange && m.Client != 0 && l.HeldChange.Client == 0 && n.probeDisks(out) {
+		l.HeldChange = m
 		return
 	}
 	w := protocols.Requested{Client: m.Client, Request: m.Request, Command: m.Command}

@@ -167,6 +167,9 @@ func (m AckEpoch) handleAtLeader(n *Node, position int, out *protocols.Effects) 
 	l.Stage = AckEpochReceived
 	l.LastZxid = m.LastZxid
 	l.Diverged = m.Diverged
+	if m.CountsForQuorum { // The learner has yet to write this epoch as its currentEpoch, which tests its disk.
+		n.recordDurable(l, 0)
+	}
 	if n.Phase != Discovery {
 		n.synchronize(position, out) // The learner joins late.
 		return

@@ -4,6 +4,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/catchup"
 	"quorumlab/protocols/internal/pending"
+	"quorumlab/protocols/kv"
 )
 
 // Overload must lead to waiting or to a prompt refusal, and not to long queues in the links, in which ACKs and pings
@@ -34,6 +35,21 @@ func (n *Node) recordDurable(l *Learner, zxid Zxid) {
 func (n *Node) isCaughtUp(position int) bool {
 	l := &n.Leading.Learners[position]
 	return l.Stage == Serving && l.Durability.IsCaughtUp(l.Window.BytesThrough(uint64(n.Leading.Committed)), &l.Window)
+}
+
+// probeDisks reports whether a change of members must wait, because a learner seems to have caught up but lacks proof. If
+// that learner has nothing to write, the leader broadcasts a no-op. All learners count, so that no change overtakes another
+// that waits. While one is pending, the next is refused anyway.
+func (n *Node) probeDisks(out *protocols.Effects) (mustWait bool) {
+	for p := range n.Leading.Learners {
+		if d := &n.Leading.Learners[p].Durability; d.LacksProof && n.isCaughtUp(p) && n.PendingConfig.Quorum == 0 {
+			mustWait = true
+			if Zxid(d.Index) >= n.History.Last() {
+				n.broadcast(0, 0, kv.Expire{}, out) // It ends no session.
+			}
+		}
+	}
+	return mustWait
 }
 
 // minPartsPerTick is the lowest rate at which a learner is assumed to write a snapshot to its disk. With parts of

@@ -297,6 +297,8 @@ func (n *Node) reconfigure(w protocols.Requested, command protocols.Reconfigure,
 		return protocols.Aborted
 	case n.PendingConfig.Quorum > 0:
 		return protocols.Conflict
+	case n.probeDisks(out):
+		return protocols.NotCaughtUp
 	}
 	command.Context = cmp.Or(command.Context, n.ActiveConfig.Configuration.Context)
 	command.Addresses = n.memberAddresses(command)

@@ -114,9 +114,13 @@ func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	l.AnsweredRound = m.Round
 	l.Contact.onPong(m.Round)
-	n.recordDurable(l, max(l.Acked, m.Durable))
 	if l.Stage == Serving { // Until then it must make progress on its disk.
+		n.recordDurable(l, max(l.Acked, m.Durable))
 		n.recordArrival(l, m.Zxid)
+	}
+	if change := l.HeldChange; change.Client != 0 {
+		l.HeldChange = Request{}
+		change.handleAtLeader(n, position, out)
 	}
 	n.confirmRound(out)
 }

@@ -120,6 +120,27 @@ func TestChangeDoesNotFollowALaterRequestOfItsClient(t *testing.T) {
 	p.expectSent(RequestRefused{Epoch: 1, Client: 1, Request: 1, Refusal: protocols.Conflict})
 }
 
+func TestIdleLeaderHoldsAForwardedChangeUntilANoOpIsDurable(t *testing.T) {
+	p := newLeader(t)
+	answerPing := func() {
+		p.fireTick()
+		p.receive(1, Pong{Epoch: 1, Round: p.node.Leading.Round})
+	}
+	p.now += time.Minute
+	answerPing()
+	p.receive(1, Request{Epoch: 1, Client: 1, Request: 1, Command: members(1, 3)})
+	p.finishWrite()
+	answerPing()
+	if n := p.node; n.History.Last() != makeZxid(1, 1) || n.PendingConfig.Quorum > 0 {
+		t.Fatalf("without proof, the log is %v", n.History.Entries)
+	}
+	p.receive(1, Ack{Epoch: 1, Zxid: makeZxid(1, 1)})
+	answerPing()
+	if n := p.node; n.PendingConfig.Configuration.Version != makeZxid(1, 2) {
+		t.Errorf("with proof, the log is %v", n.History.Entries)
+	}
+}
+
 func TestUnknownNodeConnectsDuringAChange(t *testing.T) {
 	p := newLeader(t)
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: members(1, 3)})

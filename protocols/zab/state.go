@@ -367,6 +367,8 @@ type Learner struct {
 	CatchUp catchup.Progress
 	// Durability says whether its disk keeps up with the commits.
 	Durability catchup.Durability
+	// HeldChange is a change of members that it has forwarded, and that waits for probeDisks. Its Client is 0 if there is none.
+	HeldChange Request
 	// IsSyncing is true from the learner's first report of progress until it acknowledges NEWLEADER.
 	IsSyncing bool
 	// Window holds the transactions that may still be in the link. It only measures, and holds none back.

@@ -40,3 +40,31 @@ until: 60s
 		}
 	}
 }
+
+// Nothing has been written since n4's disk became slow, so only a no-op can tell.
+func TestIdleClusterGivesAVoteOnlyToAWorkingDisk(t *testing.T) {
+	const scenario = `parameters: %s
+cluster: {nodes: 4, members: [n1, n2, n3], tick: 100ms}
+clients: [{at: n1, timeout: 5s}]
+workload: {script: [{at: 4s, client: c1, write: x, value: A}, {at: 40s, client: c1, write: x, value: B}]}
+timeline:
+  - {at: 2s, lead: %s}
+  - {at: 5s, crash: n3}
+  - {at: 6s, disk: n4, slow: %s}
+  - {at: 20s, reconfigure: {add: n4}}
+  - {at: 35s, crash: n4}
+until: 50s
+`
+	for fsync, getsVote := range map[string]bool{"100s": false, "5ms": true} {
+		for protocol, parameters := range timeoutsOfASecond {
+			for _, leader := range []string{"n1", "n2"} {
+				t.Run(fsync+"/"+protocol+"/"+leader, func(t *testing.T) {
+					operations := play(t, protocol, fmt.Sprintf(scenario, parameters, leader, fsync), 1)
+					if isMissed := completedIn(operations, 40*time.Second, 50*time.Second) == 0; isMissed != getsVote {
+						t.Errorf("the cluster needs n4: %t", isMissed)
+					}
+				})
+			}
+		}
+	}
+}
