@@ -2,6 +2,7 @@ package labtest_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -64,13 +65,31 @@ func TestPrimaryBackupPropertiesOfAnyKBackups(t *testing.T) {
 	})
 }
 
-// checkBuiltin is labtest.Check with the specification and the applications. space.Protocol replaces its namesake.
+// A heuristic decision breaks atomicity by design, so no default model of `check` can have one. These models check
+// the other invariants, with a crash during an fsync.
+func TestHeuristicDecisionsKeepTheOtherInvariants(t *testing.T) {
+	p := twopc.Protocol()
+	p.Lab.Invariants = slices.DeleteFunc(p.Lab.Invariants, func(i protocols.Invariant) bool {
+		return slices.Contains([]string{"ac1", "ac2", "ac3", "conservation"}, i.Name)
+	})
+	for _, presume := range []string{"nothing", "abort", "commit"} {
+		for _, heuristic := range []string{"commit", "abort"} {
+			labtest.ExploreIn(t, builtinLab(t, p), p.Name, "rules=on nodes=2 disks=any timers=1 contacts=own losses=0 edits=0", "presume="+presume, "heuristic="+heuristic)
+		}
+	}
+}
+
 func checkBuiltin(t *testing.T, space labtest.Space) {
+	labtest.CheckIn(t, builtinLab(t, space.Protocol), space)
+}
+
+// builtinLab returns a lab with the specification and the applications, and with protocol in place of the built-in ones.
+func builtinLab(t *testing.T, protocol protocols.Protocol) *scenarios.Lab {
 	kits := builtin.Kits()
-	kits[0].Catalog.Protocols = []protocols.Protocol{space.Protocol}
+	kits[0].Catalog.Protocols = []protocols.Protocol{protocol}
 	lab, err := scenarios.New(kits...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	labtest.CheckIn(t, lab, space)
+	return lab
 }

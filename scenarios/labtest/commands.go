@@ -38,14 +38,19 @@ func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) {
 	t.Helper()
 	defer watchdog.InTest(&protocol)()
-	worlds, err := newLab(t, protocol).ProtocolModels("")
+	exploreIn(t, newLab(t, protocol), protocol.Name, bounds...)
+}
+
+func exploreIn(t rapid.TB, lab *scenarios.Lab, protocol string, bounds ...string) {
+	t.Helper()
+	definition, err := lab.ColdModel(protocol, "")
 	must(t, err)
-	model, _, err := worlds[len(worlds)-1].Build(protocols.ParseSettings(strings.Join(bounds, " ")))
+	model, _, err := definition.Build(protocols.ParseSettings(strings.Join(bounds, " ")))
 	must(t, err)
 	result, err := explore.Run(context.Background(), model, explore.Options{Workers: runtime.GOMAXPROCS(0), StopAtViolation: true})
 	must(t, err)
 	if result.HasFailure() {
-		command := strings.Join(append([]string{"check " + protocol.Name}, bounds...), " --set ")
+		command := strings.Join(append([]string{"check " + protocol}, bounds...), " --set ")
 		t.Fatalf("violated: %s\nto see a shortest counterexample, run: %s", strings.Join(result.FailedProperties(), ", "), command)
 	}
 }

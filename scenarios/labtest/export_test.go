@@ -1,3 +1,3 @@
 package labtest
 
-var CheckIn = checkIn
+var CheckIn, ExploreIn = checkIn, exploreIn
