@@ -6,19 +6,9 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
-// HandleDuplicate reports whether the node is already coordinating an undecided transaction for the
-// client's request. It also forgets a transaction that the client has given up. It implements txnmanager.Protocol.
+// HandleDuplicate implements txnmanager.Protocol.
 func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool {
-	for i := len(n.Leaders) - 1; i >= 0; i-- {
-		l := &n.Leaders[i]
-		if l.Serves(r) {
-			return true
-		}
-		if l.IsAbandonedBy(r) {
-			n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
-		}
-	}
-	return false
+	return txnmanager.HandleDuplicate(&n.Leaders, r, out)
 }
 
 // doneMessage returns the acknowledgement of m, with this participant's results if the coordinator lacks them.
@@ -35,9 +25,5 @@ func (n *Node) doneMessage(m Decide) Done {
 
 // VisitUndecided implements txnmanager.Protocol.
 func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)) {
-	for i := range n.Leaders {
-		if l := &n.Leaders[i]; l.Phase != Announcing {
-			visit(l.Transaction, &l.ClientRequest)
-		}
-	}
+	txnmanager.VisitUndecided(n.Leaders, visit)
 }

@@ -38,7 +38,6 @@
 // The others hold what a database adds. Step is in state.go, and only the lab uses lab_*.go.
 //
 //	read_only.go   Participants that only read.
-//	one_phase.go   Transactions with a single participant.
 //	retries.go     Lost and late messages, and congested links.
 //	clients.go     Requests that a client repeats, and results that the coordinator lacks.
 //	forgetting.go  When an acceptor may forget a transaction.

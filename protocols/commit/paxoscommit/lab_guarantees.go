@@ -4,9 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/internal/compaction"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -14,27 +12,16 @@ import (
 
 // sweepValues returns the values of the parameters that generated runs draw from.
 func sweepValues() map[string]string {
-	return map[string]string{
-		"faults":         "0 1 1 1 2",
-		"variant":        "plain faster",
-		"timeout":        "2 3 5",
-		"snapshot_every": "0 1 2 5 20 1000",
-		"lock_queue":     "1 8 8",
-		"window":         "512 2048 2048",
-		"resolve":        txnmanager.ResolveSweepValues,
-	}
+	return txnmanager.SweepValues(map[string]string{
+		"faults":  "0 1 1 1 2",
+		"variant": "plain faster",
+		"timeout": "2 3 5",
+	})
 }
 
 // guarantees returns what Paxos Commit promises with the given configuration.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := compaction.Guarantees(config)
-	g.IsSilentWhenIdle = true
-	g.ToleratesOverload = true
-	g.ToleratesPartialPartitions = true
-	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
-	if txnmanager.MayGuess(config) {
-		g.Waived = txnmanager.WaivedByGuesses()
-	}
+	g := txnmanager.Guarantees(config)
 	if faults := int(config.ReadParameters(nil).Number("faults", 0)); faults > 0 {
 		g.CanDecide = func(healthy []protocols.NodeID) bool {
 			isNoAcceptor := func(id protocols.NodeID) bool { return slices.Index(config.Nodes, id) > 2*faults }

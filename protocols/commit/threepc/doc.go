@@ -35,7 +35,6 @@
 //
 //	pre_vote.go     The poll that binds nobody.
 //	read_only.go    Participants that only read.
-//	one_phase.go    Transactions with a single participant.
 //	retries.go      Lost, duplicated and late messages.
 //	clients.go      Requests that a client repeats.
 //	forgetting.go   The watermark, below which participants forget transactions.

@@ -2,9 +2,7 @@ package threepc
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/internal/compaction"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -12,28 +10,17 @@ import (
 
 // sweepValues returns the values of the parameters that generated runs draw from.
 func sweepValues() map[string]string {
-	return map[string]string{
-		"termination":    "simple quorum e3pc",
-		"timeout":        "2 3 5",
-		"commit_quorum":  "0 0 0 0 1 2 3",
-		"snapshot_every": "0 1 2 5 20 1000",
-		"lock_queue":     "1 8 8",
-		"window":         "512 2048 2048",
-		"resolve":        txnmanager.ResolveSweepValues,
-	}
+	return txnmanager.SweepValues(map[string]string{
+		"termination":   "simple quorum e3pc",
+		"timeout":       "2 3 5",
+		"commit_quorum": "0 0 0 0 1 2 3",
+	})
 }
 
 // guarantees returns what three-phase commit promises with the given configuration. With
 // termination=simple, the decisions agree only if every silent node has crashed.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := compaction.Guarantees(config)
-	g.IsSilentWhenIdle = true
-	g.ToleratesOverload = true
-	g.ToleratesPartialPartitions = true
-	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
-	if txnmanager.MayGuess(config) {
-		g.Waived = txnmanager.WaivedByGuesses()
-	}
+	g := txnmanager.Guarantees(config)
 	if config.Parameters["termination"] == terminationSimple {
 		g.Conditional = []string{"linearizable", "strict-serializable", "ac1", "conservation", "heuristic-damage"}
 		g.ToleratedFaults = []string{"crash"}

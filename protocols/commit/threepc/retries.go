@@ -49,11 +49,6 @@ func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 }
 
 // CountOverdue implements txnmanager.Protocol.
-func (n *Node) CountOverdue(node protocols.NodeID) (count int) {
-	for i := range n.Leaders {
-		if n.Leaders[i].IsOverdue(node) {
-			count++
-		}
-	}
-	return count
+func (n *Node) CountOverdue(node protocols.NodeID) int {
+	return txnmanager.CountOverdue(n.Leaders, node)
 }

@@ -228,7 +228,7 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 	case txnmanager.Perform:
 		n.participant().OnPerform(from, m, out)
 	case txnmanager.Performed:
-		n.onPerformed(from, m, out)
+		txnmanager.OnPerformed(&n.Leaders, from, m, out)
 	case txnmanager.Execute:
 		n.participant().OnExecute(from, m, out)
 	case txnmanager.Executed:

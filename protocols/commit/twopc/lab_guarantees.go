@@ -2,9 +2,7 @@ package twopc
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/internal/compaction"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -12,7 +10,7 @@ import (
 
 // sweepValues returns the values of the parameters that generated runs draw from.
 func sweepValues() map[string]string {
-	return map[string]string{
+	return txnmanager.SweepValues(map[string]string{
 		"presume":         "nothing abort commit",
 		"inquiry":         "coordinator cooperative",
 		"heuristic":       "off off off off off off off off commit abort",
@@ -20,22 +18,14 @@ func sweepValues() map[string]string {
 		"vote_timeout":    "1 2 5 20",
 		"doubt_after":     "1 3",
 		"retry":           "1 2",
-		"snapshot_every":  "0 1 2 5 20 1000",
-		"lock_queue":      "1 8 8",
-		"window":          "512 2048 2048",
-		"resolve":         txnmanager.ResolveSweepValues,
-	}
+	})
 }
 
 // guarantees returns what two-phase commit promises with the given configuration. A heuristic
 // decision may contradict the coordinator's, and then breaks the transaction's atomicity.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := compaction.Guarantees(config)
-	g.IsSilentWhenIdle = true
-	g.ToleratesOverload = true
-	g.ToleratesPartialPartitions = true
-	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
-	if config.Parameters["heuristic"] != heuristicOff || txnmanager.MayGuess(config) {
+	g := txnmanager.Guarantees(config)
+	if config.Parameters["heuristic"] != heuristicOff {
 		g.Waived = txnmanager.WaivedByGuesses()
 	}
 	return g

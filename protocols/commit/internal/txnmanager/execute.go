@@ -112,16 +112,6 @@ func (l *LeaderState) ExecuteMessage(participant protocols.NodeID, watermark res
 	return Execute(m)
 }
 
-// ForwardPerformed passes the outcome of a one-phase transaction on to the client, and reports
-// whether it did. It ignores a message that the coordinator is not waiting for.
-func (l *LeaderState) ForwardPerformed(from protocols.NodeID, m Performed, out *protocols.Effects) bool {
-	if l.Phase != Performing || !l.MarkAnswered(from) {
-		return false
-	}
-	l.ClientRequest.ReplyOnePhase(m.Answer, out)
-	return true
-}
-
 // Progress says what a transaction's coordinator must do after a participant's response: keep
 // waiting, abort, or proceed because all participants have succeeded.
 type Progress int

@@ -69,39 +69,6 @@ func (l *LeaderState) MayBeQueued(timing Timing) bool {
 	return l.Phase != Performing && l.Phase != Announcing && l.Retries < timing.WithBackoff(l.Backoff).TimeoutTicks-1
 }
 
-// IsOverdue reports whether the given node has failed to acknowledge the decision within a timeout.
-func (l LeaderState) IsOverdue(node protocols.NodeID) bool {
-	return l.Phase == Announcing && l.Retries > 0 && slices.Contains(l.Unanswered, node)
-}
-
-// announcer is a protocol's Leader, which embeds a LeaderState.
-type announcer interface {
-	Keyed
-	IsOverdue(node protocols.NodeID) bool
-}
-
-// resentDecisionsMax limits the decisions that a leader keeps repeating to one node, which may be down for long.
-const resentDecisionsMax = 16
-
-// IsResendDeferred reports whether the decision on a transaction must not be repeated to a node until that has
-// acknowledged older ones.
-func IsResendDeferred[L announcer](leaders Table[L], id resource.ID, node protocols.NodeID) bool {
-	at, _ := leaders.Search(id)
-	older := 0
-	for i := 0; i < at && older < resentDecisionsMax; i++ {
-		if leaders[i].IsOverdue(node) {
-			older++
-		}
-	}
-	return older == resentDecisionsMax && leaders[at].IsOverdue(node)
-}
-
-// IsAbandonedBy reports whether r shows that the client has given up this transaction, and the coordinator may
-// forget it. It may if there is only one participant, which decides alone.
-func (l *LeaderState) IsAbandonedBy(r protocols.Requested) bool {
-	return r.Client != 0 && l.ClientRequest.Client == r.Client && l.ClientRequest.Request < r.Request && l.Phase == Performing
-}
-
 // MarkAnswered records that a node has replied in the current phase of a transaction's commit
 // protocol. It reports whether the coordinator, or the participant that took over from it, was
 // still waiting for that reply.
@@ -111,12 +78,6 @@ func (l *LeaderState) MarkAnswered(from protocols.NodeID) bool {
 		l.Unanswered = slices.Delete(l.Unanswered, at, at+1)
 	}
 	return at >= 0
-}
-
-// Serves reports whether the transaction that this node leads was begun for the client request r,
-// and is not yet decided.
-func (l *LeaderState) Serves(r protocols.Requested) bool {
-	return l.ClientRequest.Client == r.Client && l.ClientRequest.Request == r.Request && l.Phase != Announcing
 }
 
 // Timing holds the retry interval and the timeout of a node.

@@ -73,25 +73,12 @@ const (
 	resolveOff, resolveAsk = "off", "ask"
 )
 
-// ResolveSweepValues holds the values of the parameter "resolve" that generated runs draw from.
-const ResolveSweepValues = "off off off off off off ask ask commit abort"
-
 // resolveParameter describes the parameter that stands in for an operator, so that simulated runs reach resolutions.
 func resolveParameter() protocols.Parameter {
 	return protocols.Parameter{
 		Name: "resolve", Default: resolveOff, Choices: []string{resolveOff, resolveAsk, protocols.Commit, protocols.Abort},
 		Help: "whether a participant that times out in doubt does what `cluster resolve` does: only ask the other nodes, or then guess, which may be wrong",
 	}
-}
-
-// MayGuess reports whether the parameter "resolve" lets participants guess.
-func MayGuess(config protocols.Config) bool {
-	return resource.Decision(config.Parameters["resolve"]).IsFinal()
-}
-
-// WaivedByGuesses lists the properties that a wrong guess breaks.
-func WaivedByGuesses() []string {
-	return []string{"linearizable", "strict-serializable", "ac1", "ac2", "ac3", "conservation"}
 }
 
 // isInDoubt reports whether the transaction is prepared here and holds its locks while it waits for other nodes.
