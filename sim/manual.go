@@ -23,6 +23,21 @@ func (s *Simulator) Choose(c Choice) (done bool, err error) {
 	return s.step.Done, s.auditor.failure
 }
 
+// Handle gives a running node an event that nothing in the world has caused, such as a forged message. It is for tests,
+// because a trace cannot replay the step. The error is that of Choose.
+func (s *Simulator) Handle(id protocols.NodeID, event protocols.Event) (err error) {
+	defer s.recoverPanic(&err)
+	machine := s.World.machine(id)
+	if s.auditor.copy = nil; s.Steps < s.config.AuditFirst {
+		s.auditor.node, s.auditor.copy = id, s.World.setup.Codec.Clone(machine.Node).(protocols.Node)
+	}
+	s.step.reset()
+	s.step.Number, s.step.Time, s.step.Done = s.Steps+1, s.World.Now, true
+	s.World.handle(machine, event, &s.step)
+	s.finish()
+	return s.auditor.failure
+}
+
 // Submit makes an idle client start an extra operation now, besides those planned for it. The
 // client tries the nodes in contacts, in order. The argument `number` identifies the operation
 // among those of all clients. Submit panics if the client is busy or has planned operations left.
