@@ -11,21 +11,21 @@ import (
 func TestPrimaryWithoutItsDiskDoesNotLead(t *testing.T) {
 	for keep := range 4 {
 		c := newCluster(t, 3, set{"replication": "async", "takeover": "timeout"})
-		c.drain()
+		c.Settle()
 		c.request(1, 1, 1, put("old"))
-		c.drain()
-		c.replaceDisk(1)
+		c.Settle()
+		c.loseDisk(1)
 		c.request(1, 2, 1, put("new"))
-		c.crash(1, keep)
-		c.start(1)
-		c.drain()
+		c.Crash(1, keep)
+		c.Boot(1)
+		c.Settle()
 		c.wantRole(1, RoleBackup, 1)
 		c.healAndRestart()
 		c.request(1, 3, 1, get())
-		c.drain()
+		c.Settle()
 		c.wantRead(3, 1, "old")
 		c.wantConverged()
-		if n := c.nodes[1]; n.LostUpTo != 0 {
+		if n := c.Node(1); n.LostUpTo != 0 {
 			t.Errorf("after %d writes it still lacks what it had", keep)
 		}
 	}
@@ -35,13 +35,13 @@ func TestPrimaryWithoutItsDiskDoesNotLead(t *testing.T) {
 // disk was lost halts, because no node can give it the log.
 func TestPrimaryWithoutItsDiskStopsIfNobodyTakesOver(t *testing.T) {
 	c := newCluster(t, 3, set{})
-	c.drain()
+	c.Settle()
 	c.request(1, 1, 1, put("old"))
-	c.drain()
-	c.replaceDisk(1)
+	c.Settle()
+	c.loseDisk(1)
 	c.healAndRestart()
 	c.wantRole(1, RoleHalted, 1)
-	if last := c.nodes[2].lastEntry().Index; last != 1 {
+	if last := c.Node(2).lastEntry().Index; last != 1 {
 		t.Errorf("node 2 has %d entries", last)
 	}
 }
@@ -50,27 +50,27 @@ func TestPrimaryWithoutItsDiskStopsIfNobodyTakesOver(t *testing.T) {
 // that it once led, even if the only node that knows of that term is unreachable.
 func TestTermOfALostDiskIsNotLedAgain(t *testing.T) {
 	c := newCluster(t, 3, set{"replication": "async", "takeover": "timeout", "reads": "local"})
-	c.drain()
+	c.Settle()
 	c.cut(1, 2)
 	c.cut(1, 3)
-	c.drain()
-	c.fireAt(2, protocols.Timer{Name: timerTakeover})
-	c.drain()
+	c.Settle()
+	c.Fire(2, protocols.Timer{Name: timerTakeover})
+	c.Settle()
 	c.wantRole(2, RolePrimary, 2)
 	c.request(2, 1, 1, put("of term 2"))
-	c.drain()
+	c.Settle()
 	c.heal()
 	c.cut(3, 1)
 	c.cut(3, 2)
-	c.replaceDisk(2)
+	c.loseDisk(2)
 	for range 3 {
-		c.drain()
-		c.fire(timerRetry)
+		c.Settle()
+		c.fireAll(timerRetry)
 	}
-	c.crash(1, 99)
-	c.fireAt(2, protocols.Timer{Name: timerTakeover})
-	c.drain()
-	if n := c.nodes[2]; n.Role != RolePrimary || n.Term <= termsPerBlock {
+	c.Crash(1, 99)
+	c.Fire(2, protocols.Timer{Name: timerTakeover})
+	c.Settle()
+	if n := c.Node(2); n.Role != RolePrimary || n.Term <= termsPerBlock {
 		t.Fatalf("node 2 is a %s of term %d", n.Role, n.Term)
 	}
 	c.healAndRestart()
@@ -82,8 +82,8 @@ func TestTermOfALostDiskIsNotLedAgain(t *testing.T) {
 // for all nodes to start.
 func TestNewClusterStartsWithMissingNodes(t *testing.T) {
 	c := newCluster(t, 3, set{"wait": "alive"})
-	c.crash(3, 0)
-	c.drain()
+	c.Crash(3, 0)
+	c.Settle()
 	c.wantRole(1, RolePrimary, 1)
 }
 
@@ -92,17 +92,17 @@ func TestNewClusterStartsWithMissingNodes(t *testing.T) {
 func TestMostDisksAreLost(t *testing.T) {
 	for lost := protocols.NodeID(2); lost <= 3; lost++ {
 		c := newCluster(t, 3, set{"takeover": "timeout"})
-		c.drain()
+		c.Settle()
 		c.request(1, 1, 1, put("kept"))
-		c.drain()
-		c.crash(3, 99)
+		c.Settle()
+		c.Crash(3, 99)
 		for id := range lost {
-			c.replaceDisk(id + 1)
+			c.loseDisk(id + 1)
 		}
 		if lost == 2 {
 			for range 3 {
-				c.fire(timerTakeover)
-				c.drain()
+				c.fireAll(timerTakeover)
+				c.Settle()
 			}
 			c.wantRole(1, RoleBackup, 1)
 			c.wantRole(2, RoleBackup, 1)
@@ -127,7 +127,7 @@ func TestTermsAfterLostDisksAreFarApart(t *testing.T) {
 	owners := map[uint64][2]uint64{}
 	for id := protocols.NodeID(1); id <= 3; id++ {
 		for _, disk := range []uint64{1, 2, 3, 1001} {
-			n := Node{Settings: c.nodes[id].Settings, Disk: disk, TermsLost: true}
+			n := Node{Settings: c.Node(id).Settings, Disk: disk, TermsLost: true}
 			for _, known := range []uint64{1, 5, termsPerBlock + 6, 7 * termsPerBlock} {
 				term, self := n.nextUnusedTerm(known), [2]uint64{uint64(id), disk}
 				if owner, isUsed := owners[term/termsPerBlock]; isUsed && owner != self || term <= known || n.Settings.primaryOf(term) != id {

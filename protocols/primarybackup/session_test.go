@@ -12,26 +12,26 @@ import (
 // and that the client's next request starts a new session.
 func TestRetryAfterItsSessionIsGone(t *testing.T) {
 	c := newCluster(t, 2, set{})
-	c.drain()
+	c.Settle()
 	c.request(1, 5, 1, put("once"))
-	c.drain()
+	c.Settle()
 	c.wantWritten(5, 1)
 	c.request(1, 0, 1, kv.Expire{Clients: []kv.EndedSession{{Client: 5, Request: 1}}})
-	c.drain()
-	last := c.nodes[1].lastEntry()
+	c.Settle()
+	last := c.Node(1).lastEntry()
 	for _, node := range []protocols.NodeID{1, 2} {
 		c.request(node, 5, 1, put("once"))
-		c.drain()
+		c.Settle()
 		replies := c.reply(5, 1)
 		if reply := replies[len(replies)-1]; reply.Refusal != protocols.SessionExpired {
 			t.Fatalf("node %d answers %+v", node, reply)
 		}
 	}
-	if c.nodes[1].lastEntry() != last {
-		t.Fatalf("the log grew from %v to %v", last, c.nodes[1].lastEntry())
+	if c.Node(1).lastEntry() != last {
+		t.Fatalf("the log grew from %v to %v", last, c.Node(1).lastEntry())
 	}
 	c.request(2, 5, 2, put("again"))
-	c.drain()
+	c.Settle()
 	c.wantWritten(5, 2)
 }
 
@@ -39,8 +39,8 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 // session has ended is neither executed nor answered.
 func TestCopyAfterItsSessionIsGone(t *testing.T) {
 	c := newCluster(t, 1, set{})
-	c.drain()
-	n := c.nodes[1]
+	c.Settle()
+	n := c.Node(1)
 	n.Sessions.Forgotten = 5
 	for _, client := range []protocols.ClientID{5, 6} {
 		n.Writes.Sent = append(n.Writes.Sent, pending.Write{Client: client, Request: 1, IsSent: true})
@@ -73,11 +73,11 @@ func TestRecoveringPrimaryKeepsOneRequestOfEachClient(t *testing.T) {
 // An operator's command at a backup overlaps with the service's own requests, which are numbered differently.
 func TestAllRequestsOfClientZeroAreAnswered(t *testing.T) {
 	c := newCluster(t, 2, set{})
-	c.drain()
+	c.Settle()
 	c.request(2, 0, 900, put("a"))
 	c.request(2, 0, 7, kv.Command{Op: kv.Get, Key: "x"})
 	c.request(2, 0, 5, put("b"))
-	c.drain()
+	c.Settle()
 	for _, request := range []uint64{900, 7, 5} {
 		if replies := c.reply(0, request); len(replies) != 1 {
 			t.Errorf("request %d has the replies %+v", request, replies)
