@@ -80,25 +80,25 @@ func newRivalClusters(t *testing.T, size protocols.NodeID) *testCluster {
 	c := newRunningCluster(t, size)
 	c.watchers = c.watchers[1:] // The first node breaks "bootstrap-once", and cannot know better.
 	c.crash(1, size)
-	c.replaceDisk(1, protocols.Disk{})
-	c.replaceDisk(size, protocols.Disk{})
+	c.ReplaceDisk(1, protocols.Disk{})
+	c.ReplaceDisk(size, protocols.Disk{})
 	c.files = map[protocols.NodeID]protocols.Config{1: {Nodes: []protocols.NodeID{1}}}
-	c.boot(1)
-	c.settle()
+	c.Boot(1)
+	c.Settle()
 	return c
 }
 
 func TestEmptyNodeJoinsTheMajorityAlthoughAForeignNodeAnswersFirst(t *testing.T) {
 	c := newRivalClusters(t, 4)
-	c.boot(4)
-	c.settle(2, 3)
-	c.settle(3)
+	c.Boot(4)
+	c.Settle(2, 3)
+	c.Settle(3)
 	c.expect(4, Starting, false)
-	c.settle()
-	if got, want := c.nodes[4].Label.Identity(), c.nodes[2].Label.Identity(); got != want || !slices.Contains(c.notes[4], OtherCluster) {
-		t.Errorf("node 4 has joined %v instead of %v, and noted %v", got, want, c.notes[4])
+	c.Settle()
+	if got, want := c.Node(4).Label.Identity(), c.Node(2).Label.Identity(); got != want || !c.hasNoted(4, OtherCluster) {
+		t.Errorf("node 4 has joined %v instead of %v, and noted %v", got, want, c.Notes[4])
 	}
-	if start, end := c.nodes[4].Label.observationsOf(1); start != end {
+	if start, end := c.Node(4).Label.observationsOf(1); start != end {
 		t.Error("node 4 has recorded the foreign node's disk")
 	}
 }
@@ -106,24 +106,24 @@ func TestEmptyNodeJoinsTheMajorityAlthoughAForeignNodeAnswersFirst(t *testing.T)
 func TestEmptyNodeAsksAgainAfterAnOutage(t *testing.T) {
 	c := newRivalClusters(t, 3)
 	c.crash(1, 2)
-	c.boot(3)
-	c.settle() // Both peers are unreachable.
-	c.boot(1, 2)
-	c.settle(2)
-	c.fire(3, retryTimer)
-	c.settle(2)
+	c.Boot(3)
+	c.Settle() // Both peers are unreachable.
+	c.Boot(1, 2)
+	c.Settle(2)
+	c.Fire(3, retryTimer)
+	c.Settle(2)
 	c.expect(3, Starting, false)
 }
 
 func TestReplacedDiskDoesNotFollowALonePeer(t *testing.T) {
 	c := newRunningCluster(t, 3)
 	c.crash(2, 3)
-	c.replaceDisk(3, protocols.Disk{})
-	c.boot(3)
-	c.settle()
+	c.ReplaceDisk(3, protocols.Disk{})
+	c.Boot(3)
+	c.Settle()
 	c.expect(3, Starting, false)
-	c.boot(2)
-	c.settle()
+	c.Boot(2)
+	c.Settle()
 	c.expect(3, Running, false)
 }
 
@@ -131,24 +131,24 @@ func TestReplacedDiskDoesNotFollowALonePeer(t *testing.T) {
 func TestNewNodeFollowsALonePeer(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.files = map[protocols.NodeID]protocols.Config{1: {Nodes: []protocols.NodeID{1}}}
-	c.boot(1, 2)
-	c.settle()
+	c.Boot(1, 2)
+	c.Settle()
 	c.expect(2, Running, false)
 }
 
 func TestMembersWaitForTheirObservers(t *testing.T) {
 	c := newTestCluster(t, 3)
-	file := protocols.Config{Nodes: c.ids, Members: []protocols.NodeID{1, 2}}
+	file := protocols.Config{Nodes: c.IDs, Members: []protocols.NodeID{1, 2}}
 	c.files = map[protocols.NodeID]protocols.Config{1: file, 2: file, 3: file}
-	c.boot(1, 2)
-	c.settle()
-	c.fire(1, retryTimer)
+	c.Boot(1, 2)
+	c.Settle()
+	c.Fire(1, retryTimer)
 	c.expect(1, Starting, false)
-	if missing := c.nodes[1].MissingMembers; !slices.Equal(missing, []protocols.NodeID{3}) {
+	if missing := c.Node(1).MissingMembers; !slices.Equal(missing, []protocols.NodeID{3}) {
 		t.Errorf("node 1 waits for %v", missing)
 	}
-	c.boot(3)
-	c.settle()
+	c.Boot(3)
+	c.Settle()
 	c.expect(1, Running, true)
 	c.expect(3, Running, false)
 }
@@ -156,27 +156,25 @@ func TestMembersWaitForTheirObservers(t *testing.T) {
 func TestLoneMemberThatMayHaveGrownListensFirst(t *testing.T) {
 	for _, isCalled := range []bool{false, true} {
 		c := newTestCluster(t, 1)
-		c.boot(1)
-		c.nodes[1] = New(protocols.Config{Self: 1, Nodes: c.ids}, &recorder{})
-		c.nodes[1].MayHaveGrown, c.unsynced[1] = true, nil
-		c.step(1, protocols.Recovered{})
-		c.settle()
+		c.mayHaveGrown = true
+		c.Boot(1)
+		c.Settle()
 		c.expect(1, Starting, false)
 		want := Running
 		if isCalled {
-			c.step(1, protocols.Received{From: 2, Message: Call{}})
+			c.Step(1, protocols.Received{From: 2, Message: Call{}})
 			want = Starting
 		}
-		c.fire(1, startTimer)
-		c.settle()
+		c.Fire(1, startTimer)
+		c.Settle()
 		c.expect(1, want, true)
 	}
 }
 
 func TestEmptyForeignNodeLeavesNoTrace(t *testing.T) {
 	c := newRunningCluster(t, 2)
-	c.step(1, protocols.Received{From: 9, Message: Hello{Round: 1, Echo: 1, Serial: 5, Nodes: []protocols.NodeID{8, 9}}})
-	if label := c.nodes[1].Label; len(label.Nodes) != 2 || len(label.Observations) != 1 {
+	c.Step(1, protocols.Received{From: stranger, Message: Hello{Round: 1, Echo: 1, Serial: 5, Nodes: []protocols.NodeID{stranger - 1, stranger}}})
+	if label := c.Node(1).Label; len(label.Nodes) != 2 || len(label.Observations) != 1 {
 		t.Errorf("node 1 has recorded the nodes %v and the disks %v", label.Nodes, label.Observations)
 	}
 }

@@ -12,17 +12,17 @@ import (
 
 func TestClusterStartsWhenAllMembersAreUp(t *testing.T) {
 	c := newTestCluster(t, 3)
-	c.boot(1, 2)
-	c.settle()
-	c.fire(1, retryTimer)
-	c.settle()
+	c.Boot(1, 2)
+	c.Settle()
+	c.Fire(1, retryTimer)
+	c.Settle()
 	c.expect(1, Starting, false)
-	if missing := c.nodes[1].MissingMembers; !slices.Equal(missing, []protocols.NodeID{3}) {
+	if missing := c.Node(1).MissingMembers; !slices.Equal(missing, []protocols.NodeID{3}) {
 		t.Errorf("node 1 waits for %v", missing)
 	}
-	c.boot(3)
-	c.settle()
-	for _, id := range c.ids {
+	c.Boot(3)
+	c.Settle()
+	for _, id := range c.IDs {
 		c.expect(id, Running, true)
 	}
 }
@@ -30,13 +30,13 @@ func TestClusterStartsWhenAllMembersAreUp(t *testing.T) {
 func TestWipedDiskIsNotInitial(t *testing.T) {
 	c := newRunningCluster(t, 3)
 	c.crash(1, 2, 3)
-	c.replaceDisk(1, protocols.Disk{})
-	c.replaceDisk(2, protocols.Disk{})
-	c.boot(1, 2)
-	c.settle()
+	c.ReplaceDisk(1, protocols.Disk{})
+	c.ReplaceDisk(2, protocols.Disk{})
+	c.Boot(1, 2)
+	c.Settle()
 	c.expect(1, Starting, false) // Two empty disks are a majority, but they start no new cluster.
-	c.boot(3)
-	c.settle()
+	c.Boot(3)
+	c.Settle()
 	c.expect(1, Running, false)
 	c.expect(2, Running, false)
 	c.expect(3, Running, true)
@@ -46,18 +46,18 @@ func TestNodesOfAnotherBootstrapAreIgnored(t *testing.T) {
 	c := newRunningCluster(t, 2)
 	c.crash(1, 2)
 	first := c.copyDisk(1)
-	c.replaceDisk(1, protocols.Disk{})
-	c.replaceDisk(2, protocols.Disk{})
-	c.boot(1, 2)
-	c.settle()
+	c.ReplaceDisk(1, protocols.Disk{})
+	c.ReplaceDisk(2, protocols.Disk{})
+	c.Boot(1, 2)
+	c.Settle()
 	c.crash(1)
-	c.replaceDisk(1, first)
-	c.boot(1)
-	c.settle()
+	c.ReplaceDisk(1, first)
+	c.Boot(1)
+	c.Settle()
 	c.promise(1, 2)
-	c.settle()
-	if got := c.inner(2).events; slices.Contains(got, "promise from 1") || !slices.Contains(c.notes[2], OtherCluster) {
-		t.Errorf("node 2 got %v and noted %v", got, c.notes[2])
+	c.Settle()
+	if got := c.inner(2).events; slices.Contains(got, "promise from 1") || !c.hasNoted(2, OtherCluster) {
+		t.Errorf("node 2 got %v and noted %v", got, c.Notes[2])
 	}
 }
 
@@ -69,7 +69,7 @@ func TestRollbackIsFoundAtTheStart(t *testing.T) {
 	}{
 		"nothing":          {func(*testCluster) {}, false},
 		"a revealed write": {func(c *testCluster) { c.promise(1, 2) }, true},
-		"a later start":    {func(c *testCluster) { c.crash(1); c.boot(1) }, true},
+		"a later start":    {func(c *testCluster) { c.crash(1); c.Boot(1) }, true},
 		"an unrevealed write": {func(c *testCluster) {
 			c.emit(1, protocols.Persist{Mark: 1, Writes: []protocols.Write{protocols.Append{Record: "secret"}}})
 		}, false},
@@ -78,13 +78,13 @@ func TestRollbackIsFoundAtTheStart(t *testing.T) {
 			cluster := newRunningCluster(t, 3)
 			older := cluster.copyDisk(1)
 			c.afterCopy(cluster)
-			cluster.settle()
+			cluster.Settle()
 			cluster.crash(1)
-			cluster.settle()
+			cluster.Settle()
 			cluster.crash(2, 3) // The evidence survives a restart of the peers.
-			cluster.replaceDisk(1, older)
-			cluster.boot(1, 2, 3)
-			cluster.settle()
+			cluster.ReplaceDisk(1, older)
+			cluster.Boot(1, 2, 3)
+			cluster.Settle()
 			cluster.expect(1, Running, !c.detected)
 		})
 	}
@@ -96,29 +96,29 @@ func rollBackPromise(t *testing.T) *testCluster {
 	c := newRunningCluster(t, 3)
 	older := c.copyDisk(1)
 	c.promise(1, 2)
-	c.settle()
+	c.Settle()
 	c.crash(1)
-	c.settle()
-	c.replaceDisk(1, older)
+	c.Settle()
+	c.ReplaceDisk(1, older)
 	return c
 }
 
 func TestLateEvidenceHaltsTheNode(t *testing.T) {
 	c := rollBackPromise(t)
-	c.boot(1)
-	c.settle(2)
+	c.Boot(1)
+	c.Settle(2)
 	c.expect(1, Starting, false)
-	c.fire(1, startTimer)
+	c.Fire(1, startTimer)
 	c.expect(1, Running, true)
 	c.promise(1, 2)
-	c.settle()
+	c.Settle()
 	c.expect(1, Halted, true)
-	if got := c.inner(2).events; !slices.Equal(got, []string{"promise from 1", "disconnected 1"}) || !slices.Contains(c.notes[1], protocols.Halted) {
-		t.Errorf("node 2 got %v, and node 1 noted %v", got, c.notes[1])
+	if got := c.inner(2).events; !slices.Equal(got, []string{"promise from 1", "disconnected 1"}) || !c.hasNoted(1, protocols.Halted) {
+		t.Errorf("node 2 got %v, and node 1 noted %v", got, c.Notes[1])
 	}
 	c.crash(1)
-	c.boot(1)
-	c.settle()
+	c.Boot(1)
+	c.Settle()
 	c.expect(1, Running, false)
 }
 
@@ -127,31 +127,31 @@ func TestLostHelloDestroysNoEvidence(t *testing.T) {
 	c := newRunningCluster(t, 2)
 	older := c.copyDisk(1)
 	c.crash(1)
-	c.boot(1)
-	c.settle()
+	c.Boot(1)
+	c.Settle()
 	c.crash(1)
-	c.replaceDisk(1, older)
-	c.boot(1)
-	c.sync(1)
-	c.settle(1) // Node 2 answers, but the answer is lost.
+	c.ReplaceDisk(1, older)
+	c.Boot(1)
+	c.Sync(1)
+	c.Settle(1) // Node 2 answers, but the answer is lost.
 	c.crash(1)
-	c.boot(1)
-	c.settle()
+	c.Boot(1)
+	c.Settle()
 	c.expect(1, Running, false)
 }
 
 func TestSlowLinksGetALongerStartDelay(t *testing.T) {
 	c := rollBackPromise(t)
-	c.boot(1)
-	if delay := c.timers[1][startTimer]; delay != maxStartDelay {
+	c.Boot(1)
+	if delay := c.Timer(1, startTimer).Min; delay != maxStartDelay {
 		t.Errorf("without an answer the node waits for %v", delay)
 	}
-	c.now += 700 * time.Millisecond
-	c.settle(2)
-	if delay := c.timers[1][startTimer]; delay != 1400*time.Millisecond {
+	c.World.Now += 700 * time.Millisecond
+	c.Settle(2)
+	if delay := c.Timer(1, startTimer).Min; delay != 1400*time.Millisecond {
 		t.Errorf("after an answer that took 700 ms the node waits for %v", delay)
 	}
-	c.settle()
+	c.Settle()
 	c.expect(1, Running, false)
 }
 
@@ -164,14 +164,14 @@ func TestDiskRevealsItsOwnDamage(t *testing.T) {
 			c := newRunningCluster(t, 2)
 			c.promise(1, 2)
 			c.crash(1, 2)
-			c.boot(1)
-			c.settle()
+			c.Boot(1)
+			c.Settle()
 			c.crash(1)
 			disk := c.copyDisk(1)
 			damage(&disk)
-			c.replaceDisk(1, disk)
-			c.boot(1)
-			c.settle()
+			c.ReplaceDisk(1, disk)
+			c.Boot(1)
+			c.Settle()
 			c.expect(1, Running, false)
 		})
 	}
@@ -201,36 +201,36 @@ func TestIsBehind(t *testing.T) {
 func TestLinksOpenWhileADiskHangs(t *testing.T) {
 	c := newRunningCluster(t, 2)
 	c.crash(1)
-	c.boot(1)
-	c.sync(1)
-	c.deliver(1, 2)
+	c.Boot(1)
+	c.Sync(1)
+	c.Deliver(1, 2)
 	c.emit(2, protocols.Send{To: 1, Message: "a"}, protocols.Send{To: 1, Message: "b"})
-	for c.deliver(1, 2) || c.deliver(2, 1) {
+	for c.Deliver(1, 2) || c.Deliver(2, 1) {
 	}
-	if got := c.inner(1).events; !slices.Equal(got, []string{"a from 2", "b from 2"}) || !c.nodes[2].IsSavingLabel() {
+	if got := c.inner(1).events; !slices.Equal(got, []string{"a from 2", "b from 2"}) || !c.Node(2).IsSavingLabel() {
 		t.Errorf("node 1 got %v", got)
 	}
 }
 
 func TestHeldMessagesAreBounded(t *testing.T) {
 	c := newRunningCluster(t, 2)
-	c.disconnect(1, 2)
-	c.settle()
+	c.Break(1, 2)
+	c.Settle()
 	for range maxHeldMessages + 1 {
 		c.emit(1, protocols.Send{To: 2, Message: "a"})
 	}
-	if got := c.inner(1).events; len(c.nodes[1].Peers[0].Held) > 0 || !slices.Equal(got, []string{"disconnected 2", "disconnected 2"}) {
-		t.Errorf("%d messages are held, and node 1 got %v", len(c.nodes[1].Peers[0].Held), got)
+	if got := c.inner(1).events; len(c.Node(1).Peers[0].Held) > 0 || !slices.Equal(got, []string{"disconnected 2", "disconnected 2"}) {
+		t.Errorf("%d messages are held, and node 1 got %v", len(c.Node(1).Peers[0].Held), got)
 	}
 }
 
 func TestLinkOpensAfterHeldMessagesWereDropped(t *testing.T) {
 	c := newRunningCluster(t, 2)
-	c.disconnect(1, 2)
-	c.settle()
+	c.Break(1, 2)
+	c.Settle()
 	c.emit(1, slices.Repeat(protocols.Effects{protocols.Send{To: 2, Message: "dropped"}}, maxHeldMessages+2)...)
 	c.emit(1, protocols.Send{To: 2, Message: "next"})
-	c.settle()
+	c.Settle()
 	if got := c.inner(2).events; !slices.Equal(got, []string{"disconnected 1", "next from 1"}) {
 		t.Errorf("node 2 got %v", got)
 	}
@@ -239,12 +239,12 @@ func TestLinkOpensAfterHeldMessagesWereDropped(t *testing.T) {
 func TestFormerNodesAreLearnedFromPeers(t *testing.T) {
 	c := newRunningCluster(t, 3)
 	c.crash(2, 3)
-	c.replaceDisk(2, protocols.Disk{})
-	c.settle()
-	c.ids = c.ids[:2]
-	c.boot(2)
-	c.settle()
-	if label := c.nodes[2].Label; len(label.Nodes) != 3 || len(label.Members()) != 3 {
+	c.ReplaceDisk(2, protocols.Disk{})
+	c.Settle()
+	c.IDs = c.IDs[:2]
+	c.Boot(2)
+	c.Settle()
+	if label := c.Node(2).Label; len(label.Nodes) != 3 || len(label.Members()) != 3 {
 		t.Errorf("node 2 knows the nodes %v and the initial members %v", label.Nodes, label.Members())
 	}
 }
@@ -262,25 +262,21 @@ func TestRandomSchedules(t *testing.T) {
 			for range 600 {
 				c.takeRandomStep(random, copies)
 			}
-			for _, id := range c.ids {
-				if c.nodes[id] == nil {
-					c.boot(id)
-				}
-			}
+			c.Boot(c.IDs...)
 			for range 5 {
-				c.settle()
-				for _, id := range c.ids {
-					if c.nodes[id].Phase == Halted { // A real server restarts by itself.
+				c.Settle()
+				for _, id := range c.IDs {
+					if c.Node(id).Phase == Halted { // A real server restarts by itself.
 						c.crash(id)
-						c.boot(id)
+						c.Boot(id)
 					}
-					c.fire(id, retryTimer)
-					c.fire(id, startTimer)
+					c.Fire(id, retryTimer)
+					c.Fire(id, startTimer)
 				}
 			}
-			for _, id := range c.ids {
-				if c.nodes[id].Phase == Starting && !slices.Contains(c.notes[id], Disputed) {
-					t.Errorf("node %d never starts: %+v", id, c.nodes[id])
+			for _, id := range c.IDs {
+				if c.Node(id).Phase == Starting && !c.hasNoted(id, Disputed) {
+					t.Errorf("node %d never starts: %+v", id, c.Node(id))
 				}
 			}
 		})
@@ -289,33 +285,33 @@ func TestRandomSchedules(t *testing.T) {
 
 // takeRandomStep makes one random thing happen. copies holds earlier contents of each node's disk.
 func (c *testCluster) takeRandomStep(random *rand.Rand, copies map[protocols.NodeID][]protocols.Disk) {
-	id, peer := c.ids[random.IntN(len(c.ids))], c.ids[random.IntN(len(c.ids))]
+	id, peer := c.IDs[random.IntN(len(c.IDs))], c.IDs[random.IntN(len(c.IDs))]
 	switch draw := random.IntN(100); {
-	case c.nodes[id] == nil:
-		if draw < 40 && c.disks[id].Serial < maxDisksPerPeer/2-1 {
+	case c.Node(id) == nil:
+		if draw < 40 && c.disk(id).Serial < maxDisksPerPeer/2-1 {
 			earlier := append(copies[id], protocols.Disk{})
-			c.replaceDisk(id, earlier[random.IntN(len(earlier))])
+			c.ReplaceDisk(id, earlier[random.IntN(len(earlier))])
 		}
-		c.boot(id)
-	case draw < 2 || c.nodes[id].Phase == Halted && draw < 20:
+		c.Boot(id)
+	case draw < 2 || c.Node(id).Phase == Halted && draw < 20:
 		c.crash(id)
 	case draw < 4:
-		c.disconnect(id, peer)
+		c.Break(id, peer)
 	case draw < 12:
-		c.fire(id, []protocols.Timer{startTimer, retryTimer, saveTimer}[random.IntN(3)])
+		c.Fire(id, []protocols.Timer{startTimer, retryTimer, saveTimer}[random.IntN(3)])
 	case draw < 18 && id != peer:
 		c.promise(id, peer)
 	case draw < 40:
 		copies[id] = append(copies[id], c.copyDisk(id))
-		c.sync(id)
+		c.Sync(id)
 	default:
-		c.deliver(peer, id)
+		c.Deliver(peer, id)
 	}
 }
 
 // BenchmarkSteadyState measures what the bootstrap node adds to a message in each direction.
 func BenchmarkSteadyState(b *testing.B) {
-	n := newRunningCluster(b, 3).nodes[1]
+	n := newRunningCluster(b, 3).Node(1)
 	n.Inner = echo{protocols.Send{To: 2, Message: "answer"}}
 	var event protocols.Event = protocols.Received{From: 2, Message: "request"}
 	var effects protocols.Effects
@@ -336,16 +332,16 @@ func (e echo) Step(_ time.Duration, _ protocols.Event, out *protocols.Effects) {
 
 func TestNewClusterAwaitsTheDataOfOneNode(t *testing.T) {
 	c := newTestCluster(t, 3)
-	c.boot(c.ids...)
-	c.nodes[3].AwaitsData = true
-	c.settle()
+	c.Boot(c.IDs...)
+	c.Node(3).AwaitsData = true
+	c.Settle()
 	c.crash(2, 3)
-	c.replaceDisk(2, protocols.Disk{})
-	c.boot(2, 3)
-	c.nodes[3].AwaitsData = true
-	c.settle()
-	for _, id := range c.ids {
-		if n := c.nodes[id]; !n.AwaitsData || n.Phase != Running {
+	c.ReplaceDisk(2, protocols.Disk{})
+	c.Boot(2, 3)
+	c.Node(3).AwaitsData = true
+	c.Settle()
+	for _, id := range c.IDs {
+		if n := c.Node(id); !n.AwaitsData || n.Phase != Running {
 			t.Errorf("node %d is %s, and awaits data: %t", id, n.Phase, n.AwaitsData)
 		}
 	}
@@ -353,12 +349,12 @@ func TestNewClusterAwaitsTheDataOfOneNode(t *testing.T) {
 
 func TestDataThatComesTooLateIsNotAwaited(t *testing.T) {
 	c := newRunningCluster(t, 3)
-	c.nodes[3].AwaitsData = true
+	c.Node(3).AwaitsData = true
 	c.crash(2)
-	c.replaceDisk(2, protocols.Disk{})
-	c.boot(2)
-	c.settle()
-	if n := c.nodes[2]; n.AwaitsData || n.Phase != Running {
+	c.ReplaceDisk(2, protocols.Disk{})
+	c.Boot(2)
+	c.Settle()
+	if n := c.Node(2); n.AwaitsData || n.Phase != Running {
 		t.Errorf("the new node is %s, and awaits data: %t", n.Phase, n.AwaitsData)
 	}
 }
@@ -368,11 +364,11 @@ func TestDataThatComesTooLateIsNotAwaited(t *testing.T) {
 func (c *testCluster) restartOften() {
 	for range defaultKeptIncarnations + 2 {
 		c.crash(1)
-		c.settle()
-		c.boot(1)
-		c.settle()
+		c.Settle()
+		c.Boot(1)
+		c.Settle()
 		c.promise(1, 3)
-		c.settle()
+		c.Settle()
 	}
 }
 
@@ -382,16 +378,16 @@ func TestCrashLoopCostsNoVote(t *testing.T) {
 	c.crash(2)
 	older := c.copyDisk(2)
 	c.restartOften()
-	c.boot(2)
-	c.settle()
+	c.Boot(2)
+	c.Settle()
 	c.expect(1, Running, true)
-	if count := len(c.nodes[1].Label.Incarnations); count != defaultKeptIncarnations {
+	if count := len(c.Node(1).Label.Incarnations); count != defaultKeptIncarnations {
 		t.Errorf("all peers are back, and the label lists %d incarnations", count)
 	}
 	c.crash(2)
-	c.replaceDisk(2, older) // It has observed an incarnation that node 1 no longer lists.
-	c.boot(2)
-	c.settle()
+	c.ReplaceDisk(2, older) // It has observed an incarnation that node 1 no longer lists.
+	c.Boot(2)
+	c.Settle()
 	c.expect(1, Running, true)
 }
 
@@ -400,8 +396,8 @@ func TestCrashLoopHidesNoRollback(t *testing.T) {
 	c.watchers = nil
 	c.crash(2)
 	c.restartOften()
-	c.boot(2)
-	c.settle()
+	c.Boot(2)
+	c.Settle()
 	c.expect(1, Halted, true)
 }
 
@@ -412,10 +408,10 @@ func TestWitnessNeedNotBeInTheFile(t *testing.T) {
 	c.crash(2)
 	c.restartOften()
 	c.crash(3) // Node 1 saves its label when it sees the new incarnation.
-	c.boot(3)
-	c.settle()
-	c.boot(2)
-	c.settle()
+	c.Boot(3)
+	c.Settle()
+	c.Boot(2)
+	c.Settle()
 	c.expect(1, Halted, true)
 }
 
@@ -426,33 +422,33 @@ func TestCorrectedFileLeavesNoExtraPeer(t *testing.T) {
 		want    Phase
 	}{
 		"first start": {func(*testCluster) {}, Starting},
-		"restart":     {func(c *testCluster) { c.settle() }, Refused},
-		"new disk":    {func(c *testCluster) { c.settle(); c.replaceDisk(1, protocols.Disk{}) }, Refused},
+		"restart":     {func(c *testCluster) { c.Settle() }, Refused},
+		"new disk":    {func(c *testCluster) { c.Settle(); c.crash(1); c.ReplaceDisk(1, protocols.Disk{}) }, Refused},
 		"recorded by an earlier version": {func(c *testCluster) {
-			c.settle()
-			label := c.nodes[1].Label
+			c.Settle()
+			label := c.Node(1).Label
 			label.Nodes = wrong[1].Nodes
-			c.disks[1].Label = label
+			c.disk(1).Label = label
 			c.watchers = nil
 		}, Refused},
 	} {
 		c := newTestCluster(t, 3)
 		c.hasFixedNodes = true
-		c.boot(c.ids...)
+		c.Boot(c.IDs...)
 		test.prepare(c)
 		restart := func(files map[protocols.NodeID]protocols.Config) {
 			c.files = files
 			c.crash(1)
-			c.boot(1)
-			c.settle()
+			c.Boot(1)
+			c.Settle()
 		}
 		restart(wrong)
-		if phase := c.nodes[1].Phase; phase != test.want {
+		if phase := c.Node(1).Phase; phase != test.want {
 			t.Errorf("%s: with the wrong file the node is %s", name, phase)
 		}
 		restart(nil)
-		for id, n := range c.nodes {
-			if n.Phase != Running || !slices.Equal(n.Label.Nodes, c.ids) {
+		for _, id := range c.IDs {
+			if n := c.Node(id); n.Phase != Running || !slices.Equal(n.Label.Nodes, c.IDs) {
 				t.Errorf("%s: node %d is %s with the nodes %v", name, id, n.Phase, n.Label.Nodes)
 			}
 		}
@@ -465,21 +461,21 @@ func TestDiskIsOutOfDateOnceAnotherHasSpokenForItsNode(t *testing.T) {
 	} {
 		c := newTestCluster(t, 3)
 		c.hasFixedNodes = test.hasFixedNodes
-		c.boot(c.ids...)
-		c.settle()
+		c.Boot(c.IDs...)
+		c.Settle()
 		c.crash(1)
 		original := c.copyDisk(1)
-		c.replaceDisk(1, protocols.Disk{})
-		c.boot(1)
-		c.settle()
+		c.ReplaceDisk(1, protocols.Disk{})
+		c.Boot(1)
+		c.Settle()
 		if test.hasSpoken {
 			c.emit(1, protocols.Send{To: 2, Message: "promise"})
-			c.settle()
+			c.Settle()
 		}
-		c.crash(c.ids...)
-		c.replaceDisk(1, original)
-		c.boot(c.ids...)
-		c.settle()
+		c.crash(c.IDs...)
+		c.ReplaceDisk(1, original)
+		c.Boot(c.IDs...)
+		c.Settle()
 		c.expect(1, Running, test.staysInitial)
 	}
 }
@@ -488,25 +484,25 @@ func TestDiskIsOutOfDateOnceAnotherHasSpokenForItsNode(t *testing.T) {
 func TestLabelCostsNoFsyncOfItsOwn(t *testing.T) {
 	c := newRunningCluster(t, 3)
 	c.crash(3)
-	c.settle()
-	isSaved := func() bool { return c.disks[1].Label.(Label).Observations[0].Writes == c.disks[2].Writes }
+	c.Settle()
+	isSaved := func() bool { return c.disk(1).Label.(Label).Observations[0].Writes == c.disk(2).Writes }
 	c.promise(2, 1)
-	c.settle()
+	c.Settle()
 	c.emit(1, protocols.Send{To: 3, Message: "heartbeat"})
-	c.deliver(3, 1) // The attempt to connect fails.
-	if c.fire(1, saveTimer); len(c.unsynced[1]) > 0 {
-		t.Fatalf("the node writes %+v", c.unsynced[1])
+	c.Deliver(3, 1) // The attempt to connect fails.
+	if c.Fire(1, saveTimer); len(c.Machine(1).Disk.Pending) > 0 {
+		t.Fatalf("the node writes %+v", c.Machine(1).Disk.Pending)
 	}
 	c.emit(1, protocols.Persist{Mark: 7, Writes: []protocols.Write{protocols.Append{Record: "entry"}}})
-	if c.sync(1); !isSaved() || len(c.unsynced[1]) > 0 || !slices.Contains(c.inner(1).events, "persisted 7") {
-		t.Errorf("one fsync has not completed both the label and the entry: %+v", c.disks[1])
+	if c.Sync(1); !isSaved() || len(c.Machine(1).Disk.Pending) > 0 || !slices.Contains(c.inner(1).events, "persisted 7") {
+		t.Errorf("one fsync has not completed both the label and the entry: %+v", c.disk(1))
 	}
 	c.promise(2, 1)
-	c.settle()
-	for waited := time.Duration(0); waited < saveDelay && c.timers[1][saveTimer] > 0; c.fire(1, saveTimer) {
-		waited += c.timers[1][saveTimer]
+	c.Settle()
+	for waited := time.Duration(0); waited < saveDelay && c.Timer(1, saveTimer).Min > 0; c.Fire(1, saveTimer) {
+		waited += c.Timer(1, saveTimer).Min
 	}
-	if c.settle(); !isSaved() {
+	if c.Settle(); !isSaved() {
 		t.Error("a node that writes nothing has not saved the label in time")
 	}
 }
@@ -515,17 +511,17 @@ func TestGenerationGrowsWhateverTheDisk(t *testing.T) {
 	c := newRunningCluster(t, 4)
 	restart := func(id protocols.NodeID, disk protocols.Disk) {
 		c.crash(id)
-		c.settle()
-		c.replaceDisk(id, disk)
-		c.boot(id)
-		c.settle()
+		c.Settle()
+		c.ReplaceDisk(id, disk)
+		c.Boot(id)
+		c.Settle()
 	}
-	last := c.nodes[1].Generation
+	last := c.Node(1).Generation
 	check := func(what string, disk protocols.Disk) {
 		t.Helper()
 		restart(1, disk)
-		n := c.nodes[1]
-		if n.Phase != Running || n.Generation <= last || c.disks[1].Label.(Label).Generation < n.Generation {
+		n := c.Node(1)
+		if n.Phase != Running || n.Generation <= last || c.disk(1).Label.(Label).Generation < n.Generation {
 			t.Errorf("with %s, the node is %s in generation %d, after %d", what, n.Phase, n.Generation, last)
 		}
 		last = n.Generation
@@ -537,7 +533,7 @@ func TestGenerationGrowsWhateverTheDisk(t *testing.T) {
 	check("an empty disk", protocols.Disk{})
 	check("the disk that was replaced", replaced)
 	c.crash(1)
-	for _, id := range c.ids[1:] {
+	for _, id := range c.IDs[1:] {
 		restart(id, protocols.Disk{})
 	}
 	check("an empty disk, among peers that have never seen the node", protocols.Disk{})

@@ -10,11 +10,10 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/checker/clustertest"
 	"quorumlab/checker/history"
-	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/sim"
@@ -23,30 +22,17 @@ import (
 
 // run is a simulated cluster that a test drives with random choices.
 type run struct {
+	*clustertest.Cluster[*quorumstore.Node]
 	t       *rapid.T
-	world   *sim.World
-	step    sim.Step
-	set     *invariant.Set
 	history history.History
 	open    map[protocols.ClientID]int // place in history
 }
 
 func newRun(t *rapid.T, given map[string]string) *run {
 	protocol := quorumstore.Protocol()
-	codec, err := codec.NewCodec(protocol.Types, codec.ByGoName(sim.State{}, sim.Fault{}))
-	if err != nil {
-		t.Fatal(err)
-	}
 	nodes := rapid.IntRange(3, 4).Draw(t, "nodes")
-	setup := &sim.Setup{
-		Protocol: protocol, Tick: 10 * time.Millisecond, Parameters: map[string]string{}, Codec: codec,
-		Names: []string{"n1", "n2", "n3", "n4"}[:nodes], NewStateMachine: func() protocols.StateMachine { return kv.NewKV() },
-	}
-	for _, p := range protocol.Parameters {
-		setup.Parameters[p.Name] = p.Default
-	}
+	setup := sim.Setup{Protocol: protocol, Tick: 10 * time.Millisecond, Parameters: maps.Clone(given), NewStateMachine: kv.Factory(protocol, nil)}
 	setup.Parameters["snapshot_every"] = rapid.SampledFrom([]string{"0", "1", "3"}).Draw(t, "snapshot_every")
-	maps.Copy(setup.Parameters, given)
 	for id := protocols.ClientID(1); id <= 3; id++ {
 		at := protocols.NodeID(rapid.IntRange(1, nodes).Draw(t, "at"))
 		client := sim.Client{ID: id, Name: fmt.Sprint("c", id), Place: at, Contacts: []protocols.NodeID{at}}
@@ -55,16 +41,9 @@ func newRun(t *rapid.T, given map[string]string) *run {
 		}
 		setup.Clients = append(setup.Clients, client)
 	}
-	r := &run{t: t, open: map[protocols.ClientID]int{}}
-	if r.world, err = sim.NewWorld(setup); err != nil {
-		t.Fatal(err)
-	}
-	if r.set, err = invariant.NewSet(protocol.Lab.Invariants...); err != nil {
-		t.Fatal(err)
-	}
-	for id := range protocols.NodeID(nodes) {
-		r.apply(sim.Choice{Kind: sim.Restart, Node: id + 1})
-	}
+	r := &run{Cluster: clustertest.New[*quorumstore.Node](t, setup, nodes, 1), t: t, open: map[protocols.ClientID]int{}}
+	r.AfterStep(r.record)
+	r.Boot(r.IDs...)
 	return r
 }
 
@@ -79,25 +58,18 @@ func draw(t *rapid.T, client protocols.ClientID, number int) kv.Command {
 }
 
 func (r *run) apply(c sim.Choice) {
-	r.world.Now += time.Millisecond
-	r.step.Number++
-	r.step.Time = r.world.Now
-	r.world.Apply(c, &r.step)
-	if !r.step.Done {
-		return
-	}
-	r.set.Observe(r.world, &r.step)
-	r.record()
+	r.World.Now += time.Millisecond
+	r.Do(c)
 }
 
 // record adds the clients' requests and replies to the history.
-func (r *run) record() {
-	c := r.step.Client
+func (r *run) record(step *sim.Step) {
+	c := step.Client
 	switch {
 	case c.Invoked:
 		command := c.Command.(kv.Command)
 		op := history.Operation{
-			ID: len(r.history) + 1, Session: uint64(c.Client), Invoke: int64(r.world.Now),
+			ID: len(r.history) + 1, Session: uint64(c.Client), Invoke: int64(r.World.Now),
 			Return: history.Never, Outcome: history.Info, Kind: history.Read,
 		}
 		if command.Op != kv.Get {
@@ -107,7 +79,7 @@ func (r *run) record() {
 		r.history = append(r.history, op)
 	case c.Returned:
 		op := &r.history[r.open[c.Client]]
-		op.Return, op.Outcome = int64(r.world.Now), history.Outcome(c.Outcome)
+		op.Return, op.Outcome = int64(r.World.Now), history.Outcome(c.Outcome)
 		if result, is := c.Result.(kv.Result); is && op.Kind == history.Read {
 			op.Out = history.Value{Text: result.Value, Present: result.Found}
 		}
@@ -117,7 +89,7 @@ func (r *run) record() {
 // act makes one random choice, which is occasionally a fault. A crash keeps all synced writes and a
 // random part of the others.
 func (r *run) act() {
-	choices := slices.DeleteFunc(r.world.Choices(), func(c sim.Choice) bool {
+	choices := slices.DeleteFunc(r.World.Choices(), func(c sim.Choice) bool {
 		return c.Kind == sim.Corrupt || c.Kind == sim.Pause || c.Kind == sim.Expire || c.Kind == sim.FailSync
 	})
 	rare := func(c sim.Choice) bool {
@@ -135,7 +107,7 @@ func (r *run) act() {
 // reach every pair of nodes.
 func (r *run) recover() {
 	for range 1000 {
-		choices := slices.DeleteFunc(r.world.Choices(), func(c sim.Choice) bool {
+		choices := slices.DeleteFunc(r.World.Choices(), func(c sim.Choice) bool {
 			switch c.Kind {
 			case sim.Deliver, sim.Sync, sim.Restart, sim.Arrive, sim.Fire:
 				return false
@@ -162,17 +134,17 @@ func order(c sim.Choice) int {
 func (r *run) wantConverged() {
 	var first []quorumstore.Version
 	seen := false
-	for i := range r.world.Nodes {
-		node := r.world.Nodes[i].Node.(*quorumstore.Node)
+	for _, id := range r.IDs {
+		node := r.Node(id)
 		if len(node.Hints) > 0 {
-			r.t.Fatalf("node %d still has the hints %+v", i+1, node.Hints)
+			r.t.Fatalf("node %d still has the hints %+v", id, node.Hints)
 		}
 		if !node.OwnsKey("x") {
 			continue
 		}
 		held := node.Cells["x"].Versions
 		if seen && fmt.Sprint(held) != fmt.Sprint(first) {
-			r.t.Fatalf("one owner holds %+v, node %d %+v", first, i+1, held)
+			r.t.Fatalf("one owner holds %+v, node %d %+v", first, id, held)
 		}
 		first, seen = held, true
 	}
@@ -202,11 +174,6 @@ func TestGuaranteesOfEachMode(t *testing.T) {
 			}
 			r.recover()
 			r.wantConverged()
-			for _, f := range r.set.Verdicts() {
-				if f.Status != verdict.Holds {
-					t.Fatalf("%s: %s", f.Property, render.English(f.Detail))
-				}
-			}
 			if !test.linearizable {
 				return
 			}
