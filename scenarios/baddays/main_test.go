@@ -1,6 +1,6 @@
 // Package baddays plays every protocol of the real server through slow disks, thin links and lagging nodes, and compares
 // its service with what a formula allows. The property liveness notices a protocol that is stuck; this table notices one
-// that is far too slow. scenarios/bad-days.md shows the results, and explains the formula.
+// that is far too slow. results.md has the figures, and scenarios/bad-days.md explains them.
 //
 //	go test ./scenarios/baddays -run 'Table/zoo.cfg/slow-disks/raft' -v    one cell, with its scenario
 //	go test ./scenarios/baddays -run 'Table//slow-disks' -v                one row, with all settings
@@ -17,11 +17,11 @@ import (
 	"quorumlab/checker/effort"
 )
 
-var update = flag.Bool("update", false, "play the whole table, and rewrite bad-days.md")
+var update = flag.Bool("update", false, "play the whole table, and rewrite results.md")
 
 func TestMain(m *testing.M) { effort.Main(m, 0) }
 
-const pageFile = "../bad-days.md"
+const pageFile = "results.md"
 
 // results holds the cells that were played, by name.
 type results map[string]result

@@ -7,25 +7,10 @@ import (
 	"strings"
 )
 
-const introduction = `# Bad days
+const introduction = `# The tables of bad days
 
-What does each protocol serve when disks are slow, links are thin, or a node is far behind? The tables compare simulated runs
-with what a formula allows. The protocols run as on a real server: inside the bootstrap node, with the server's settings.
-[A test](baddays/main_test.go) writes this page, from one run for each cell.
-
-Each figure is followed by that of [the formula](baddays/formula_test.go), in brackets.
-
-| Line | Measured | Formula | A miss, marked ✗ |
-|---|---|---|---|
-| writes/s | Successful writes or transactions | The least of the offered load, clients / latency of a write, and bandwidth / size of a write | Less than half |
-| outage, s | The longest time without a successful write | The timeout, an election, and missing bytes / bandwidth, if the situation needs them; then one write | More than twice |
-| disk, kB | What all nodes have written | Two copies of each write, or one if a single node owns its key, and what a node lacks | Not judged |
-
-The latency of a write counts [the round trips and forced writes of each protocol's paper](baddays/columns_test.go), and lets each
-forced write just miss an fsync. Slow fsyncs take a fraction of each column's own timeout, so compare columns only if their timeouts are equal.
-An empty cell means that the situation does not apply: the protocol has no elected leader, or
-its timeout bounds a whole request that would take longer. The simulator charges nothing for processor time, and an fsync takes
-the same time whatever its size.
+[A test](main_test.go) writes this page. [Bad days](../bad-days.md) has the conclusions and the method.
+Each figure is followed by that of the formula, in brackets. An empty cell means that the situation does not apply.
 `
 
 func (played results) page() string {
