@@ -87,6 +87,7 @@ func TestCommitBackupPage(t *testing.T) {
 		}
 		trap 'kill $server' EXIT
 		. blocks/secure.1; . blocks/secure.2; . ./configure
+		. blocks/secure.1; . ./configure # Neither may do harm when it is repeated.
 		serve; . ./connect; . ./back-up
 		kill $server; wait $server; mv data copy-of-1
 		. ./rescue; mv rescued.jsonl backup.jsonl

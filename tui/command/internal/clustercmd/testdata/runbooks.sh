@@ -40,6 +40,16 @@ on 1 lost-majority.5
 quorumlab kv get greeting | grep latest
 quorumlab cluster backup backup.jsonl --force 2>&1 | grep 'kept as backup.jsonl.kept-1'
 
+# The majority is lost again, and the files of the first rescue are still there.
+quorumlab kv put survivor only-on-disk
+until quorumlab data log data1 /survivor | grep created; do sleep 0.2; done
+stop 2 3
+rm -r data2/quorumlab data3/quorumlab
+on 1 lost-majority.1 lost-majority.2 lost-majority.3
+on '1 2 3' lost-majority.4
+on 1 lost-majority.5
+quorumlab kv get survivor | grep only-on-disk
+
 stop 3
 on '1 2' full-disk.2
 on 1 go-back.1 procedures.1 go-back.1
