@@ -29,7 +29,7 @@ type Options struct {
 	// of another identity that holds only such a label is not refused, but counts as new.
 	IsProvisional func(label protocols.Record) bool
 	// IsOnlyCopy is true if no other node has the data. If the folder then vanishes while it is open, the store
-	// records that in the file FOLDER.lost, and refuses to open with less data until that file is deleted.
+	// records that in a file *.lost beside or above it, and refuses to open with less data until that file is deleted.
 	IsOnlyCopy bool
 	// LogDir is the folder of the log's segments, for example on a disk of its own. If it is "",
 	// they are in the store's folder.

@@ -63,9 +63,16 @@ func (s *Store) lookUpIfDue(timer *time.Timer) error {
 }
 
 // lossPaths returns the places for the record of a loss. The first is beside the folder, which must not be created
-// again if it is to be moved back. The second serves if the folder above is read-only.
+// again if it is to be moved back. The second serves if the folder above is read-only. The others serve if that is gone
+// too. They are ever higher up, and have the rest of the path in their names, since other nodes may share those folders.
 func (s *Store) lossPaths() []string {
-	return []string{absolutePath(s.dir) + lossSuffix, s.path("data" + lossSuffix)}
+	dir := absolutePath(s.dir)
+	paths, name := []string{dir + lossSuffix, s.path("data" + lossSuffix)}, filepath.Base(dir)+lossSuffix
+	for dir = filepath.Dir(dir); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		name = filepath.Base(dir) + "-" + name
+		paths = append(paths, filepath.Join(filepath.Dir(dir), name))
+	}
+	return paths
 }
 
 // recordLoss leaves the number of durable writes where the next start looks for it, if the only copy of the data has

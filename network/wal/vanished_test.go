@@ -105,3 +105,31 @@ func TestOnlyCopyDoesNotBeginAnewAfterItHasVanished(t *testing.T) {
 		must(err)
 	})
 }
+
+func TestLossIsRecordedIfTheFoldersAboveHaveVanishedToo(t *testing.T) {
+	for _, gone := range []string{"/lib/one", "/lib"} {
+		synctest.Test(t, func(t *testing.T) {
+			top, options := t.TempDir(), wal.Options{Codec: recordCodec(t), IsOnlyCopy: true}
+			dir := top + "/lib/one/data"
+			s, err := openReporting(t, dir, options)
+			if err != nil || s.write() != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			if err := errors.Join(os.Rename(top+gone, top+"/moved"), s.Close()); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := openReporting(t, dir, options); !errors.Is(err, wal.ErrVanished) {
+				t.Fatalf("without %s: %v", gone, err)
+			}
+			if err := os.Rename(top+"/moved", top+gone); err != nil {
+				t.Fatal(err)
+			}
+			for _, dir := range []string{top + "/lib/two/data", dir} {
+				if _, err := openReporting(t, dir, options); err != nil {
+					t.Errorf("after %s is back: %v", gone, err)
+				}
+			}
+		})
+	}
+}
