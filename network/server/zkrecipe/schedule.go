@@ -2,6 +2,9 @@ package zkrecipe
 
 import (
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -18,11 +21,15 @@ const (
 )
 
 // ParseSchedule parses the times of a line of crontab(5), such as "30 3 * * *", or an interval such as "@every 90s".
-// It rejects a schedule that is never due.
+// It rejects a schedule that is never due, or that depends on a TZ which names no zone.
 func ParseSchedule(at string) (recipes.Schedule, error) {
 	fields := strings.Fields(at)
 	if len(fields) == 0 {
 		return nil, errors.New("give the times at which the job is due")
+	}
+	if n := len(fields); n >= 5 { // Only a star that begins a day field makes both days count. The library takes any for that.
+		fields[n-3] = strings.ReplaceAll(fields[n-3], ",*", ",1-31")
+		fields[n-1] = strings.ReplaceAll(fields[n-1], ",*", ",0-6")
 	}
 	// DSTSkip leaves the changes of the clocks to fixedTimes. The library would run 02:30 at 03:30, and twice in autumn.
 	const options = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor |
@@ -31,7 +38,13 @@ func ParseSchedule(at string) (recipes.Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	if spec, ok := times.(*cron.SpecSchedule); ok && !hasWildcardTime(fields) {
+	spec, hasZone := times.(*cron.SpecSchedule)
+	if tz, isSet := os.LookupEnv("TZ"); hasZone && isSet && spec.Location == time.Local {
+		if spec.Location, err = loadZone(strings.TrimPrefix(tz, ":")); err != nil {
+			return nil, fmt.Errorf("TZ=%s must name a zone of this machine, such as Asia/Tokyo or UTC: %w", tz, err)
+		}
+	}
+	if hasZone && !hasWildcardTime(fields) {
 		times = fixedTimes{spec, spec.Location}
 		spec.Location = time.Local // For the library, that stands for the zone of the time that it is given.
 	}
@@ -39,6 +52,18 @@ func ParseSchedule(at string) (recipes.Schedule, error) {
 		return nil, errors.New("there is no such date")
 	}
 	return cronSchedule{times}, nil
+}
+
+// loadZone loads a zone by its name or its file. time.Local would be UTC if that fails, as it does for POSIX's form JST-9.
+func loadZone(name string) (*time.Location, error) {
+	if !filepath.IsAbs(name) {
+		return time.LoadLocation(name)
+	}
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	return time.LoadLocationFromTZData(name, data)
 }
 
 // hasWildcardTime reports whether the minute or the hour of a valid schedule begins with a star.

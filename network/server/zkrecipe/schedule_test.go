@@ -27,6 +27,9 @@ func TestSchedulesMeanWhatCronMeans(t *testing.T) {
 		{"UTC", "0 0 2,15 * mon", "2027-01-01T00:00Z 2027-01-02T00:00Z 2027-01-04T00:00Z 2027-01-11T00:00Z 2027-01-15T00:00Z"},
 		{"UTC", "0 0 1-31/2 * mon", "2027-01-01T00:00Z 2027-01-03T00:00Z 2027-01-04T00:00Z"},
 		{"UTC", "0 0 */2 * mon", "2027-01-01T00:00Z 2027-01-11T00:00Z 2027-01-25T00:00Z"}, // After a star, both days must match.
+		{"UTC", "0 0 5,* * 3", "2027-01-01T00:00Z 2027-01-02T00:00Z 2027-01-03T00:00Z"},
+		{"UTC", "0 0 4 * 1,*/6", "2027-01-01T00:00Z 2027-01-02T00:00Z 2027-01-03T00:00Z 2027-01-04T00:00Z 2027-01-09T00:00Z"},
+		{"UTC", "0 0 *,5 * 3", "2027-01-01T00:00Z 2027-01-06T00:00Z"},
 		{"UTC", "0 0 29 2 */7", "2027-01-01T00:00Z 2032-02-29T00:00Z 2060-02-29T00:00Z"},
 		{"UTC", "@weekly", "2027-01-01T00:00Z 2027-01-03T00:00Z"},
 		{"UTC", "@every 2m", "2027-01-01T00:01Z 2027-01-01T00:03Z"},
@@ -63,6 +66,28 @@ func TestSchedulesMeanWhatCronMeans(t *testing.T) {
 				}
 			}
 			last = want
+		}
+	}
+}
+
+func TestTZIsObeyedOrRefused(t *testing.T) {
+	const refused = -1
+	for _, c := range []struct {
+		tz, at string
+		want   time.Duration
+	}{
+		{"JST-9", "0 20 * * *", refused},
+		{"Asia/Nowhere", "* 20 * * *", refused},
+		{t.TempDir() + "/missing", "@daily", refused},
+		{"JST-9", "CRON_TZ=UTC 0 20 * * *", 20 * time.Hour},
+		{"JST-9", "@every 1h", time.Hour},
+		{"", "0 20 * * *", 20 * time.Hour},
+		{"Asia/Tokyo", "0 20 * * *", 11 * time.Hour},
+		{":Asia/Tokyo", "* 20 * * *", 11 * time.Hour},
+	} {
+		t.Setenv("TZ", c.tz)
+		if schedule, err := ParseSchedule(c.at); (err != nil) != (c.want == refused) || err == nil && schedule.Next(0) != c.want {
+			t.Errorf("TZ=%s and %q: %v, want %v", c.tz, c.at, err, c.want)
 		}
 	}
 }
