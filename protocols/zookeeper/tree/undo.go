@@ -275,7 +275,7 @@ func (u *undoTxn) restore(path string, former node) bool {
 		u.listed = append(u.listed, GraftChange{Path: path, Action: GraftReverts, Fields: fields})
 	}
 	if present.Children > 0 {
-		u.renumber(path)
+		u.renumber(path, present.Creates)
 	}
 	return true
 }

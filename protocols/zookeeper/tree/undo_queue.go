@@ -38,7 +38,7 @@ func MayBeRenumbered(path string) bool {
 }
 
 // isQueueEntry reports whether the staged znode at a path has a sequence number that its parent can have given it.
-// A client may also have chosen such a name. The operator says so by a choice for that very path.
+// A client may also have chosen such a name. If judgeNames cannot tell, the operator says so by a choice for that very path.
 func (s *StagedGraft) isQueueEntry(path string) bool {
 	_, number := splitSequence(path)
 	if number < 0 || isWithin(path, "/zookeeper") || slices.Contains(s.Choices.Overwrite, path) || slices.Contains(s.Choices.Keep, path) {
@@ -46,7 +46,71 @@ func (s *StagedGraft) isQueueEntry(path string) bool {
 	}
 	queue, _, _ := splitPath(path)
 	parent, _ := s.znode(queue)
-	return number < int64(parent.Creates)
+	return number < int64(parent.Creates) && parent.Children != namesAreChosen
+}
+
+// A staged znode does not count its children. That field holds the verdict of judgeNames, which must outlast the undo's own changes.
+const (
+	namesAreUnjudged = iota
+	namesMayBeSequential
+	namesAreChosen
+)
+
+// judgeNames records whether clients have chosen the numbers of a znode's children, in the backup or in the tree, where it
+// has the given counter. It reports whether the znode may be a queue.
+func (t *Tree) judgeNames(queue string, counter int32) bool {
+	s := &t.Staged
+	parent, _ := s.znode(queue)
+	if parent.Children == namesAreUnjudged {
+		var former, present []arrival
+		for path := range s.children(queue, "") {
+			n, _ := s.znode(path)
+			former = append(former, arrivalOf(path, n))
+		}
+		for name := range t.Nodes.Suffixes(childPrefix(queue)) {
+			path := strings.TrimSuffix(queue, "/") + "/" + string(name)
+			n, _ := t.node(path)
+			present = append(present, arrivalOf(path, n))
+		}
+		parent.Children = namesAreChosen
+		if fitCounter(former, parent.Creates, parent.Creates) && fitCounter(present, counter, parent.Creates) {
+			parent.Children = namesMayBeSequential
+		}
+		s.Nodes.Set(undoKey(queue), parent.pack())
+	}
+	return parent.Children == namesMayBeSequential
+}
+
+// An arrival has the number of a child, or -1, and the zxids between which it has entered its parent.
+type arrival struct{ number, earliest, latest int64 }
+
+// arrivalOf allows for an earlier undo, which has kept the znode's Czxid, but set its Mzxid and Pzxid.
+func arrivalOf(path string, n node) arrival {
+	_, number := splitSequence(path)
+	return arrival{number, n.Czxid, max(n.Czxid, min(n.Mzxid, n.Pzxid))}
+}
+
+// fitCounter reports whether a parent's counter can have given its children their numbers, as far as those are below limit.
+// It counts every create. So the numbers grow with time, and each leaves room for all siblings before and after it.
+func fitCounter(children []arrival, counter, limit int32) bool {
+	children = slices.DeleteFunc(children, func(a arrival) bool { return a.earliest == 0 }) // Nobody has created /zookeeper.
+	slices.SortFunc(children, func(a, b arrival) int { return cmp.Compare(a.number, b.number) })
+	var earliest, latest []int64
+	for _, a := range children {
+		earliest, latest = append(earliest, a.earliest), append(latest, a.latest)
+	}
+	slices.Sort(earliest)
+	slices.Sort(latest)
+	fits, previous := true, int64(0)
+	for _, a := range children {
+		if a.number >= 0 && a.number < int64(limit) {
+			before, _ := slices.BinarySearch(latest, a.earliest)
+			notAfter, _ := slices.BinarySearch(earliest, a.latest+1)
+			fits = fits && previous <= a.latest && int64(before) <= a.number && a.number+int64(len(children)-notAfter) < int64(counter)
+			previous = max(previous, a.earliest)
+		}
+	}
+	return fits
 }
 
 // children returns an iterator over the paths of a znode's staged children whose keys are at least from. The loop may
@@ -137,7 +201,7 @@ func (t *Tree) findRenumbered(queue string, missing []queueEntry) {
 // one of those has the number of another missing entry, it renumbers the others, and returns that as changes.
 func (t *Tree) followRenumbered(queue string, counter int32) (changes []GraftChange) {
 	missing := t.missingEntries(queue, "")
-	if len(missing) == 0 {
+	if len(missing) == 0 || !t.judgeNames(queue, counter) {
 		return nil
 	}
 	t.findRenumbered(queue, missing)
@@ -157,11 +221,11 @@ func (t *Tree) followRenumbered(queue string, counter int32) (changes []GraftCha
 }
 
 // renumber gives all entries of a queue that have yet to return new numbers, if that of any is taken. It advances the
-// queue's counter beyond them, so no producer gets one of those.
-func (u *undoTxn) renumber(queue string) {
+// queue's counter beyond them, so no producer gets one of those. counter is from before the undo has raised it.
+func (u *undoTxn) renumber(queue string, counter int32) {
 	s := &u.Staged
 	missing := u.missingEntries(queue, s.Next)
-	if len(missing) == 0 || !u.hasTakenNumber(queue, missing) {
+	if len(missing) == 0 || !u.judgeNames(queue, counter) || !u.hasTakenNumber(queue, missing) {
 		return
 	}
 	parent, _ := u.node(queue)

@@ -248,12 +248,51 @@ func TestUndoReconcilesWhatIsInTheWay(t *testing.T) {
 
 func TestOnlyAChoiceForItsOwnPathKeepsANumberedNameFromBeingRenumbered(t *testing.T) {
 	backup := []Znode{{Path: "/a", Czxid: 1 << 50, Creates: 2}, {Path: "/a/0000000000", Czxid: 1 << 50}, {Path: "/a/0000000001", Czxid: 1 << 50}}
-	for path, want := range map[string]GraftResult{"/a": {Created: 2, Renumbered: 2}, "/a/0000000001": {Created: 1, Changed: 1}} {
+	for path, want := range map[string]GraftResult{"/a": {Created: 2, Renumbered: 2}, "/a/0000000000": {Created: 1, Changed: 1}} {
 		tree := New()
-		openSession(tree).do(multi(Operation{Op: Create, Path: "/a", ACL: everybody}, create("/a/0000000001", 0)))
+		openSession(tree).do(multi(Operation{Op: Create, Path: "/a", ACL: everybody}, create("/a/0000000000", 0)))
 		tree.Apply(StageGraft{ID: 1, Root: "/a", Part: 1, Last: true, Nodes: backup, SparesNewer: true, Choices: Choices{Overwrite: []string{path}}})
 		if _, changes := tree.AdvanceGraft(AdvanceGraft{}); tree.Staged.Result != want {
 			t.Errorf("with --overwrite %s: %+v", path, changes)
+		}
+	}
+}
+
+func TestUndoRenumbersNoNameThatTheCounterRefutes(t *testing.T) {
+	// A digit stands for a name that ends with that number. A letter is a plain name, and a dash one that is deleted at once.
+	for _, c := range []struct {
+		former, newer string
+		want          GraftResult
+	}{
+		{"012", "0", GraftResult{Created: 3, Renumbered: 3}},
+		{"a1-3b", "-1", GraftResult{Created: 4, Renumbered: 2}},
+		{"a0", "0", GraftResult{Conflicts: 1, IsRefused: true}},
+		{"1a", "-1", GraftResult{Conflicts: 1, IsRefused: true}},
+		{"---21---", "-1", GraftResult{Conflicts: 1, IsRefused: true}},
+		{"012", "2", GraftResult{Conflicts: 1, IsRefused: true}},
+		{"1239", "0", GraftResult{Created: 4}},
+	} {
+		s := undoScene{tree: New()}
+		s.client = openSession(s.tree)
+		fill := func(names, data string) {
+			s.client.do(create("/app", 0))
+			for _, name := range names {
+				path := "/app/" + string(name)
+				if name >= '0' && name <= '9' {
+					path = "/app/n-000000000" + string(name)
+				}
+				if s.client.do(Operation{Op: Create, Path: path, Data: data, ACL: everybody}); name == '-' {
+					s.client.do(at(Delete, path))
+				}
+			}
+		}
+		fill(c.former, "old")
+		backup := persistentZnodes(s.tree)
+		s.deleteAll("/app")
+		fill(c.newer, "new")
+		s.tree.Apply(StageGraft{ID: 1, Root: "/app", Part: 1, Last: true, Nodes: backup, SparesNewer: true})
+		if _, changes := s.tree.AdvanceGraft(AdvanceGraft{}); s.tree.Staged.Result != c.want {
+			t.Errorf("%s over %s: %+v", c.former, c.newer, changes)
 		}
 	}
 }
