@@ -220,7 +220,7 @@ func ReadBackup(r io.Reader, onPart func(BackupHeader, BackupPart) error) (heade
 		return NewError(BadRequest, "the backup is damaged: "+fmt.Sprintf(format, args...), "use another copy of it")
 	}
 	var part BackupPart
-	for lines.Scan() {
+	for lines.Scan() && lines.Err() == nil { // A line that an error has cut off says nothing about the backup.
 		var line struct {
 			BackupHeader
 			backupLine

@@ -44,16 +44,19 @@ func CreateFile(name string, write func(io.Writer) error) error {
 	if err != nil {
 		return FileError(name, err)
 	}
-	return fillFile(file, write)
+	return fillFile(file, name, write)
 }
 
-// fillFile is CreateFile for a file that has just been opened.
-func fillFile(file *os.File, write func(io.Writer) error) error {
+// fillFile is CreateFile for a file that has just been opened. Errors call it name, since its own may be a temporary one.
+func fillFile(file *os.File, name string, write func(io.Writer) error) error {
 	err := cmp.Or(write(file), file.Close())
 	if err != nil && IsRegularFile(file.Name()) {
 		os.Remove(file.Name())
 	}
-	return WithFileName(file.Name(), err)
+	if path, ok := errors.AsType[*fs.PathError](err); ok && path.Path == file.Name() {
+		err = path.Err
+	}
+	return WithFileName(name, err)
 }
 
 // ReplaceFile writes a file atomically: the old contents stay until the new ones are complete and
@@ -84,7 +87,7 @@ func ReplacePrivateFile(name string, write func(io.Writer) error) error {
 		if err != nil {
 			return FileError(name, err)
 		}
-		return fillFile(file, write)
+		return fillFile(file, name, write)
 	}
 	target, err := privatefile.Resolve(name)
 	if err != nil {
@@ -104,7 +107,7 @@ func replaceRegularFile(name string, mode fs.FileMode, write func(io.Writer) err
 	if err != nil {
 		return FileError(temporary, err)
 	}
-	if err := fillFile(file, func(w io.Writer) error { return errors.Join(write(w), file.Sync()) }); err != nil {
+	if err := fillFile(file, name, func(w io.Writer) error { return errors.Join(write(w), file.Sync()) }); err != nil {
 		return err
 	}
 	if err := os.Rename(temporary, name); err != nil {

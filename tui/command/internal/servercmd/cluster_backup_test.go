@@ -2,11 +2,14 @@ package servercmd
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -93,4 +96,31 @@ func TestBackupOutlastsAnElectionAndABrokenDownload(t *testing.T) {
 	if saved, _ := os.ReadFile(file); err != nil || !bytes.Equal(saved, content) || reports != 1 {
 		t.Errorf("%v; %d reports of %s", err, reports, saved)
 	}
+}
+
+func TestBackupOntoAFullDiskSaysSo(t *testing.T) {
+	const full = "/dev/full"
+	content := contentOf(backupOf("a", 3))
+	for size := range content {
+		a := quietApp()
+		a.Out = &smallDisk{size}
+		if _, err := a.saveBackup(bytes.NewReader(content), standardStream); !errors.Is(err, syscall.ENOSPC) {
+			t.Fatalf("with room for %d bytes: %v", size, err)
+		}
+	}
+	if _, err := os.Stat(full); err == nil {
+		if _, err := quietApp().saveBackup(bytes.NewReader(content), full); fmt.Sprint(err) != full+": "+syscall.ENOSPC.Error() {
+			t.Error(err)
+		}
+	}
+}
+
+type smallDisk struct{ free int }
+
+func (d *smallDisk) Write(b []byte) (n int, err error) {
+	if n = min(len(b), d.free); n < len(b) {
+		err = syscall.ENOSPC
+	}
+	d.free -= n
+	return n, err
 }
