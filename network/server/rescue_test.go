@@ -254,8 +254,8 @@ func TestRescueAgreesWithTheLedger(t *testing.T) {
 					if got, _, err := rescue([]*testServer{older}, l.backups[45]); err != nil || !maps.Equal(got, l.states[45]) {
 						t.Errorf("a folder that is older than the backup gives %q, want %q; %v", got, l.states[45], err)
 					}
-					if _, _, err := rescue(l.servers, unrelated); err == nil {
-						t.Error("the backup of another cluster is accepted")
+					if got, result, err := rescue(l.servers, unrelated); err != nil || !maps.Equal(got, l.states[45]) || len(result.Doubts) == 0 {
+						t.Errorf("with the backup of another cluster, intact folders give %q, %v; %v", got, result.Doubts, err)
 					}
 					complete := 0
 					for range effort.Of(5, 15, 40) {
@@ -342,4 +342,98 @@ func TestRescueTakesAnAncestorIfTheRecordOfTheRestoreIsDamaged(t *testing.T) {
 			})
 		})
 	}
+}
+
+// putAll writes the value to keys that no earlier call has written, one for each of the letters.
+func (l *ledger) putAll(letters, value string) {
+	for _, letter := range letters {
+		if l.servers[0].protocol.Name == "zookeeper" {
+			l.writeZnode("put", "/"+string(letter), value, false)
+		} else {
+			l.wantText(l.servers[0].call("POST /v1/command", fmt.Sprintf(`{"op":"put","key":"%c","value":%q}`, letter, value)), "200 OK")
+		}
+	}
+	virtualtime.Sleep(time.Second)
+}
+
+// stopAndCopy stops the cluster, and returns copies of its folders.
+func (l *ledger) stopAndCopy(t *testing.T) (copies []*testServer) {
+	l.stopCluster()
+	for _, s := range l.servers {
+		copied := &testServer{data: filepath.Join(t.TempDir(), "copy")}
+		l.must(os.CopyFS(copied.data, os.DirFS(s.data)))
+		copies = append(copies, copied)
+	}
+	return copies
+}
+
+func namedKeys(result offline.State) (keys string) {
+	for _, d := range result.Doubts {
+		keys += strings.TrimPrefix(d.Key, "/")
+	}
+	return keys
+}
+
+func TestRescueNamesTheWritesOfAnAncestorThatWereNotRestored(t *testing.T) {
+	for _, protocol := range []string{"zookeeper", "raft", "paxos", "twopc"} {
+		t.Run(protocol, func(t *testing.T) {
+			withCluster(t, func(c *testCluster) {
+				l := &ledger{testCluster: c, random: rand.New(rand.NewPCG(1, 0)), backups: map[int]string{}}
+				l.startCluster(protocol, "")
+				var backups []string
+				for _, key := range []string{"a", "b", "c"} {
+					l.putAll(key, "old")
+					backups = append(backups, l.backUp())
+				}
+				ancestor := l.stopAndCopy(t)
+				l.startCluster(protocol, "")
+				l.wantText(l.servers[0].call("PUT /backup", backups[1]), "200 OK")
+				virtualtime.Sleep(time.Second)
+				l.putAll("n", "new")
+				latest := l.backUp()
+				l.stopCluster()
+				both := slices.Concat(l.servers, ancestor)
+				for i, c := range []struct {
+					folders      []*testServer
+					backup, want string
+				}{
+					{l.servers, backups[0], ""},
+					{l.servers, backups[1], ""},
+					{l.servers, backups[2], "c"},
+					{both, "", "c"},
+					{both, backups[1], "c"},
+					{ancestor, latest, "c"},
+				} {
+					got, result, err := rescue(c.folders, c.backup)
+					named := namedKeys(result)
+					if protocol != "zookeeper" && c.want != "" && c.backup != backups[1] { // Only that shows that the ancestor has not deleted n.
+						named = strings.TrimSuffix(named, "n")
+					}
+					if err != nil || named != c.want || !maps.Equal(got, map[string]string{"a": "old", "b": "old", "n": "new"}) {
+						t.Errorf("case %d has %q and names %q; %v", i, got, named, err)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestRescueTakesALostShardFromAnyBackupWithTheClustersName(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		const settings = "parameters: {ranges: 'h,p'}"
+		l := &ledger{testCluster: c, random: rand.New(rand.NewPCG(1, 0)), backups: map[int]string{}}
+		l.startCluster("twopc", settings)
+		l.putAll("abz", "old")
+		backup, other := l.backUp(), l.stopAndCopy(t)
+		l.startCluster("twopc", settings)
+		l.putAll("az", "new")
+		l.stopCluster()
+		got, result, err := rescue(l.servers[:2], backup)
+		if err != nil || !maps.Equal(got, map[string]string{"a": "new", "z": "old"}) || namedKeys(result) != "abz" {
+			t.Errorf("the rescue has %q and names %v; %v", got, result.Doubts, err)
+		}
+		if _, _, err := rescue(append(l.servers[:2], other[2]), backup); err == nil {
+			t.Error("the folder of an unrelated cluster is accepted")
+		}
+	})
 }

@@ -29,6 +29,8 @@ const (
 	FromBackup
 	// DiffersFromBackup means that the key is as a damaged source has it, and that nothing shows whether that or the backup is right.
 	DiffersFromBackup
+	// DiffersInOtherCluster means that a source of another cluster may have a write to the key which no restore has brought into this one.
+	DiffersInOtherCluster
 )
 
 func doubtsAbout(keys []string, cause Cause) []Doubt {
@@ -53,10 +55,14 @@ func differingKeys(a, b State) (keys []string) {
 func noGuess(uint64) string { return "" }
 
 // Combine returns the most complete state that the given ones have, which must be of one cluster or its ancestors.
+// Beside a folder, any backup with the cluster's name counts as an ancestor's, since a cluster may not know from which it began.
 // Among replicas it chooses by epoch and revision. The shards of a commit protocol are joined by commit.Salvage, which
 // calls guess. The latest backup supplies what the folders of stopped nodes lack.
 func Combine(states []State, guess func(transaction uint64) string) (State, error) {
 	result, err := combine(states, guess)
+	if err == nil {
+		result.Doubts = append(result.Doubts, doubtsAbout(keysLeftBehind(states, result), DiffersInOtherCluster)...)
+	}
 	slices.SortFunc(result.Doubts, func(a, b Doubt) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Cause, b.Cause)) })
 	result.Doubts = slices.CompactFunc(result.Doubts, func(a, b Doubt) bool { return a.Key == b.Key })
 	return result, err
@@ -122,38 +128,23 @@ func splitByDescent(states []State) (current, ancestors []State, err error) {
 				current = append(current, s)
 			}
 		}
-		isAncestryLost := len(ancestors) > 0 && (len(h.Ancestors) == 0 || h.Unverified) && mayHideRestore(current)
+		hasFolder := slices.ContainsFunc(current, func(s State) bool { return !s.IsBackup })
 		unrelated := slices.IndexFunc(ancestors, func(s State) bool {
-			mayBeAncestor := isAncestryLost && s.IsBackup && s.Header.Cluster == h.Cluster && !s.Header.DescendsFrom(h.Identity)
+			mayBeAncestor := hasFolder && s.IsBackup && s.Header.Cluster == h.Cluster && isOfAncestor(h, &s.Header) && !s.Header.DescendsFrom(h.Identity)
 			return (s.Tree == nil) != (latest.Tree == nil) || !h.DescendsFrom(s.Header.Identity) && !mayBeAncestor
 		})
 		if unrelated < 0 {
 			return current, ancestors, nil
 		} else if other := &ancestors[unrelated].Header; err == nil {
-			err = fmt.Errorf("the sources are of different clusters: %s %s, and %s %s", h.Cluster, h.Identity, other.Cluster, other.Identity)
+			err = fmt.Errorf("the sources are of different clusters: %s %s, and %s %s\n"+
+				"  hint: name only the folders of the cluster that has run last, and one backup with its name", h.Cluster, h.Identity, other.Cluster, other.Identity)
 		}
 	}
 	return nil, nil, err
 }
 
-// mayHideRestore reports whether damage may hide a restore from all states of a cluster. An empty replica may have missed it,
-// but no shard can.
-func mayHideRestore(states []State) bool {
-	showsNoRestore := func(s State) bool {
-		return !s.mayHideRestore() && (s.folder == nil || s.folder.Protocol.Sharded || !s.isEmpty())
-	}
-	return slices.ContainsFunc(states, State.mayHideRestore) && !slices.ContainsFunc(states, showsNoRestore)
-}
-
-// mayHideRestore reports whether the state is from a folder whose damage may have hit a restore, and so the record of its ancestors.
+// mayHideRestore reports whether the damage in a replica's folder may have hit a restore.
 func (s State) mayHideRestore() bool {
-	switch {
-	case s.folder == nil:
-		return false
-	case s.folder.Protocol.Sharded:
-		reading := &s.folder.Readings[0]
-		return reading.IsUnverified || reading.Snapshot == nil && reading.DescribeDamage() != ""
-	}
 	if s.copy.IsUnverified || s.copy.Missing == 0 || !s.withCopy(s.copy.BeforeGap()).isEmpty() {
 		return s.copy.IsUnverified
 	}
@@ -208,7 +199,7 @@ func lineOf(backup *adminapi.BackupHeader) []adminapi.Ancestor {
 	return append(slices.Clip(backup.Ancestors), adminapi.Ancestor{Identity: backup.Identity, Epoch: backup.Epoch, Revision: backup.Revision, Time: backup.Time})
 }
 
-// isOfAncestor reports whether a backup that splitByDescent has accepted beside a folder is of an earlier cluster.
+// isOfAncestor reports whether a backup that splitByDescent has accepted beside a folder is of another cluster.
 func isOfAncestor(folder, backup *adminapi.BackupHeader) bool {
 	return backup.Identity != "" && backup.Identity != folder.Identity
 }
@@ -220,11 +211,7 @@ func suspectedKeys(folders []State, result State) (keys []string) {
 		if !isDecoded {
 			continue
 		}
-		notInResult := differingKeys(suspected, result)
-		keys = append(keys, slices.DeleteFunc(differingKeys(s, suspected), func(key string) bool {
-			_, isWrong := slices.BinarySearch(notInResult, key)
-			return !isWrong
-		})...)
+		keys = append(keys, intersect(differingKeys(s, suspected), differingKeys(suspected, result))...)
 	}
 	return keys
 }

@@ -61,7 +61,7 @@ func combineShards(folders []State, backup *State, guess func(uint64) string) (S
 	if backup != nil && len(h.LostShards) > 0 {
 		h.LostShardsTime = backup.Header.Time
 	}
-	if backup != nil && isOfAncestor(h, &backup.Header) && len(h.Ancestors) == 0 {
+	if backup != nil && isOfAncestor(h, &backup.Header) && len(h.Ancestors) == 0 && isIncomplete(h) {
 		h.Ancestors = lineOf(&backup.Header)
 	}
 	result.Keys = kv.NewJournal()
@@ -85,7 +85,7 @@ func newShard(folder *realnode.Folder, all []State, backup *State) (*shard, erro
 	switch {
 	case backup == nil:
 	case isOfAncestor(&all[0].Header, &backup.Header):
-		s.hasLaterSnapshot = hasSnapshot && hasRestoreInSnapshot(folder)
+		s.hasLaterSnapshot = hasSnapshot && (!all[0].Header.DescendsFrom(backup.Header.Identity) || hasRestoreInSnapshot(folder))
 	case backup.Header.LogEnds[s.ID] < reading.First:
 		s.hasLaterSnapshot = hasSnapshot && backup.Header.LogEnds[s.ID] > 0
 	case !reading.IsUnverified || reading.First > 1: // A snapshot without a log may be later than any backup.

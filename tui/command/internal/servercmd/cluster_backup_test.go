@@ -124,3 +124,19 @@ func (d *smallDisk) Write(b []byte) (n int, err error) {
 	d.free -= n
 	return n, err
 }
+
+func TestRescueIsInconclusiveIfItNamesAKey(t *testing.T) {
+	dir, restored := t.TempDir(), backupOf("a", 2)
+	write := func(name string, h adminapi.BackupHeader) string {
+		os.WriteFile(filepath.Join(dir, name), contentOf(h), 0o600)
+		return filepath.Join(dir, name)
+	}
+	for revision := range uint64(4) {
+		sources := []string{write("b", backupOf("b", 2, restored)), write("a", backupOf("a", revision))}
+		err := (&dataFlags{App: quietApp()}).backUp(t.Context(), sources, filepath.Join(dir, fmt.Sprint(revision)), nil, false)
+		exit, _ := errors.AsType[*cli.ExitError](err)
+		if isLater := revision > restored.Revision; isLater != (err != nil) || isLater && (exit == nil || exit.Code != cli.ExitInconclusive) {
+			t.Errorf("with the ancestor's revision %d: %v", revision, err)
+		}
+	}
+}

@@ -70,6 +70,8 @@ var doubtTexts = map[offline.Cause]string{
 	offline.MayLackWrite:      "may lack a write, which is unreadable or depends on one that is",
 	offline.FromBackup:        "is taken from the backup, and may be stale",
 	offline.DiffersFromBackup: "may be wrong: the damaged source and the backup differ, and the former is taken",
+
+	offline.DiffersInOtherCluster: "may lack a write of another cluster: its source differs, and is not taken",
 }
 
 // hasPoint reports whether a source names a moment of a folder's history.
@@ -160,8 +162,11 @@ func (f *dataFlags) backUp(ctx context.Context, sources []string, name string, g
 	backup, w := io.Pipe()
 	defer backup.Close()
 	go func() { w.CloseWithError(state.WriteBackup(w)) }()
-	_, err = f.saveBackup(backup, name)
-	return err
+	if _, err = f.saveBackup(backup, name); err != nil || len(state.Doubts) == 0 {
+		return err
+	}
+	return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is written, but it may lack writes to what is listed above\n"+
+		"  hint: keep all sources; quorumlab data diff compares the file with one of them", name)}
 }
 
 // printInDoubt lists the writes whose outcome is unknown.
@@ -219,7 +224,7 @@ func newDataExport(f *dataFlags) *cobra.Command {
 			} else if state.Tree == nil {
 				return cli.UsageError("", "the protocol %s has no znodes", state.Header.Protocol)
 			}
-			if !state.IsBackup && (state.IsBeforeGap || incompleteWarning(state.Header) != "") {
+			if len(state.Doubts) > 0 || !state.IsBackup && (state.IsBeforeGap || incompleteWarning(state.Header) != "") {
 				return Failure(errors.New("that state may be wrong or incomplete\n  hint: if there is no better one, save it with quorumlab data backup, and export that"))
 			}
 			if warning := incompleteWarning(state.Header); warning != "" {
