@@ -121,7 +121,7 @@ func (a *App) saveBackup(from io.Reader, name string) (header adminapi.BackupHea
 		}
 		refusal, mayHaveMore := compareWithFile(name, header, clientsCount)
 		if refusal = cmp.Or(incompleteWarning(header), refusal); refusal != "" {
-			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is not replaced, because %s\n  hint: name another file", name, refusal)}
+			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("the file is not replaced, because %s\n  hint: name another file", refusal)}
 		} else if mayHaveMore {
 			return a.keepCopy(name)
 		}
@@ -156,6 +156,9 @@ func countClientsData(count *int) func(adminapi.BackupHeader, adminapi.BackupPar
 	}
 }
 
+// unknownAncestorHint is for a cluster that was restored in format 7, which has no record of that.
+const unknownAncestorHint = "\n  hint: if an earlier version has restored this cluster from it, move the file away once, and keep it"
+
 // compareWithFile says why a backup with the given header and count of clients' data must not replace the named file, or else
 // whether that may have data which is lost to the cluster. A scheduled job goes on after a cluster has been formed anew.
 func compareWithFile(name string, header adminapi.BackupHeader, count int) (refusal string, mayHaveMore bool) {
@@ -175,9 +178,9 @@ func compareWithFile(name string, header adminapi.BackupHeader, count int) (refu
 	case former.Schema == 0: // It is no backup.
 		return "", false
 	case !isRelated && former.Identity == "" && header.Identity != "":
-		return "it was not taken from a running ensemble, and may be of another one", false
+		return "it was not taken from a running ensemble, and may be of another one" + unknownAncestorHint, false
 	case !isRelated && !isSameCluster:
-		return "it is a backup of another ensemble", false
+		return "it is a backup of another ensemble" + unknownAncestorHint, false
 	case count == 0 && (formerCount > 0 || err != nil):
 		return "it has data, and the ensemble is empty", false
 	case isSameCluster:
