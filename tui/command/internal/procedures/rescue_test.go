@@ -101,6 +101,10 @@ func (r *run) rescue(f fault) {
 	if d.isInSnapshot && attempt.code != 0 {
 		r.excuseWrongValue(d, whole, func(name string) bool { return named.file == "" || r.isNamed(name, attempt) })
 	}
+	if r.kind.hasZnodes && d.damaged != 0 && !d.hasIntactCopy && attempt.code != 0 {
+		// A log holds requests. One that was refused may succeed without the record that was in its way.
+		r.ledger.doubtRefusals(func(name string) bool { return attempt.names(strings.TrimSuffix(name, aclSuffix)) })
+	}
 	owed := func(name string) moment { return max(r.owedByDisks(d, attempt, name, whole[name]), named.began) }
 	r.check("a rescue lacks a write that a disk or the backup has, or that it could name", r.ledger.violations(whole, owed, attempt.code == 0))
 	isConstantLost := slices.ContainsFunc(r.kind.constants, func(name string) bool { return whole[name] == "" })
