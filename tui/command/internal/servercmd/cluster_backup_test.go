@@ -2,11 +2,14 @@ package servercmd
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -92,5 +95,48 @@ func TestBackupOutlastsAnElectionAndABrokenDownload(t *testing.T) {
 	node.Close()
 	if saved, _ := os.ReadFile(file); err != nil || !bytes.Equal(saved, content) || reports != 1 {
 		t.Errorf("%v; %d reports of %s", err, reports, saved)
+	}
+}
+
+func TestBackupOntoAFullDiskSaysSo(t *testing.T) {
+	const full = "/dev/full"
+	content := contentOf(backupOf("a", 3))
+	for size := range content {
+		a := quietApp()
+		a.Out = &smallDisk{size}
+		if _, err := a.saveBackup(bytes.NewReader(content), standardStream); !errors.Is(err, syscall.ENOSPC) {
+			t.Fatalf("with room for %d bytes: %v", size, err)
+		}
+	}
+	if _, err := os.Stat(full); err == nil {
+		if _, err := quietApp().saveBackup(bytes.NewReader(content), full); fmt.Sprint(err) != full+": "+syscall.ENOSPC.Error() {
+			t.Error(err)
+		}
+	}
+}
+
+type smallDisk struct{ free int }
+
+func (d *smallDisk) Write(b []byte) (n int, err error) {
+	if n = min(len(b), d.free); n < len(b) {
+		err = syscall.ENOSPC
+	}
+	d.free -= n
+	return n, err
+}
+
+func TestRescueIsInconclusiveIfItNamesAKey(t *testing.T) {
+	dir, restored := t.TempDir(), backupOf("a", 2)
+	write := func(name string, h adminapi.BackupHeader) string {
+		os.WriteFile(filepath.Join(dir, name), contentOf(h), 0o600)
+		return filepath.Join(dir, name)
+	}
+	for revision := range uint64(4) {
+		sources := []string{write("b", backupOf("b", 2, restored)), write("a", backupOf("a", revision))}
+		err := (&dataFlags{App: quietApp()}).backUp(t.Context(), sources, filepath.Join(dir, fmt.Sprint(revision)), nil, false)
+		exit, _ := errors.AsType[*cli.ExitError](err)
+		if isLater := revision > restored.Revision; isLater != (err != nil) || isLater && (exit == nil || exit.Code != cli.ExitInconclusive) {
+			t.Errorf("with the ancestor's revision %d: %v", revision, err)
+		}
 	}
 }
