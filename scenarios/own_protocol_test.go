@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/support/registry"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
@@ -91,7 +92,7 @@ func chordLab(t *testing.T, overlooked int, change func(*protocols.Lab)) *scenar
 	if change != nil {
 		change(&p.Lab)
 	}
-	r, err := runner.New(builtin.Kits(watchdog.Watched(p))...)
+	r, err := runner.New(runner.Kit{Catalog: registry.Of(watchdog.Watched(p))})
 	if err != nil {
 		t.Fatal(err)
 	}

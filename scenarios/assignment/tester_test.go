@@ -6,10 +6,11 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
+	"quorumlab/scenarios/programs"
 )
 
 func TestPassSaysWhatASilentProgramHasEscaped(t *testing.T) {
-	lab, err := builtin.NewLab()
+	lab, err := scenarios.New(builtin.Kit(), programs.Kit(nil))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -49,7 +49,7 @@ function playgroundSection() {
 function guidesSection() {
   return homeSection("guides", label("page.heading.guides"), label("page.about.guides"), element("ul", { class: "columns" },
     listLink("docs/protocols/tutorial/index.html", label("page.guide.tutorial"), "→"), listLink("docs/scenarios/courses.html", label("page.guide.course"), "→"),
-    listLink("docs/index.html", label("page.guide.all"), "→"), listLink("docs/github/CONTRIBUTING.html", label("page.guide.folders"), "→")));
+    listLink("docs/contents.html", label("page.guide.all"), "→"), listLink("docs/github/CONTRIBUTING.html", label("page.guide.folders"), "→")));
 }
 
 // librarySection returns a field in which the reader can search all built-in scenarios.
