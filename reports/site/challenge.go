@@ -151,14 +151,14 @@ func (s *Session) doInChallenge(command stepper.Command) (response any, err erro
 // movesOf returns the menu that opens when a student selects a message or a node in a challenge:
 // the possible moves that involve it. command.Text is the message's ID, or "" if the node
 // command.Node was selected. If there is no such move, the error tells the student so.
-func (s *Session) movesOf(command stepper.Command) (menu []MenuEntry, err error) {
+func (s *Session) movesOf(command stepper.Command) (menu []stepper.MenuEntry, err error) {
 	position, err := s.game.View(context.Background())
 	if err != nil {
 		return nil, err
 	}
 	for _, move := range position.Moves {
 		if move.Message == command.Text && (move.Message != "" || move.Node == command.Node || move.Peer == command.Node) {
-			menu = append(menu, MenuEntry{Label: s.views.render(move.Text), Command: stepper.Command{Name: PlayMove, Text: move.ID}})
+			menu = append(menu, stepper.MenuEntry{Label: move.Text, Command: stepper.Command{Name: PlayMove, Text: move.ID}})
 		}
 	}
 	switch {

@@ -109,7 +109,7 @@ func demoScript(lab *scenarios.Lab, lang string) ([]byte, error) {
 	}
 	var list patchList
 	for _, frame := range frames {
-		list.add(frame)
+		list.add(marshalIn(lang, frame))
 	}
 	data, err := json.Marshal(list.patches)
 	return fmt.Appendf(nil, "demo.frames = parseJSON(JSON.stringify(applyPatches(%s)));\n", data), err

@@ -19,7 +19,7 @@ type Details struct {
 	// Fields has, for each node, a line for each of its fields, if the full state was requested.
 	Fields [][]string
 	// Summary is the table that shows the main fields of all nodes side by side.
-	Summary []SummaryRow
+	Summary []stepper.SummaryRow
 	// Inbox lists the pending events, such as messages in flight and timers, up to maxInboxItems.
 	Inbox []InboxItem
 	// Properties says for each checked property, such as linearizability, whether it holds at this
@@ -35,17 +35,6 @@ type Details struct {
 	// CausalPast lists the steps among Rows that causally precede the step being viewed (Lamport's
 	// happened-before).
 	CausalPast []int
-}
-
-// SummaryRow is a row in the table that shows the nodes side by side. It holds one field or stored
-// key, with its value on every node.
-type SummaryRow struct {
-	// Name is the name of the field or key.
-	Name string
-	// Values holds the value on each node.
-	Values []string
-	// Changed[i] is true if the last step changed Values[i].
-	Changed []bool
 }
 
 // InboxItem is a pending event, such as a message in flight or a timer, as the web page shows it.
@@ -138,7 +127,7 @@ const (
 func (b *viewBuilder) details() *Details {
 	c, t := b.controller, b.controller.Tree
 	branch, step := t.Branch(), t.Step()
-	v := &Details{Inbox: b.inbox(), CausalPast: slices.Sorted(maps.Keys(branch.CausalPast(step, step-rowsBefore, step)))}
+	v := &Details{Summary: c.Summary(), Inbox: b.inbox(), CausalPast: slices.Sorted(maps.Keys(branch.CausalPast(step, step-rowsBefore, step)))}
 	if !b.isExport {
 		v.Rows = b.rows(step-rowsBefore, step+rowsAfter)
 	}
@@ -147,9 +136,6 @@ func (b *viewBuilder) details() *Details {
 	}
 	if _, isQuick := t.CachedHash(); isQuick || !b.isExport {
 		v.Hash = fmt.Sprintf("#%08x", uint32(t.Hash()>>32))
-	}
-	for _, row := range c.Summary() {
-		v.Summary = append(v.Summary, SummaryRow{b.render(row.Name), b.renderAll(row.Values), row.Changed})
 	}
 	for _, p := range t.Properties() {
 		v.Properties = append(v.Properties, Property{p.State, b.render(p.Line()), p.ViolatedAt})

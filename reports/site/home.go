@@ -26,8 +26,8 @@ type home struct {
 	SimulatorBytes int
 	// Course is the lecturer's course without its questions, whose files have the answers. It is nil for the built-in one.
 	Course *course.Course `json:",omitempty"`
-	// Content maps the code of each language to the texts in that language.
-	Content map[string]*homeContent
+	// Content maps the code of each language to its homeContent.
+	Content map[string]json.RawMessage
 }
 
 // homeContent is the part of the home page that depends on the reader's language.
@@ -49,7 +49,7 @@ type homeContent struct {
 	// Questions lists well-known questions.
 	Questions []exampleEntry
 	// Playgrounds holds, for each design, a command with a playground in which it stands beside one of another kind.
-	Playgrounds []MenuEntry
+	Playgrounds []stepper.MenuEntry
 	// Playground is the first view of the default playground, which the page shows while the simulator loads.
 	Playground *View
 	// Library lists all built-in scenarios.
@@ -59,7 +59,7 @@ type homeContent struct {
 // Files returns the files of the site for a course, by their names. They lack SimulatorFile, whose size is
 // simulatorBytes.
 func Files(lab *scenarios.Lab, c *course.Course, simulatorBytes int) (map[string][]byte, error) {
-	h := &home{Content: map[string]*homeContent{}}
+	h := &home{Content: map[string]json.RawMessage{}}
 	if c != course.Builtin() {
 		h.Course = &course.Course{Outline: c.Outline, Files: maps.Clone(c.Files)}
 		for _, file := range c.Questions {
@@ -72,7 +72,7 @@ func Files(lab *scenarios.Lab, c *course.Course, simulatorBytes int) (map[string
 		if err != nil {
 			return nil, err
 		}
-		h.Content[lang] = content
+		h.Content[lang] = marshalIn(lang, content)
 		if files["demo/"+lang+".js"], err = demoScript(lab, lang); err != nil {
 			return nil, err
 		}
@@ -95,7 +95,7 @@ func newHomeContent(lab *scenarios.Lab, c *course.Course, lang string) (content 
 	content = &homeContent{Labels: newLabels(lab, lang)}
 	for _, design := range stepper.Designs(lab) {
 		command := stepper.Command{Name: stepper.ChangePlayground, Playground: stepper.ContrastingPlayground(design)}
-		content.Playgrounds = append(content.Playgrounds, MenuEntry{Label: render.In(lang, design.Label()), Command: command})
+		content.Playgrounds = append(content.Playgrounds, stepper.MenuEntry{Label: design.Label(), Command: command})
 	}
 	s := &Session{lab: lab, views: viewBuilder{lang: lang}}
 	if err := s.openLink(&Link{Playground: stepper.DefaultPlayground(), Seed: lessonSeed}); err != nil {

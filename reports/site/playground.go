@@ -6,26 +6,6 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// Setting is a menu above a playground's cluster; see stepper.Setting.
-type Setting struct {
-	// Name identifies the setting.
-	Name string
-	// Cluster is the position of the cluster, from 1, or 0 if the setting is for both.
-	Cluster int
-	// Label names it in the reader's language.
-	Label string
-	// Choices lists its values.
-	Choices []MenuEntry
-}
-
-// settings returns View.Settings.
-func (b *viewBuilder) settings() (settings []Setting) {
-	for _, setting := range b.controller.Settings() {
-		settings = append(settings, Setting{setting.Name, setting.Cluster, b.render(setting.Label), b.menu(setting.Choices)})
-	}
-	return settings
-}
-
 // isPlayground reports whether the page shows a playground. An exported one is a run like any other.
 func (b *viewBuilder) isPlayground() bool { return !b.isExport && b.controller.Tree.IsPlayground() }
 

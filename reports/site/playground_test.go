@@ -84,7 +84,7 @@ func TestActions(t *testing.T) {
 	actions := func(subject stepper.Command) map[stepper.CommandName]stepper.Command {
 		subject.Name = site.GetActions
 		data, _ := json.Marshal(request(subject))
-		var entries []site.MenuEntry
+		var entries []stepper.MenuEntry
 		if err := json.Unmarshal(s.Handle(data), &entries); err != nil {
 			t.Fatal(err)
 		}

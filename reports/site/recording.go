@@ -32,7 +32,7 @@ type recording struct {
 	// Answers[question][i] is the commentary that is shown after the reader has answered a quiz
 	// question with choice i, counted from 1. The key is the question's text. Index 0 is for
 	// revealing the answer without choosing.
-	Answers map[string][]Narration
+	Answers map[string][]json.RawMessage
 }
 
 // recordedCommands returns the debugger's navigation commands that work without a simulator, apart from jumping to a
@@ -86,7 +86,7 @@ func isAtEnd(c *stepper.Controller) bool {
 
 // record executes the commands, and returns the view after each. adjust may change a view before it is stored.
 func (b *viewBuilder) record(commands iter.Seq[stepper.Command], adjust func(*View)) *recording {
-	c, r := b.controller, &recording{Answers: map[string][]Narration{}, Targets: map[stepper.CommandName][]int{}}
+	c, r := b.controller, &recording{Answers: map[string][]json.RawMessage{}, Targets: map[stepper.CommandName][]int{}}
 	var steps []int                                // steps[i] is the step of view i.
 	targetSteps := map[stepper.CommandName][]int{} // targetSteps is like r.Targets, but holds steps.
 	var patches patchList
@@ -95,12 +95,12 @@ func (b *viewBuilder) record(commands iter.Seq[stepper.Command], adjust func(*Vi
 		view := b.view()
 		b.previous, steps = view, append(steps, view.Link.Step)
 		adjust(view)
-		patches.add(view)
+		patches.add(marshalIn(b.lang, view))
 		if view.Narration.AwaitsPrediction {
 			r.Answers[view.Narration.Text] = nil
 			for choice := range len(view.Narration.Choices) + 1 {
 				stepper.RunTasks(c.Do(stepper.Command{Name: stepper.Predict, Number: choice}))
-				r.Answers[view.Narration.Text] = append(r.Answers[view.Narration.Text], b.narration())
+				r.Answers[view.Narration.Text] = append(r.Answers[view.Narration.Text], marshalIn(b.lang, c.Narration()))
 			}
 		}
 		for _, name := range b.recordedCommands() {
@@ -188,15 +188,10 @@ type patchList struct {
 	last    any // last is the latest value, as decoded JSON.
 }
 
-// add appends a value to the sequence that l stores as patches. The value must be plain data that
-// JSON can encode.
-func (l *patchList) add(value any) {
+// add appends a value to the sequence that l stores as patches.
+func (l *patchList) add(value json.RawMessage) {
 	var decoded any
-	data, err := json.Marshal(value)
-	if err == nil {
-		err = json.Unmarshal(data, &decoded)
-	}
-	if err != nil {
+	if err := json.Unmarshal(value, &decoded); err != nil {
 		panic(err)
 	}
 	l.patches, l.last = append(l.patches, makePatch(l.last, decoded)), decoded

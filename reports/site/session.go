@@ -91,8 +91,7 @@ func (s *Session) Handle(requestJSON []byte) []byte {
 	} else if err != nil {
 		response = map[string]string{"error": err.Error()}
 	}
-	data, _ := json.Marshal(response) // All responses are plain data, so this cannot fail.
-	return data
+	return marshalIn(s.views.lang, response)
 }
 
 // refusal is an error that the web page shows in the reader's language.
@@ -142,7 +141,7 @@ func (s *Session) respond(request *Request) (response any, err error) {
 	case c == nil || c.Tree == nil:
 		err = refusal{i18n.New("page.error.nothing-open")}
 	case request.Name == GetActions:
-		return s.views.menu(s.views.actions(request.Command)), nil
+		return s.views.actions(request.Command), nil
 	case request.Name == SetDetail:
 		s.views.detail = min(max(request.Number, noDetails), withFullState)
 	case request.Name == ShowRoutine:

@@ -2,6 +2,9 @@ package site
 
 import (
 	"cmp"
+	jsonv1 "encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"slices"
 
 	"quorumlab/protocols"
@@ -12,7 +15,7 @@ import (
 )
 
 // View is everything that the debugger's web page shows at one step of a run, in the form in which
-// the page's script receives it. All texts are already in the reader's language.
+// the page's script receives it from marshalIn.
 type View struct {
 	// Link identifies the run and the step being viewed, for the page's URL.
 	Link Link
@@ -26,7 +29,7 @@ type View struct {
 	Source string
 	// Branches lists the scenario's runs, followed by the variations that the user has created by
 	// intervening.
-	Branches []MenuEntry
+	Branches []stepper.MenuEntry
 	// Notice is the status message of the last command, or "".
 	Notice string
 
@@ -56,11 +59,11 @@ type View struct {
 	// Violations describes the properties that the last step violated.
 	Violations []string
 	// Narration is the scenario's commentary on the step being viewed.
-	Narration Narration
+	Narration stepper.Narration
 	// Summary says, at the end of a run, what it has shown; see stepper.Branch.Summary.
 	Summary string
 	// Suggestions lists, at the end of a run, what the user could do next.
-	Suggestions []MenuEntry
+	Suggestions []stepper.MenuEntry
 	// IsFinished is true at the end of the scenario's last run.
 	IsFinished bool
 	// Work is Link.Branch for the run that the user has changed, or ""; see stepper.Tree.Work.
@@ -72,7 +75,7 @@ type View struct {
 	Code []CodeLink
 
 	// Settings lists what the reader can choose about the clusters.
-	Settings []Setting
+	Settings []stepper.Setting
 	// Level is the level of detail that the page shows unless the reader has chosen one.
 	Level spec.Level
 	// Values is the level of values. It is nil if the run has no nodes.
@@ -85,25 +88,6 @@ type View struct {
 	Challenge *Challenge `json:",omitempty"`
 	// Details holds the tables and the diagram. It is nil unless the page has asked for them.
 	Details *Details `json:",omitempty"`
-}
-
-// Narration is the scenario's commentary or question, as the web page's caption shows it.
-type Narration struct {
-	// Narration holds the text, and the choices if it is a question.
-	stepper.Narration
-	// Explanation says, in the reader's language, why the answer to a question is right or wrong.
-	Explanation string
-}
-
-// MenuEntry is a debugger command, such as switching to another run, that the web page offers as a
-// button or an option.
-type MenuEntry struct {
-	// Label is the text of the button or option.
-	Label string
-	// Command is what the page sends when the user chooses the entry.
-	Command stepper.Command
-	// IsCurrent is true for the entry of the run being viewed.
-	IsCurrent bool
 }
 
 // CodeLink leads to a function of the source.
@@ -148,6 +132,15 @@ type viewBuilder struct {
 	previous *View
 }
 
+// marshalIn encodes a value for the page. Each i18n.Message in it becomes its text in the language lang.
+func marshalIn(lang string, value any) jsontext.Value {
+	translate := json.MarshalToFunc(func(e *jsontext.Encoder, m i18n.Message) error {
+		return e.WriteToken(jsontext.String(render.In(lang, m)))
+	})
+	data, _ := json.Marshal(value, jsonv1.DefaultOptionsV1(), json.WithMarshalers(translate)) // Plain data cannot fail.
+	return data
+}
+
 // render returns the text of a message in the reader's language.
 func (b *viewBuilder) render(message i18n.Message) string { return render.In(b.lang, message) }
 
@@ -170,12 +163,12 @@ func (b *viewBuilder) view() *View {
 	}
 	v := &View{
 		Link: b.link(), Title: b.render(t.Title()), RunTitle: branch.Run.Title, Source: b.render(t.Describe()),
-		Branches: b.menu(c.BranchMenu()), Notice: b.render(c.Notice),
+		Branches: c.BranchMenu(), Notice: b.render(c.Notice),
 		StepCount: t.StepCount(), Time: stepper.FormatTime(branch.Time(step)), Stops: branch.KeySteps(),
 		ShowsRoutine: b.playback.showsRoutine, CanPreventFault: c.CanPreventFault(),
 		Event: b.render(b.event()), LastStep: b.render(t.DescribeLastStep()),
-		Violations: b.renderAll(violations), Narration: b.narration(),
-		Summary: b.render(summary), Suggestions: b.menu(suggestions), IsFinished: t.IsFinished(),
+		Violations: b.renderAll(violations), Narration: c.Narration(),
+		Summary: b.render(summary), Suggestions: suggestions, IsFinished: t.IsFinished(),
 		Work: packInterventions(t.Work()), NextLeavesLesson: c.NextLeavesLesson(),
 	}
 	if t.IsPlayground() {
@@ -197,10 +190,10 @@ func (b *viewBuilder) view() *View {
 	v.Picture = b.picture(c.Scene(), v.Narration.IsAtStop || v.Violations != nil)
 	if v.Level = spec.Messages; t.HasValues() {
 		values := c.Values()
-		v.Level, v.Values, v.Time = cmp.Or(branch.Run.Level, spec.Messages), b.values(values), stepper.FormatTime(values.Time)
+		v.Level, v.Values, v.Time = cmp.Or(branch.Run.Level, spec.Messages), newValues(values), stepper.FormatTime(values.Time)
 	}
 	if !b.isExport { // Such a page has no simulator, and no pages of the source beside it.
-		v.Settings = b.settings()
+		v.Settings = c.Settings()
 		for _, f := range c.Code() {
 			v.Code = append(v.Code, CodeLink{f.Function, f.File, CodeURL(f)})
 		}
@@ -209,7 +202,7 @@ func (b *viewBuilder) view() *View {
 		v.Details = b.details()
 	}
 	for i := len(t.Runs()); i < len(v.Branches); i++ {
-		v.Branches[i].Label = "↳ " + v.Branches[i].Label
+		v.Branches[i].Label = i18n.Plain("↳ " + b.render(v.Branches[i].Label))
 	}
 	for _, landmark := range t.Landmarks() {
 		v.Landmarks = append(v.Landmarks, Symbol{landmark.Step, string(landmark.Glyph), b.render(landmark.Meaning)})
@@ -262,21 +255,4 @@ func (b *viewBuilder) link() Link {
 		link.Stop = narration.Number
 	}
 	return link
-}
-
-// narration returns the scenario's commentary on the step that the user is viewing, converted for
-// display on the web page.
-func (b *viewBuilder) narration() Narration {
-	narration := b.controller.Narration()
-	explanation := b.render(narration.Explanation)
-	narration.Explanation = i18n.Message{}
-	return Narration{narration, explanation}
-}
-
-// menu converts the debugger's menu entries to the web page's form, in the reader's language.
-func (b *viewBuilder) menu(entries []stepper.MenuEntry) (menu []MenuEntry) {
-	for _, entry := range entries {
-		menu = append(menu, MenuEntry{b.render(entry.Label), entry.Command, entry.IsCurrent})
-	}
-	return menu
 }

@@ -21,7 +21,7 @@ import (
 // Values is all that the level of values shows: one cluster or two, and what has been done to them.
 type Values struct {
 	// Time is the virtual time that is shown.
-	Time time.Duration
+	Time time.Duration `json:"-"`
 	// Key names the key whose values the nodes show. It is "" unless there is exactly one.
 	Key string
 	// Clusters holds the clusters from left to right.
@@ -37,7 +37,7 @@ type Values struct {
 // Cluster is one run in Values.
 type Cluster struct {
 	// Tree is a view of the run. It is valid until the next command.
-	Tree *Tree
+	Tree *Tree `json:"-"`
 	// Title names the design or the run. It may be empty.
 	Title i18n.Message
 	// Settings lists the settings of a playground's design.

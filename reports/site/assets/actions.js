@@ -9,7 +9,7 @@ async function intervene(command) {
   if (isPlayground() && currentLevel() === "messages" && player.mode === "rest" && !view.IsIdle) play();
 }
 
-// openMenu shows entries (MenuEntry in view.go) as a menu beside the rectangle box. If the reader closes
+// openMenu shows entries (stepper.MenuEntry) as a menu beside the rectangle box. If the reader closes
 // it without a choice, onCancel is called.
 function openMenu(box, title, entries, onCancel) {
   const menu = byId("menu"), choose = (entry) => {
