@@ -315,8 +315,8 @@ func (d *decoder) tryConfig(protocol protocols.Protocol, config protocols.Config
 // reportConfigError reports an error from the protocol's constructor, at the position of the
 // offending parameter if the YAML mapping given sets it.
 func (d *decoder) reportConfigError(protocol protocols.Protocol, err error, given *tree) {
-	var wrong *protocols.ParameterError
-	if !errors.As(err, &wrong) {
+	wrong, ok := errors.AsType[*protocols.ParameterError](err)
+	if !ok {
 		d.report(d.clusterPosition(), protocol.Name+" does not accept this cluster with these parameters", err.Error())
 		return
 	}

@@ -9,34 +9,7 @@ import (
 )
 
 // Problem is one error in a scenario file, described for the file's author.
-type Problem struct {
-	// File is the name that was given to Parse, or the `--set` argument that has the error.
-	File string
-	// Line is the line number, from 1.
-	Line int
-	// Column is the position in the line, in characters from 1.
-	Column int
-	// Message says what is wrong.
-	Message string
-	// Hint suggests a correction. It may be empty.
-	Hint string
-	// Excerpt shows the source line, with a caret below the column.
-	Excerpt string
-}
-
-// Error returns the error's position in the scenario file and its message. The offending source
-// line and any suggested correction follow on their own lines.
-func (p *Problem) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s:%d:%d: %s", p.File, p.Line, p.Column, p.Message)
-	if p.Excerpt != "" {
-		b.WriteString("\n" + p.Excerpt)
-	}
-	if p.Hint != "" {
-		b.WriteString("\n  hint: " + p.Hint)
-	}
-	return b.String()
-}
+type Problem = hint.Problem
 
 // maxProblemsShown is the most errors in a scenario file that are printed. The rest are only
 // counted.

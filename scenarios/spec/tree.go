@@ -233,8 +233,8 @@ func tokenPosition(src *source, t *token.Token) position {
 
 // syntaxProblem converts a YAML parser error into a Problem.
 func syntaxProblem(src *source, err error) *Problem {
-	var syntax *yaml.SyntaxError
-	if !errors.As(err, &syntax) {
+	syntax, ok := errors.AsType[*yaml.SyntaxError](err)
+	if !ok {
 		return position{source: src, line: 1, column: 1}.problem(err.Error(), "YAML", "")
 	}
 	where := tokenPosition(src, syntax.Token)

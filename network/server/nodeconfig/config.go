@@ -170,40 +170,7 @@ const (
 const helpHint = "`quorumlab serve --help` shows a configuration"
 
 // A Problem is an error in a node's configuration, with the file and line where it occurs.
-type Problem struct {
-	// File is the name of the file or the environment variable that has the error.
-	File string
-	// Line is the line of the error in File, counted from 1. It is 0 if the error concerns the
-	// whole file.
-	Line int
-	// Column is the column of the error in its line, counted from 1. It has no meaning if Line is
-	// 0.
-	Column int
-	// Message says what is wrong.
-	Message string
-	// Hint says how to correct the configuration error. It may be empty.
-	Hint string
-	// Excerpt shows the faulty line of the configuration, with a caret below the place of the
-	// error. It may be empty.
-	Excerpt string
-}
-
-// Error describes a mistake in a node's configuration file: where it is and what is wrong, followed
-// by an excerpt and a hint if there are any.
-func (p *Problem) Error() string {
-	text := p.File
-	if p.Line > 0 {
-		text += fmt.Sprintf(":%d:%d", p.Line, p.Column)
-	}
-	text += ": " + p.Message
-	if p.Excerpt != "" {
-		text += "\n" + p.Excerpt
-	}
-	if p.Hint != "" {
-		text += "\n  hint: " + p.Hint
-	}
-	return text
-}
+type Problem = hint.Problem
 
 // Read reads, parses and validates the named configuration file. An invalid configuration is
 // reported as one or more *Problem errors.

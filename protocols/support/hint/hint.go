@@ -1,4 +1,4 @@
-// Package hint suggests a correction for a mistyped name, for use in error messages.
+// Package hint helps with errors in a user's input: it gives their place, and suggests a correction for a mistyped name.
 package hint
 
 import (
