@@ -45,9 +45,6 @@ func (s *search) checkpointHeader() []string {
 
 // checkArchivable returns an error if the search cannot be saved in a checkpoint.
 func (s *search) checkArchivable() error {
-	if s.options.Audit {
-		return errors.New("explore: a search with an audit cannot be saved in a checkpoint")
-	}
 	if _, ok := s.model.(intern.Archivable); !ok && s.model.Bytes() > 0 {
 		return errors.New("explore: this model does not support checkpoints")
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"testing"
 
 	"quorumlab/checker/verdict"
@@ -81,7 +80,7 @@ func mustRun(t *testing.T, m Model, o Options) *Result {
 func TestRun(t *testing.T) {
 	m := clocks{n: 4, limit: 8}
 	for _, o := range []Options{
-		{Workers: 1}, {Workers: 2}, {Workers: 3}, {Workers: 1, Audit: true}, {Workers: 2, Seed: 7},
+		{Workers: 1}, {Workers: 2}, {Workers: 3}, {Workers: 2, Seed: 7},
 	} {
 		r := mustRun(t, m, o)
 		if r.Distinct != 6561 || r.Generated != 1+4*8*729 || r.Depth != 33 || r.Terminal != 1 || !r.IsComplete() {
@@ -138,7 +137,7 @@ func checkPath(t *testing.T, m clocks, path *Path) {
 func TestSymmetry(t *testing.T) {
 	m := clocks{n: 4, limit: 8}
 	for workers := 1; workers <= 2; workers++ {
-		r := mustRun(t, m, Options{Workers: workers, Symmetry: true, Audit: true})
+		r := mustRun(t, m, Options{Workers: workers, Symmetry: true})
 		if r.Distinct != 495 || r.Depth != 33 {
 			t.Errorf("%d orbits, depth %d", r.Distinct, r.Depth)
 		}
@@ -204,19 +203,6 @@ func TestBounds(t *testing.T) {
 			}
 		}
 	}
-}
-
-// TestAudit checks that the audit panics when two states have the same fingerprint.
-func TestAudit(t *testing.T) {
-	defer func() {
-		if said := fmt.Sprint(recover()); !strings.Contains(said, "share the fingerprint") {
-			t.Errorf("the audit says %s", said)
-		}
-	}()
-	a := newCollisionAudit(3)
-	a.check(7, []uint32{1, 2, 3}, true)
-	a.check(7, []uint32{1, 2, 3}, false)
-	a.check(7, []uint32{3, 2, 1}, false)
 }
 
 func TestParentLinks(t *testing.T) {

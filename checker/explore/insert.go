@@ -43,14 +43,7 @@ func (s *search) insertShard(shardIndex int, batches []*Batch) {
 	}
 	for _, batch := range batches {
 		from, to := batch.shardStart[shardIndex], batch.shardStart[shardIndex+1]
-		hashes, links := batch.sortedFingerprints[from:to], batch.sortedLinks[from:to]
-		if g.audit == nil {
-			g.insertEach(shardIndex, hashes, links)
-			continue
-		}
-		for i, at := range batch.order[from:to] {
-			hashes[i] = uint64(g.insertAudited(shardIndex, batch, int(at), links[i]))
-		}
+		g.insertEach(shardIndex, batch.sortedFingerprints[from:to], batch.sortedLinks[from:to])
 	}
 }
 
@@ -64,7 +57,7 @@ func (g *shard) prefetch(shardIndex int, batches []*Batch) {
 }
 
 // insertEach adds the hashes of successor states to g, the shard of the visited set with the index
-// shardIndex. It is the fast path for a search without an audit.
+// shardIndex.
 //
 // It returns its results in hashes: a hash that was already present becomes 0, and a new one
 // becomes the state's ID plus 1. For a new hashes[i] it also stores parentLinks[i], which says from
@@ -75,19 +68,6 @@ func (g *shard) insertEach(shardIndex int, hashes, parentLinks []uint64) {
 		hashes[i] = uint64(makeStateID(shardIndex, g.parentLinks.count)) | 1
 		g.parentLinks.add(parentLinks[i])
 	}
-}
-
-// insertAudited is insertEach for the one successor batch.state(stateIndex), in a search with an audit.
-func (g *shard) insertAudited(shardIndex int, batch *Batch, stateIndex int, parentLink uint64) insertOutcome {
-	hash := batch.fingerprints[stateIndex]
-	_, isNew := g.table.insert(hash, 0)
-	g.audit.check(hash, batch.state(stateIndex), isNew)
-	if !isNew {
-		return 0
-	}
-	id := makeStateID(shardIndex, g.parentLinks.count)
-	g.parentLinks.add(parentLink)
-	return insertOutcome(id) | 1
 }
 
 // enqueue appends to a search queue those of the buffered successor states that still need to be

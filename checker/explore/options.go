@@ -26,8 +26,6 @@ type Options struct {
 	// StopAtViolation ends the search once it has finished the depth at which it found the first
 	// violation.
 	StopAtViolation bool
-	// Audit stores every state in full, and panics if two states have the same fingerprint.
-	Audit bool
 	// Seed selects the fingerprint function. States that collide under one seed are unlikely to
 	// collide under another.
 	Seed uint64

@@ -72,9 +72,7 @@ type shard struct {
 	// prefetchSink receives table entries that are read only to warm the CPU cache, so that the
 	// compiler does not remove the reads.
 	prefetchSink uint64
-	// audit, if not nil, keeps full copies of the states to detect hash collisions.
-	audit *collisionAudit
-	_     intern.CacheLinePad
+	_            intern.CacheLinePad
 }
 
 // discovery records the first state found that violates some invariants or reaches some goals. Bit
@@ -147,11 +145,6 @@ func newSearch(model Model, options Options) (*search, error) {
 			return nil, err
 		}
 	}
-	if options.Audit {
-		for g := range s.shards {
-			s.shards[g].audit = newCollisionAudit(s.width)
-		}
-	}
 	return s, nil
 }
 
@@ -184,7 +177,7 @@ func (s *search) emptyBatch(workerIndex, i int) *Batch {
 		b = newBatch(s.width, &s.options, nil)
 		s.batches[i] = b
 	}
-	if b.recent == nil && s.generated >= minGeneratedForCache && !s.options.Audit {
+	if b.recent == nil && s.generated >= minGeneratedForCache {
 		b.recent = new(recentFingerprints)
 	}
 	b.canonical = s.canonicalizer(workerIndex)
@@ -292,9 +285,6 @@ func (s *search) size() (distinct, bytes uint64) {
 	for g := range s.shards {
 		shard := &s.shards[g]
 		bytes += shard.table.bytes() + shard.parentLinks.bytes()
-		if shard.audit != nil {
-			bytes += shard.audit.bytes()
-		}
 	}
 	for i := range s.queues {
 		bytes += s.queues[i].bytes()

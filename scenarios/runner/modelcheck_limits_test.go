@@ -202,7 +202,7 @@ func searchAndRecord(t *testing.T, m explore.Model, nodes int) (*explore.Result,
 		}
 		parts[[2]int{-1, int(words[len(words)-3])}] = true
 	}
-	r, err := explore.Run(t.Context(), m, explore.Options{Workers: 1, Audit: true, Visit: record})
+	r, err := explore.Run(t.Context(), m, explore.Options{Workers: 1, Visit: record})
 	if err != nil {
 		t.Fatal(err)
 	}

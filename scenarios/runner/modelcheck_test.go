@@ -62,7 +62,7 @@ func TestSmallModels(t *testing.T) {
 	} {
 		model := unlimitedModel(t, test.protocol, test.mutant, test.set)
 		for workers := 1; workers <= 2; workers++ {
-			r, err := explore.Run(context.Background(), model, explore.Options{Workers: workers, Audit: workers == 1})
+			r, err := explore.Run(context.Background(), model, explore.Options{Workers: workers})
 			if err != nil {
 				t.Fatal(err)
 			}

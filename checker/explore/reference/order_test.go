@@ -61,7 +61,7 @@ func TestOrders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := summarize(mustExplore(t, entry.Name, set, explore.Options{Workers: 1, Audit: true}))
+		want := summarize(mustExplore(t, entry.Name, set, explore.Options{Workers: 1}))
 		for i, order := range []func(int) []int{backwards, middle} {
 			r, err := explore.Run(context.Background(), reordered{model, order}, explore.Options{Workers: 1 + i})
 			if err != nil {

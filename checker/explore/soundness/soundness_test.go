@@ -157,7 +157,7 @@ func forEachSmallModel(t *testing.T, look func(t *testing.T, m explore.Model)) {
 // number of workers nor the fingerprint function changes a count.
 func TestSoundnessOfSymmetry(t *testing.T) {
 	forEachSmallModel(t, func(t *testing.T, m explore.Model) {
-		full := run(t, m, explore.Options{Audit: true})
+		full := run(t, m, explore.Options{})
 		if again := run(t, m, explore.Options{Workers: 2, Seed: 1}); counts(again) != counts(full) {
 			t.Errorf("two workers count %s, one %s", counts(again), counts(full))
 		}
