@@ -336,11 +336,3 @@ func (h History) objectHistory(key string) History {
 	objects := h.objectRoots()
 	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] != objects[key] })
 }
-
-// WithoutKey returns a copy of h without the operations on the given key and on all keys that bank
-// transfers connect it with. After a violation on that key, checking the copy finds violations on
-// other keys.
-func (h History) WithoutKey(key string) History {
-	objects := h.objectRoots()
-	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] == objects[key] })
-}

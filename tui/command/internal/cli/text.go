@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"reflect"
 	"regexp"
 	"strconv"
@@ -63,12 +62,4 @@ func GroupDigits(n uint64) string {
 		digits = digits[:at] + "," + digits[at:]
 	}
 	return digits
-}
-
-// FormatFloat formats a measurement with two decimals, or as a whole number if it is at least 100.
-func FormatFloat(x float64) string {
-	if x >= 100 {
-		return GroupDigits(uint64(x))
-	}
-	return fmt.Sprintf("%.2f", x)
 }

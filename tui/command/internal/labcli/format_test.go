@@ -31,8 +31,6 @@ func TestNumbersInWords(t *testing.T) {
 		{abbreviateNumber(9_951), "10k"},
 		{abbreviateNumber(999_500), "1.0M"},
 		{abbreviateNumber(math.MaxUint64), "18446744T"},
-		{cli.FormatFloat(0.5), "0.50"},
-		{cli.FormatFloat(1234.5), "1,234"},
 		{InsertBeforeExtension("a/b.trace.jsonl", ".shrunk"), "a/b.shrunk.trace.jsonl"},
 		{InsertBeforeExtension("b.jsonl", ".x"), "b.x.jsonl"},
 		{InsertBeforeExtension("b", ".x"), "b.x"},
