@@ -22,7 +22,7 @@ type Follow struct {
 	SnapshotIndex uint64
 	// TermEnds holds the last entry of each term in the sender's log, oldest first.
 	TermEnds []EntryID
-	// ReplacedDisk is unused. A field of a message cannot be removed while older servers may send it.
+	// ReplacedDisk is unused. It is a part of the events and hashes in stored traces.
 	ReplacedDisk uint64
 }
 

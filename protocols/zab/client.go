@@ -65,7 +65,7 @@ func (n *Node) propose(w protocols.Requested, out *protocols.Effects) (refusal s
 
 // refuseWrite passes the leader's refusal on to the client, unless another copy of w has been executed.
 func (n *Node) refuseWrite(w pending.Write, refusal string, out *protocols.Effects) {
-	if !w.AnswerFromSession(&n.Sessions, out) && refusal != "" {
+	if !w.AnswerFromSession(&n.Sessions, out) {
 		out.Refuse(w.Client, w.Request, refusal)
 	}
 }

@@ -468,7 +468,7 @@ func (n *Node) updateLearnerRole(out *protocols.Effects) {
 }
 
 // handleAtLearner processes the leader's notice that it will not propose a write that this node
-// forwarded. The node drops the write, and passes any reason for refusal on to the client. If
+// forwarded. The node drops the write, and passes the reason for refusal on to the client. If
 // another copy was executed, its COMMIT has come first, and the client gets that result.
 func (m RequestRefused) handleAtLearner(n *Node, out *protocols.Effects) {
 	if w, hasWaited := n.Writes.Remove(n.Now, m.Client, m.Request); hasWaited {

@@ -317,8 +317,7 @@ type RequestRefused struct {
 	Client protocols.ClientID
 	// Request is the client's sequence number for the request.
 	Request uint64
-	// Refusal is the reason to give to the client. An older version leaves it empty for a retry of
-	// the pending change of members; the client then gets no refusal.
+	// Refusal is the reason to give to the client.
 	Refusal string
 }
 
