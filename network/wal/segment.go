@@ -118,13 +118,3 @@ func searchFrames(segment *segment, b []byte) (content segmentContent) {
 }
 
 func isZero(b []byte) bool { return len(bytes.TrimRight(b, "\x00")) == 0 }
-
-// checkSegmentFormat returns an error if the log begins with a segment of format 6, which would pass for damage.
-// The label must have been read.
-func (s *Store) checkSegmentFormat() error {
-	names, err := s.listFolders()
-	if segments := segmentsAmong(names, ""); len(segments) > 0 && segments[0].first < s.firstKeyedSegment {
-		return newFormatError(6)
-	}
-	return err
-}
