@@ -16,6 +16,9 @@ func ExampleIn() {
 	nodes := i18n.And("n1", "n2", "n3")
 	fmt.Println(render.In("en", nodes))
 	fmt.Println(render.In("zh", nodes))
+	// Output:
+	// n1, n2 and n3
+	// n1、n2 和 n3
 }
 
 func TestConjunctionJoinsOnlyTheLastTwoItems(t *testing.T) {

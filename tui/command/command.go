@@ -16,7 +16,10 @@ import (
 )
 
 // Main runs the quorumlab command line with the arguments of the process, and exits with the
-// command's exit code. extraProtocols are offered in addition to the built-in ones.
+// command's exit code. extraProtocols are offered in addition to the built-in ones. `quorumlab new protocol NAME`
+// writes a module whose main function is just that:
+//
+//	func main() { command.Main(myprotocol.Protocol()) }
 func Main(extraProtocols ...protocols.Protocol) {
 	if cli.IsServe(os.Args[1:]) {
 		cli.ReserveUsageExitCode()

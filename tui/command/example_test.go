@@ -9,12 +9,6 @@ import (
 	"quorumlab/tui/command"
 )
 
-// This is the complete main function of a program that offers every command for its own protocol.
-// `quorumlab new protocol NAME` writes such a module.
-func ExampleMain() {
-	command.Main(skeleton.Protocol())
-}
-
 // Run executes one command, here a sweep of the caller's protocol, and returns the exit code.
 func ExampleRun() {
 	stdout := os.Stdout

@@ -34,6 +34,8 @@ const stepVariable = "QUORUMLAB_STEP"
 // The state machine must be a pointer to a struct of plain data, and encoding/json must be able to restore a command. A run
 // has some dozen commands, so let them draw from few keys, which then meet. A failure is shrunk and saved in testdata/rapid,
 // and the last line of the message is the command that opens it in the stepper.
+//
+//	func TestQueues(t *testing.T) { replicatest.Check(t, NewQueues, operations, countsItsItems) }
 func Check[M replica.StateMachine[C, R, S], C, R, S any](t *testing.T, newMachine func() M, commands *rapid.Generator[C], invariants ...func(M) error) {
 	t.Helper()
 	subject, err := newSubject(t, newMachine, invariants)

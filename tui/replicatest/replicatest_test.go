@@ -133,12 +133,6 @@ func TestMain(m *testing.M) {
 
 func TestQueues(t *testing.T) { replicatest.Check(t, NewQueues, operations, countsItsItems) }
 
-func ExampleCheck() {
-	_ = func(t *testing.T) { // This is the body of a test.
-		replicatest.Check(t, NewQueues, operations, countsItsItems)
-	}
-}
-
 func TestPlantedBugsAreFoundAndOpenInTheStepper(t *testing.T) {
 	for bug, want := range map[string]string{
 		"map-order":        "determinism is violated.*the same value of the field Items",

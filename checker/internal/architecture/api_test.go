@@ -69,8 +69,8 @@ func TestPublicAPI(t *testing.T) {
 				}
 			}
 		}
-		// The one function of replicatest has subtests, which an example cannot run. TestQueues runs the same line.
-		if !slices.ContainsFunc(examples, func(e *doc.Example) bool { return e.Output != "" || folder == "tui/replicatest" }) {
+		// The one function of replicatest has subtests, which an example cannot run. Its comment quotes a test instead.
+		if folder != "tui/replicatest" && !slices.ContainsFunc(examples, func(e *doc.Example) bool { return e.Output != "" }) {
 			t.Errorf("%s has no example with an output, and so none that runs", folder)
 		}
 	}
