@@ -25,19 +25,19 @@ func (m *Model) captionLines(width int) (lines []string) {
 	case n.IsQuestion && (n.IsAtStop || !m.isSimple && violations == nil):
 		lines = m.questionLines(&n, width)
 	case n.IsAtStop || n.Text != "" && !m.isSimple && violations == nil:
-		lines = applyStyle(m.theme.strong, wrapStyled("» "+n.Text, width))
+		lines = ApplyStyle(m.theme.strong, WrapStyled("» "+n.Text, width))
 	case violations != nil || m.isSimple && (m.showsLastPage() || m.showsClusters() || m.tree().IsPlayground()):
 	case m.isSimple && m.tree().Branch().Fork != m.tree().Step(): // At a fork, the user may have prevented a fault.
 		lines = m.wrapMessages(width, m.controller.Scene().Event)
 	default:
-		lines = applyStyle(m.theme.strong, m.wrapMessages(width, m.tree().DescribeLastStep()))
+		lines = ApplyStyle(m.theme.strong, m.wrapMessages(width, m.tree().DescribeLastStep()))
 	}
 	if n.AwaitsPrediction { // The verdict might give the answer away.
 		return lines
 	}
 	lines = append(lines, m.findingLines(width, lines != nil)...)
 	for _, violation := range violations {
-		lines = append(lines, applyStyle(m.theme.violated, m.wrapMessages(width, violation))...)
+		lines = append(lines, ApplyStyle(m.theme.violated, m.wrapMessages(width, violation))...)
 	}
 	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(plainLowerCase(line)) == "" })
 }
@@ -55,7 +55,7 @@ func (m *Model) findingLines(width int, followsText bool) (lines []string) {
 		return m.actionTable(own, width, maxActions)
 	}
 	if !followsText {
-		lines = applyStyle(m.theme.strong, m.wrapMessages(width, v.Explanation))
+		lines = ApplyStyle(m.theme.strong, m.wrapMessages(width, v.Explanation))
 	}
 	return append(lines, m.wrapMessages(width, v.Hint)...)
 }
@@ -63,7 +63,7 @@ func (m *Model) findingLines(width int, followsText bool) (lines []string) {
 // questionLines draws a question with its numbered choices. Once the user has answered, it marks the
 // right choice and a wrong pick, and adds the reason.
 func (m *Model) questionLines(n *stepper.Narration, width int) []string {
-	lines := applyStyle(m.theme.strong, wrapStyled("? "+n.Text, width))
+	lines := ApplyStyle(m.theme.strong, WrapStyled("? "+n.Text, width))
 	for i, choice := range n.Choices {
 		if choice == "" { // The question has only an answer to reveal.
 			continue
@@ -76,12 +76,12 @@ func (m *Model) questionLines(n *stepper.Narration, width int) []string {
 			number, style = fmt.Sprintf("%s %d  ", glyphViolated, i+1), m.theme.violated
 		}
 		prefix := style.Render(number)
-		for _, line := range wrapStyled(choice, width-Columns(number)) {
+		for _, line := range WrapStyled(choice, width-Columns(number)) {
 			lines, prefix = append(lines, prefix+line), strings.Repeat(" ", Columns(number))
 		}
 	}
 	if !n.AwaitsPrediction {
-		lines = append(lines, applyStyle(m.theme.strong, wrapStyled("» "+m.render(n.Explanation), width))...)
+		lines = append(lines, ApplyStyle(m.theme.strong, WrapStyled("» "+m.render(n.Explanation), width))...)
 	}
 	return lines
 }

@@ -52,7 +52,7 @@ func (m *Model) sideBySide(width int, separator string, draw func(c *stepper.Clu
 // titleRule draws a horizontal line with a title.
 func (m *Model) titleRule(title string, width int) string {
 	if title != "" {
-		title = " " + strings.TrimRight(fit(title, min(width-3, Columns(title))), " ") + " "
+		title = " " + strings.TrimRight(Fit(title, min(width-3, Columns(title))), " ") + " "
 	}
 	return m.theme.faint.Render("─") + m.theme.strong.Render(title) + m.theme.faint.Render(strings.Repeat("─", max(0, width-1-Columns(title))))
 }
@@ -102,13 +102,13 @@ func (s *spans) place(text string, column, width int) bool {
 	if slices.ContainsFunc(*s, func(o span) bool { return start <= o.column+Columns(o.text) && o.column <= start+size }) {
 		return false
 	}
-	*s = append(*s, span{start, fit(text, size)})
+	*s = append(*s, span{start, Fit(text, size)})
 	return true
 }
 
 func (s spans) String() (line string) {
 	for _, part := range slices.SortedFunc(slices.Values(s), func(a, b span) int { return a.column - b.column }) {
-		line = fit(line, part.column) + part.text
+		line = Fit(line, part.column) + part.text
 	}
 	return line
 }
@@ -182,7 +182,7 @@ func (m *Model) nodeBox(n *stepper.ValueNode, inner, values, width int) []string
 		lines = append(lines, string(frame[3])+m.valueStyle(n).Render(lipgloss.PlaceHorizontal(inner, lipgloss.Center, text))+string(frame[3]))
 	}
 	note := m.render(n.Note)
-	return append(lines, string(frame[4])+edge+string(frame[5]), fit(note, min(width, Columns(note))))
+	return append(lines, string(frame[4])+edge+string(frame[5]), Fit(note, min(width, Columns(note))))
 }
 
 // boxTexts returns the lines in a node's box, for which there is the given width.
@@ -258,7 +258,7 @@ func (m *Model) nodeList(c *stepper.Cluster) (lines []string) {
 		for _, n := range side.Nodes {
 			parts := []string{m.valueStyle(&n).Render(strings.Join(m.renderAll(n.Lines), "  ")), m.render(n.Note), m.render(n.Request), m.answerText(n.Answer)}
 			parts = slices.DeleteFunc(parts, func(part string) bool { return Columns(part) == 0 })
-			lines = append(lines, " "+fit(m.nodeName(&n), nameWidth)+strings.Join(parts, "  "))
+			lines = append(lines, " "+Fit(m.nodeName(&n), nameWidth)+strings.Join(parts, "  "))
 		}
 	}
 	return lines
@@ -310,7 +310,7 @@ func actionRow(cells []string, width int) string {
 	line, column := cells[0], min(width-max(answerWidth, 10)*(len(cells)-1), 48)
 	for _, cell := range cells[1:] {
 		if Columns(cell) > 0 {
-			line = fit(line, column-1) + " " + cell
+			line = Fit(line, column-1) + " " + cell
 		}
 		column += max(answerWidth, 10)
 	}

@@ -11,7 +11,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
+	"quorumlab/scenarios/library/glossary"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -20,7 +21,12 @@ import (
 // protocol, and applications around a service.
 var goldenLessons = []string{"quorum-overlap", "2pc-blocking", "zab-trunc", "lock-fencing"}
 
-// TestLessons checks every lesson: its introduction fits on the first page, no verdict gives away
+// smallerLessons holds the overrides of the lessons that have too many nodes for the stepper.
+var smallerLessons = map[string][]string{
+	"two-thousand-machines": {"applications.subscriber=100", "runs.told.timeline.1.crash=subscriber1", "expect.all.happens=[]"},
+}
+
+// TestLessons checks every scenario with a conclusion: its introduction fits on the first page, no verdict gives away
 // the answer to a question, and its decisive step shows the nodes and the translated reason on one
 // screen, as does every stop. The screens of goldenLessons are compared with files.
 func TestLessons(t *testing.T) {
@@ -28,43 +34,47 @@ func TestLessons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chapters, err := course.Builtin().Chapters(made, course.English)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, chapter := range chapters {
-		for _, lesson := range chapter.Lessons {
-			t.Run(lesson.Name, func(t *testing.T) {
-				s := showScenario(t, lesson.Scenario, 0, 80, 24).press("L")
-				if about := strings.Fields(lesson.Scenario.About); len(about) > 0 {
-					s.shows(about[len(about)-1] + "\n") // the first page has room for all of it
-				}
-				for range s.tree().Runs() { // and back to the first
-					s.checkQuestionsComeFirst()
-					s.nextRun()
-				}
-				for run := 0; len(s.tree().Violations()) == 0 && run < len(s.tree().Runs()); run++ {
-					s.nextRun()
-				}
-				s.to(s.tree().Branch().DecisiveStep())
-				for _, v := range s.tree().Violations()[:min(1, len(s.tree().Violations()))] {
-					checkTranslated(t, v.Line())
-					if s.press("g", "v"); !s.showsValues() {
-						s.showsText(s.render(v.Line()))
-					}
-				}
-				for _, size := range [][2]int{{80, 24}, {120, 40}} {
-					s.send(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
-					if s.updateLayout(); s.layout.fullWidth[0].panel != panelNodes && s.tree().Step() < s.tree().StepCount() {
-						t.Errorf("the nodes are not shown:\n%s", s.text())
-					}
-					if slices.Contains(goldenLessons, lesson.Name) {
-						s.golden(fmt.Sprintf("lessons/%s_%dx%d", lesson.Name, size[0], size[1]))
-					}
-				}
-				s.checkStopsFit()
-			})
+	for _, name := range made.BuiltinNames() {
+		lesson, err := made.LoadBuiltin(name, smallerLessons[name]...)
+		if err != nil {
+			t.Fatal(err)
 		}
+		if lesson.Conclusion == "" {
+			continue
+		}
+		for i := range lesson.Runs {
+			lesson.Runs[i].Described = nil // The narration also fits the smaller form.
+		}
+		t.Run(lesson.Name, func(t *testing.T) {
+			s := showScenario(t, lesson, 0, 80, 24).press("L")
+			if about := strings.Fields(lesson.About); len(about) > 0 {
+				s.shows(about[len(about)-1] + "\n") // the first page has room for all of it
+			}
+			for range s.tree().Runs() { // and back to the first
+				s.checkQuestionsComeFirst()
+				s.nextRun()
+			}
+			for run := 0; len(s.tree().Violations()) == 0 && run < len(s.tree().Runs()); run++ {
+				s.nextRun()
+			}
+			s.to(s.tree().Branch().DecisiveStep())
+			for _, v := range s.tree().Violations()[:min(1, len(s.tree().Violations()))] {
+				checkTranslated(t, v.Line())
+				if s.press("g", "v"); !s.showsValues() {
+					s.showsText(s.render(v.Line()))
+				}
+			}
+			for _, size := range [][2]int{{80, 24}, {120, 40}} {
+				s.send(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
+				if s.updateLayout(); s.layout.fullWidth[0].panel != panelNodes && s.tree().Step() < s.tree().StepCount() {
+					t.Errorf("the nodes are not shown:\n%s", s.text())
+				}
+				if slices.Contains(goldenLessons, lesson.Name) {
+					s.golden(fmt.Sprintf("lessons/%s_%dx%d", lesson.Name, size[0], size[1]))
+				}
+			}
+			s.checkStopsFit()
+		})
 	}
 }
 
@@ -85,57 +95,6 @@ func (s *screen) checkQuestionsComeFirst() {
 	}
 }
 
-// TestCourse goes from the contents through a lesson to the next one with the keys that the screen
-// offers, and checks that the lesson is then marked as completed.
-func TestCourse(t *testing.T) {
-	made, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	course, err := course.Builtin().Chapters(made, course.English)
-	if err != nil {
-		t.Fatal(err)
-	}
-	first, second := course[0].Lessons[0], course[0].Lessons[1]
-	kept := []string(nil)
-	s := &screen{t, NewModel(t.Context(), Options{
-		Source: &stepper.Source{Lab: made, Seed: 1}, Course: course, Lang: "en",
-		SaveProgress: func(done []string) error { kept = done; return nil },
-	})}
-	s.send(tea.WindowSizeMsg{Width: 80, Height: 24})
-	s.Init()
-	s.says("<terminal.contents.start-here Title=" + first.Title + ">")
-	s.press("enter")
-	s.says(`─ <terminal.panel.first-page>`)
-	s.press("G", "n", "n", "q") // the second run is left unfinished
-	s.says(fmt.Sprintf("▸ +<terminal.contents.minutes Minutes=%d>  <terminal.contents.start-here>", first.Minutes))
-	s.press("j", "j", "enter", "q")
-	s.says(fmt.Sprintf("▸ +<terminal.contents.minutes Minutes=%d>  %s", course[0].Lessons[2].Minutes, course[0].Lessons[2].Title))
-	s.press("/", "two-thousand", "enter")
-	s.shows("too many for the stepper") // and the course goes on
-	s.press("g", "j", "enter")          // The playground comes before the first lesson.
-	for range 30 {                      // through both runs
-		if s.tree().Scenario.Name == second.Name {
-			break
-		}
-		s.press("n")
-	}
-	s.shows(second.Title)
-	if !slices.Equal(kept, []string{first.Name}) {
-		t.Errorf("done are %q", kept)
-	}
-	s.press("q")
-	s.says("<terminal.contents.next Title=" + second.Title + ">")
-	s.press("/", "crash zab")
-	s.shows("▸ zab-leader-crash")
-	s.press("enter")
-	s.shows(s.tree().Scenario.Title[:20])
-	s.press("i")
-	s.says(`<terminal.hint.search>`)
-	s.press("zxid")
-	s.shows("The number of a Zab transaction")
-}
-
 // checkTranslated fails the test if the Chinese text of a message has no Chinese in it, or still
 // has an English sentence.
 func checkTranslated(t *testing.T, message i18n.Message) {
@@ -152,7 +111,7 @@ func TestChinese(t *testing.T) {
 	for _, b := range bindings() {
 		checkTranslated(t, b.help())
 	}
-	scenario, err := course.Translate(show(t, "cap-partition", 1, 80, 24).tree().Scenario, "zh")
+	scenario, err := library.Translate(show(t, "cap-partition", 1, 80, 24).tree().Scenario, "zh")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,17 +174,17 @@ func TestTerms(t *testing.T) {
 			words = append(words, name)
 		}
 	}
-	for _, lang := range course.Languages() {
-		terms, err := course.Glossary(s.tree().Lab, lang)
+	for _, lang := range library.Languages() {
+		terms, err := glossary.Terms(s.tree().Lab, lang)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, word := range words {
-			if !slices.ContainsFunc(terms, func(term course.Term) bool { return term.OccursIn(word) }) {
+			if !slices.ContainsFunc(terms, func(term glossary.Term) bool { return term.OccursIn(word) }) {
 				t.Errorf("%s: %q is not explained", lang, word)
 			}
 		}
-		if at := slices.IndexFunc(terms, func(term course.Term) bool { return term.OccursIn("client") }); lang == "zh" && terms[at].Names[0] != "客户端" {
+		if at := slices.IndexFunc(terms, func(term glossary.Term) bool { return term.OccursIn("client") }); lang == "zh" && terms[at].Names[0] != "客户端" {
 			t.Errorf("a Chinese entry is headed %q", terms[at].Names)
 		}
 	}

@@ -135,16 +135,16 @@ func (m *Model) foldedLines(t *stepper.Tree, l *laneLayout, row *stepper.FoldedR
 	var lines []string
 	lanes := l.prefix(t, row.Step, " ") + string(cells)
 	for _, part := range wrapAtMost(l.namesBeyondLanes(t, &row.Row)+label, width-Columns(lanes), height) {
-		lines = append(lines, fit(lanes+part, width))
+		lines = append(lines, Fit(lanes+part, width))
 		lanes = strings.Repeat(" ", l.margin()) + string(l.drawNodeLines(&faults))
 	}
 	switch {
 	case row.Repeaters != nil:
-		return applyStyle(m.theme.faint, lines)
+		return ApplyStyle(m.theme.faint, lines)
 	case row.Step == t.Step():
-		return applyStyle(m.theme.selected, lines)
+		return ApplyStyle(m.theme.selected, lines)
 	case row.Kind == stepper.StepFault || row.Kind == stepper.StepCrash:
-		return applyStyle(m.theme.fault, lines)
+		return ApplyStyle(m.theme.fault, lines)
 	}
 	return lines
 }
@@ -209,7 +209,7 @@ func (m *Model) inFlightLines(l *laneLayout, width, height int) (lines []string)
 			at, lastSent = 0, first.SentStep
 		}
 		line := strings.Repeat(" ", l.margin()) + string(cells) + m.render(status)
-		lines = slices.Insert(lines, at, m.theme.changed.Render(fit(line, width)))
+		lines = slices.Insert(lines, at, m.theme.changed.Render(Fit(line, width)))
 	}
 	return lines
 }
@@ -274,12 +274,12 @@ func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width in
 		mark = "•"
 	}
 	prefix, label := l.prefix(t, step, mark)+string(l.drawLanes(&row, &faults)), l.namesBeyondLanes(t, &row)+m.render(row.Label)
-	line := prefix + fit(label, width-Columns(prefix))
+	line := prefix + Fit(label, width-Columns(prefix))
 	switch {
 	case step == t.Step():
 		return m.theme.selected.Render(line)
 	case slices.ContainsFunc(t.Violations(), func(p stepper.PropertyProgress) bool { return p.ViolatedAt == step }):
-		return m.theme.violated.Render(prefix + fit(glyphViolated+" "+label, width-Columns(prefix)))
+		return m.theme.violated.Render(prefix + Fit(glyphViolated+" "+label, width-Columns(prefix)))
 	case step > t.Step():
 		return m.theme.faint.Render(line)
 	case inCausalPast:
@@ -347,7 +347,7 @@ func drawArrow(cells []rune, from, to int) {
 
 // center returns text in the middle of a field of the given width.
 func center(text string, width int) string {
-	text = strings.TrimRight(fit(text, min(width-1, Columns(text))), " ")
+	text = strings.TrimRight(Fit(text, min(width-1, Columns(text))), " ")
 	left := max(0, (width-Columns(text))/2)
-	return fit(strings.Repeat(" ", left)+text, width)
+	return Fit(strings.Repeat(" ", left)+text, width)
 }

@@ -103,7 +103,7 @@ func (m *Model) export(file string, write branchWriter, extension string) tea.Cm
 		}
 		return file, os.WriteFile(file, content.Bytes(), 0o666)
 	}
-	return runTasks(stepper.StartTask(c, i18n.New("terminal.export.writing", "File", file), save, func(file string, err error) []stepper.Task {
+	return RunTasks(stepper.StartTask(c, i18n.New("terminal.export.writing", "File", file), save, func(file string, err error) []stepper.Task {
 		c.Notice = i18n.New("terminal.export.written", "File", file)
 		if err != nil {
 			c.Notice = i18n.New("terminal.export.failed", "Error", err)

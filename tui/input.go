@@ -21,7 +21,7 @@ func (m *Model) handleKey(msg tea.KeyPressMsg) tea.Cmd {
 	case key != "esc" && m.controller.Activity().Has("stepper.activity.branching"):
 		m.queuedKeys = append(m.queuedKeys, msg)
 	case m.overlay != nil:
-		return m.overlay.handleKey(m, msg)
+		return m.overlay.HandleKey(m, msg)
 	case m.tree() != nil:
 		return m.runBinding(key)
 	case key == "q" || key == "esc": // A scenario is still being executed.
@@ -82,11 +82,11 @@ func (m *Model) saveWork() tea.Cmd {
 }
 
 func (m *Model) discard() tea.Cmd {
-	if len(m.options.Course) == 0 {
+	if len(m.controller.Lessons) == 0 {
 		return m.quit()
 	}
 	m.closeTree()
-	m.overlay = newContentsMenu(m)
+	m.showContents()
 	return nil
 }
 

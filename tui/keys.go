@@ -46,7 +46,7 @@ func changeScreen(f func(*Model)) keyHandler {
 }
 
 // openOverlay returns a key handler that opens the menu, text or prompt that newOverlay creates.
-func openOverlay[O overlay](newOverlay func(*Model) O) keyHandler {
+func openOverlay[O Overlay](newOverlay func(*Model) O) keyHandler {
 	return changeScreen(func(m *Model) { m.overlay = newOverlay(m) })
 }
 

@@ -378,7 +378,7 @@ func TestEveryKeyIsUsedOnce(t *testing.T) {
 // over to the next.
 func TestNextLessonStartsAfresh(t *testing.T) {
 	s := show(t, "zab-partition", 0, 80, 24).press("right", "M", "a", "B", "o", "o", "o")
-	s.run(runTasks(s.controller.OpenScenario(show(t, "cap-partition", 0, 80, 24).tree().Scenario)))
+	s.run(RunTasks(s.controller.OpenScenario(show(t, "cap-partition", 0, 80, 24).tree().Scenario)))
 	s.press("right", "1").says(`\[1\] <terminal.panel.inbox> ═`)
 	s.press("4").says(`\[4\] <stepper.baseline.previous-step>`)
 }

@@ -48,7 +48,7 @@ func newHelpMenu(m *Model) *menu {
 	for i, group := range [][]binding{movementKeys(), interventionKeys(), viewKeys()} {
 		for _, b := range group {
 			help.items = append(help.items, menuItem{
-				text:    m.theme.key.Render(fit(b.formatKeys(), 7)) + " " + m.render(b.help()),
+				text:    m.theme.key.Render(Fit(b.formatKeys(), 7)) + " " + m.render(b.help()),
 				heading: m.render(headings[i]),
 				choose:  func() tea.Cmd { return m.runBinding(strings.Fields(b.keys)[0]) },
 			})
@@ -79,7 +79,7 @@ func newNarrationViewer(m *Model) *textViewer {
 	}
 	const unlimitedWidth = 1 << 12 // The pop-up wraps the text itself.
 	for _, line := range m.captionLines(unlimitedWidth) {
-		paragraphs = append(paragraphs, strings.TrimSpace(colourCodes.ReplaceAllString(line, "")))
+		paragraphs = append(paragraphs, strings.TrimSpace(StripColours(line)))
 	}
 	return &textViewer{title: i18n.New("terminal.narration"), text: strings.Join(paragraphs, "\n\n")}
 }

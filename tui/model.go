@@ -11,7 +11,8 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
+	"quorumlab/scenarios/library/glossary"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -24,7 +25,7 @@ type Model struct {
 	options    Options
 	controller *stepper.Controller
 	theme      theme
-	glossary   func() ([]course.Term, error)
+	glossary   func() ([]glossary.Term, error)
 
 	width, height int
 	layout        layout
@@ -32,7 +33,7 @@ type Model struct {
 	lowerPanel    panel // lowerPanel is the panel below the table of nodes.
 	maximized     bool
 	scroll        map[panel]int
-	overlay       overlay
+	overlay       Overlay
 	queuedKeys    []tea.KeyPressMsg
 	// lastPageOf is the run from whose last narration the user has gone on to its summary.
 	lastPageOf *stepper.Branch
@@ -67,16 +68,16 @@ var playbackSpeeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
 // NewModel returns the debugger's terminal screen, with a size of 80 by 24 characters and no
 // scenario open yet.
 func NewModel(ctx context.Context, options Options) *Model {
-	options.Lang = cmp.Or(options.Lang, course.English)
+	options.Lang = cmp.Or(options.Lang, library.English)
 	m := &Model{
 		ctx: ctx, options: options, theme: newTheme(true), width: 80, height: 24, speedIndex: 2,
 		focus: panelDiagram, lowerPanel: panelDiagram, scroll: map[panel]int{},
-		glossary: sync.OnceValues(func() ([]course.Term, error) { return course.Glossary(options.Source.Lab, options.Lang) }),
+		glossary: sync.OnceValues(func() ([]glossary.Term, error) { return glossary.Terms(options.Source.Lab, options.Lang) }),
 	}
 	m.controller = stepper.NewController(ctx, stepper.Config{
-		Source: options.Source, Lessons: course.Scenarios(options.Course), CompletedLessons: options.CompletedLessons, SaveProgress: options.SaveProgress,
+		Source: options.Source, Lessons: options.Lessons, CompletedLessons: options.CompletedLessons, SaveProgress: options.SaveProgress,
 		SkipsReactions: true, ChosenLevel: options.Level,
-		Translate: course.TranslatorTo(options.Lang), Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
+		Translate: library.TranslatorTo(options.Lang), Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
 	})
 	return m
 }
@@ -99,15 +100,15 @@ func (m *Model) render(message i18n.Message) string { return m.controller.Render
 // Init returns the commands that Bubble Tea runs at startup. It implements tea.Model.
 func (m *Model) Init() tea.Cmd {
 	go m.glossary() // Loading the glossary takes longer than a frame, so it is done in advance.
-	if m.options.Game != nil {
-		return tea.Batch(tea.RequestBackgroundColor, m.openChallenge(m.options.Game))
+	if m.options.Start != nil {
+		return tea.Batch(tea.RequestBackgroundColor, m.options.Start(m))
 	}
 	if m.options.Tree != nil {
 		m.controller.OpenTree(m.options.Tree)
 		return tea.Batch(tea.RequestBackgroundColor, m.followController())
 	}
 	if m.options.Source.Scenario == nil {
-		m.overlay = newContentsMenu(m)
+		m.showContents()
 		return tea.RequestBackgroundColor
 	}
 	return tea.Batch(tea.RequestBackgroundColor, m.open())
@@ -115,31 +116,31 @@ func (m *Model) Init() tea.Cmd {
 
 // open returns the Bubble Tea command that opens the scenario or trace in m.options, at the run and
 // step that m.options gives.
-func (m *Model) open() tea.Cmd { return runTasks(m.controller.Open(m.options.Run, m.options.Step)) }
+func (m *Model) open() tea.Cmd { return RunTasks(m.controller.Open(m.options.Run, m.options.Step)) }
 
 // do executes a user's debugger command, such as moving to a step. It returns the Bubble Tea
 // command that runs any slow work that remains.
-func (m *Model) do(command stepper.Command) tea.Cmd { return runTasks(m.controller.Do(command)) }
+func (m *Model) do(command stepper.Command) tea.Cmd { return RunTasks(m.controller.Do(command)) }
 
-// callback is a function that is sent to Model.Update as a Bubble Tea message, and that Update then
+// Callback is a function that is sent to Model.Update as a Bubble Tea message, and that Update then
 // calls. Background work uses it to apply its result, because only Update may change the model.
-type callback func() tea.Cmd
+type Callback func() tea.Cmd
 
-// runTasks returns the Bubble Tea command that runs the debugger's slow work, such as executing a
+// RunTasks returns the Bubble Tea command that runs the debugger's slow work, such as executing a
 // run, in the background. The result of each task is then applied in Update.
-func runTasks(tasks []stepper.Task) tea.Cmd {
+func RunTasks(tasks []stepper.Task) tea.Cmd {
 	cmds := make([]tea.Cmd, len(tasks))
 	for i, task := range tasks {
 		cmds[i] = func() tea.Msg {
 			complete := task()
-			return callback(func() tea.Cmd { return runTasks(complete()) })
+			return Callback(func() tea.Cmd { return RunTasks(complete()) })
 		}
 	}
 	return tea.Batch(cmds...)
 }
 
 // callAfter returns the Bubble Tea command that makes Update call f after a delay.
-func callAfter(delay time.Duration, f callback) tea.Cmd {
+func callAfter(delay time.Duration, f Callback) tea.Cmd {
 	return tea.Tick(delay, func(time.Time) tea.Msg { return f })
 }
 
@@ -172,7 +173,7 @@ func (m *Model) handleMessage(msg tea.Msg) tea.Cmd {
 		if p, ok := m.overlay.(*prompt); ok {
 			p.edit(msg)
 		}
-	case callback:
+	case Callback:
 		return tea.Batch(msg(), m.handleQueuedKeys())
 	}
 	return nil
@@ -185,14 +186,17 @@ func (m *Model) followController() (cmd tea.Cmd) {
 	t, err := m.tree(), m.controller.Err
 	switch {
 	case t == nil && err != nil && m.shownContents:
-		m.overlay, m.controller.Err = newContentsMenu(m), nil
+		m.showContents()
+		m.controller.Err = nil
 	case t == nil && err != nil:
 		m.exitText = "error: " + err.Error()
 		return tea.Quit
 	case t != nil && t != m.lastTree:
 		m.inboxNode = 0
 		run := t.Branch().Run
-		m.isSimple = run.HasNarration() || m.controller.Level() == spec.Values || t.Beside() != nil || t.IsPlayground() || run.Program != nil && run.Program.Raft
+		can := run.Capabilities()
+		isOwnRaft := can.ReportsLog && can.File != ""
+		m.isSimple = run.HasNarration() || m.controller.Level() == spec.Values || t.Beside() != nil || t.IsPlayground() || isOwnRaft
 		m.focusPanel(panelDiagram)
 		cmd = m.verifyTrace()
 	}
@@ -216,7 +220,7 @@ func (m *Model) verifyTrace() tea.Cmd {
 		if err := verify(m.ctx); err != nil {
 			notice = i18n.New("terminal.trace-not-reproduced", "Error", err)
 		}
-		return callback(func() tea.Cmd { m.controller.Notice = notice; return nil })
+		return Callback(func() tea.Cmd { m.controller.Notice = notice; return nil })
 	}
 }
 

@@ -53,18 +53,18 @@ func (m *Model) nodeTableLines(b box) []string {
 			columns[0], columns[i] = columns[i], columns[0]
 		}
 	}
-	header := fit("", nameWidth)
+	header := Fit("", nameWidth)
 	for _, c := range columns {
 		if c.duplicates > 0 {
 			c.suffix += fmt.Sprintf(" +%d", c.duplicates)
 		}
-		header += fit(" "+shortenName(c.name, width-1-Columns(c.suffix))+c.suffix, width)
+		header += Fit(" "+shortenName(c.name, width-1-Columns(c.suffix))+c.suffix, width)
 	}
 	lines := []string{m.theme.strong.Render(header)}
 	for i, row := range rows {
-		line := m.theme.faint.Render(fit(m.render(row.Name), nameWidth))
+		line := m.theme.faint.Render(Fit(m.render(row.Name), nameWidth))
 		for _, c := range columns {
-			if value := fit(c.values[i], width); isChanged(value) {
+			if value := Fit(c.values[i], width); isChanged(value) {
 				line += m.theme.changed.Render(value)
 			} else {
 				line += value

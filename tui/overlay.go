@@ -1,25 +1,52 @@
 package tui
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
 
 	"charm.land/bubbles/v2/textinput"
 	tea "charm.land/bubbletea/v2"
+	"charm.land/lipgloss/v2"
 
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/stepper"
 )
 
-// overlay is a menu, a text or a prompt that temporarily receives all keys. Menus and texts cover
+// An Overlay is a menu, a text or a prompt that temporarily receives all keys. Menus and texts cover
 // the panels; a prompt replaces only the footer.
-type overlay interface {
-	// handleKey reacts to a key. The overlay closes itself by setting m.overlay to nil.
-	handleKey(m *Model, key tea.KeyPressMsg) tea.Cmd
-	// lines draws the overlay into a box of the given size, beginning with its title. It returns nil if the panels stay visible.
-	lines(m *Model, width, height int) []string
-	// footer returns the last line of the screen while the overlay is open.
-	footer(m *Model) string
+type Overlay interface {
+	// HandleKey reacts to a key. The overlay closes itself by setting m.overlay to nil.
+	HandleKey(m *Model, key tea.KeyPressMsg) tea.Cmd
+	// Lines draws the overlay into a box of the given size, beginning with its title. It returns nil if the panels stay visible.
+	Lines(m *Model, width, height int) []string
+	// Footer returns the last line of the screen while the overlay is open.
+	Footer(m *Model) string
+}
+
+// Cover shows an Overlay of another package, or none. The methods that follow are what that needs.
+func (m *Model) Cover(o Overlay) { m.overlay = o }
+
+// Context ends when the program does.
+func (m *Model) Context() context.Context { return m.ctx }
+
+// Controller holds the notice in the footer, the user's progress and the language.
+func (m *Model) Controller() *stepper.Controller { return m.controller }
+
+// SetExitText replaces what is printed after the screen has closed.
+func (m *Model) SetExitText(text string) { m.exitText = text }
+
+// Styles holds some of the theme's styles.
+type Styles struct{ Faint, Strong, Key, Violated lipgloss.Style }
+
+func (m *Model) Styles() Styles {
+	return Styles{m.theme.faint, m.theme.strong, m.theme.key, m.theme.violated}
+}
+
+// SceneLines draws the nodes and the clients of a scene. legend explains the symbols in their logs.
+func (m *Model) SceneLines(scene *stepper.Scene, width int) (lines []string, legend string) {
+	return slices.Concat(m.nodeLines(scene, width, true), m.clientLines(scene, width)), m.pictureLegend(scene)
 }
 
 // menuItem is one line of a menu.
@@ -52,8 +79,8 @@ func (u *menu) visibleItems() []menuItem {
 	})
 }
 
-// handleKey moves the cursor, edits the search query, chooses an item or closes the menu.
-func (u *menu) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+// HandleKey moves the cursor, edits the search query, chooses an item or closes the menu.
+func (u *menu) HandleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	key, query := msg.String(), []rune(u.query)
 	if u.handleExtraKey != nil {
 		if cmd, handled := u.handleExtraKey(key); handled {
@@ -99,8 +126,8 @@ func (m *Model) chooseItem(item menuItem) tea.Cmd {
 	return item.choose()
 }
 
-// lines draws the menu's title and as many of its items as fit into the given size.
-func (u *menu) lines(m *Model, width, height int) []string {
+// Lines draws the menu's title and as many of its items as fit into the given size.
+func (u *menu) Lines(m *Model, width, height int) []string {
 	title := m.theme.strong.Render(m.render(u.title))
 	if u.searchable {
 		title += "  " + m.render(i18n.New("terminal.menu.query", "Query", u.query+"▏"))
@@ -118,10 +145,10 @@ func (u *menu) lines(m *Model, width, height int) []string {
 		if i == u.cursor {
 			cursorLine = len(lines)
 		}
-		wrapped := wrapStyled(u.itemText(m, item, i, width-4), width-4)
+		wrapped := WrapStyled(u.itemText(m, item, i, width-4), width-4)
 		for k, text := range wrapped {
 			if k == 0 {
-				lines = append(lines, m.listLine(text, i == u.cursor, !item.refusal.IsZero(), width))
+				lines = append(lines, m.ListLine(text, i == u.cursor, !item.refusal.IsZero(), width))
 			} else {
 				lines = append(lines, "    "+text)
 			}
@@ -143,15 +170,15 @@ func (u *menu) itemText(m *Model, item menuItem, i, width int) string {
 	case u.searchable:
 		return text
 	case item.heading != "":
-		return fit(text, width)
+		return Fit(text, width)
 	case i < 9:
-		return fit(strconv.Itoa(i+1)+" "+text, width)
+		return Fit(strconv.Itoa(i+1)+" "+text, width)
 	}
-	return fit("  "+text, width)
+	return Fit("  "+text, width)
 }
 
-// footer returns the last line of the screen while the menu is open.
-func (u *menu) footer(m *Model) string {
+// Footer returns the last line of the screen while the menu is open.
+func (u *menu) Footer(m *Model) string {
 	hint := m.render(i18n.New("terminal.hint.menu")) + "  " + m.render(u.extraHint)
 	if u.searchable {
 		hint = m.render(i18n.New("terminal.hint.search")) + "  " + hint
@@ -159,18 +186,18 @@ func (u *menu) footer(m *Model) string {
 	return m.theme.faint.Render(hint)
 }
 
-// listLine draws one line of a menu or of the list of pending events. The selected line has a
+// ListLine draws one line of a menu or of the list of pending events. The selected line has a
 // pointer and inverted colours. A line whose action is currently impossible is marked with a cross.
-func (m *Model) listLine(text string, selected, impossible bool, width int) string {
+func (m *Model) ListLine(text string, selected, impossible bool, width int) string {
 	switch {
 	case selected && impossible:
-		return m.theme.selected.Render(fit("▸×"+text, width))
+		return m.theme.selected.Render(Fit("▸×"+text, width))
 	case selected:
-		return m.theme.selected.Render(fit("▸ "+text, width))
+		return m.theme.selected.Render(Fit("▸ "+text, width))
 	case impossible:
-		return m.theme.faint.Render(fit(" ×"+text, width))
+		return m.theme.faint.Render(Fit(" ×"+text, width))
 	}
-	return fit("  "+text, width)
+	return Fit("  "+text, width)
 }
 
 // textViewer is a pop-up with a text that the user can scroll.
@@ -182,9 +209,9 @@ type textViewer struct {
 	onLetter func(letter string) tea.Cmd
 }
 
-// handleKey scrolls the text in this pop-up or closes the pop-up. If the callback v.onLetter is
+// HandleKey scrolls the text in this pop-up or closes the pop-up. If the callback v.onLetter is
 // set, a letter that the user types is passed to it.
-func (v *textViewer) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+func (v *textViewer) HandleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch key := msg.String(); {
 	case v.onLetter != nil && len(key) == 1:
 		m.overlay = nil
@@ -199,17 +226,17 @@ func (v *textViewer) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-// lines draws a pop-up of scrollable text in a box of the given width and height: its title, and
+// Lines draws a pop-up of scrollable text in a box of the given width and height: its title, and
 // the part of the text that is scrolled into view.
-func (v *textViewer) lines(m *Model, width, height int) []string {
-	lines := wrapStyled(v.text, width)
+func (v *textViewer) Lines(m *Model, width, height int) []string {
+	lines := WrapStyled(v.text, width)
 	v.top = max(0, min(v.top, len(lines)-height+1))
 	return append([]string{m.theme.strong.Render(m.render(v.title))}, lines[v.top:]...)
 }
 
-// footer returns the hint on which keys to press that is shown in the screen's last line while this
+// Footer returns the hint on which keys to press that is shown in the screen's last line while this
 // text pop-up is open.
-func (v *textViewer) footer(m *Model) string {
+func (v *textViewer) Footer(m *Model) string {
 	if v.onLetter != nil {
 		return m.theme.faint.Render(m.render(i18n.New("terminal.hint.letter")))
 	}
@@ -233,8 +260,8 @@ func newPrompt(label, text string, submit func(text string) tea.Cmd) *prompt {
 	return &prompt{input: input, submit: submit}
 }
 
-// handleKey edits the typed line, submits it or cancels the prompt.
-func (p *prompt) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+// HandleKey edits the typed line, submits it or cancels the prompt.
+func (p *prompt) HandleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch msg.String() {
 	case "esc":
 		m.overlay = nil
@@ -250,12 +277,12 @@ func (p *prompt) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 // edit passes a key or pasted text to the input field.
 func (p *prompt) edit(msg tea.Msg) { p.input, _ = p.input.Update(msg) }
 
-// lines returns the lines to draw over the debugger's panels. A prompt for text input covers no
+// Lines returns the lines to draw over the debugger's panels. A prompt for text input covers no
 // panel, so the result is nil.
-func (p *prompt) lines(*Model, int, int) []string { return nil }
+func (p *prompt) Lines(*Model, int, int) []string { return nil }
 
-// footer draws the input field, as the last line of the screen.
-func (p *prompt) footer(m *Model) string {
+// Footer draws the input field, as the last line of the screen.
+func (p *prompt) Footer(m *Model) string {
 	p.input.SetWidth(max(1, m.width-Columns(p.input.Prompt)-1))
 	return p.input.View()
 }

@@ -32,8 +32,8 @@ func (m *Model) inboxLines(b box) []string {
 		item := &items[i]
 		_, refusal := item.Intervention(stepper.Deliver)
 		wait := strings.TrimRight(" "+m.render(item.DescribeWait(now)), " ")
-		text := fit(item.Kind.Glyph()+" "+m.itemLabel(item), b.width-2-Columns(wait)) + wait
-		lines = append(lines, m.listLine(text, i == m.selectedItem && m.focus == panelInbox, !refusal.IsZero() && item.Kind != stepper.ItemPlanned, b.width))
+		text := Fit(item.Kind.Glyph()+" "+m.itemLabel(item), b.width-2-Columns(wait)) + wait
+		lines = append(lines, m.ListLine(text, i == m.selectedItem && m.focus == panelInbox, !refusal.IsZero() && item.Kind != stepper.ItemPlanned, b.width))
 	}
 	if detailHeight == 0 {
 		return lines
@@ -61,7 +61,7 @@ func (m *Model) itemLabel(item *stepper.InboxItem) string {
 // wrapMessages renders each message as a paragraph of the given width. An empty message becomes an empty line.
 func (m *Model) wrapMessages(width int, messages ...i18n.Message) (lines []string) {
 	for _, message := range messages {
-		lines = append(lines, wrapStyled(m.render(message), width)...)
+		lines = append(lines, WrapStyled(m.render(message), width)...)
 	}
 	return lines
 }
@@ -97,7 +97,7 @@ func (m *Model) itemDetailLines(b box, item *stepper.InboxItem) []string {
 			lines = append(lines, fmt.Sprintf("  %-5s %s", key, m.render(name)))
 		} else {
 			text := fmt.Sprintf(" ×%-5s %s", key, m.render(nameAndText(name, m.render(refusal))))
-			lines = append(lines, applyStyle(m.theme.faint, wrapIndented(text, b.width, 8))...)
+			lines = append(lines, ApplyStyle(m.theme.faint, WrapIndented(text, b.width, 8))...)
 		}
 	}
 	return append(lines, m.wrapMessages(b.width, i18n.Message{}, item.Detail)...)
@@ -115,7 +115,7 @@ func (m *Model) verdictLines(b box) (lines []string) {
 	for i, state := range []stepper.PropertyState{stepper.Violated, stepper.Open, stepper.Holds} {
 		for _, p := range properties {
 			if p.State == state {
-				lines = append(lines, applyStyle(styles[i], m.wrapMessages(b.width, p.Line()))...)
+				lines = append(lines, ApplyStyle(styles[i], m.wrapMessages(b.width, p.Line()))...)
 			}
 		}
 	}
@@ -146,9 +146,9 @@ func (m *Model) historyLines(b box) (lines []string) {
 			label += " → " + m.render(o.Response)
 		}
 		if o.Violates != "" {
-			lines = append(lines, m.theme.violated.Render(fit(glyphViolated+" "+label, labelWidth)+" "+string(bar)))
+			lines = append(lines, m.theme.violated.Render(Fit(glyphViolated+" "+label, labelWidth)+" "+string(bar)))
 		} else {
-			lines = append(lines, fit("  "+label, labelWidth)+" "+m.theme.changed.Render(string(bar)))
+			lines = append(lines, Fit("  "+label, labelWidth)+" "+m.theme.changed.Render(string(bar)))
 		}
 	}
 	return lines
@@ -183,7 +183,7 @@ func (m *Model) changeLines(b box) (lines []string) {
 		if len(lines) > m.scroll[b.panel]+b.height { // The remaining changes are below the panel.
 			break
 		}
-		lines = append(lines, applyStyle(styles[c.Kind], wrapIndented(stepper.FormatChange(c), b.width, 2))...)
+		lines = append(lines, ApplyStyle(styles[c.Kind], WrapIndented(stepper.FormatChange(c), b.width, 2))...)
 	}
 	if lines == nil {
 		return []string{m.render(i18n.New("terminal.changes.none"))}

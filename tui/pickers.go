@@ -68,7 +68,7 @@ func (m *Model) askForRequest(request stepper.MenuEntry) {
 	m.askForNode(i18n.New("terminal.menu.request-node", "Request", request.Label), request.Command)
 }
 
-func (p *nodePicker) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+func (p *nodePicker) HandleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch key := msg.String(); {
 	case key == "esc" || key == "q":
 		m.overlay = nil
@@ -81,9 +81,9 @@ func (p *nodePicker) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-func (*nodePicker) lines(*Model, int, int) []string { return nil }
+func (*nodePicker) Lines(*Model, int, int) []string { return nil }
 
-func (p *nodePicker) footer(m *Model) string {
+func (p *nodePicker) Footer(m *Model) string {
 	question, more := p.question, ""
 	if p.command.Client != "" {
 		question = i18n.New("playground.request", "Client", p.command.Client, "Request", question, "Node", "")
@@ -104,7 +104,7 @@ func (m *Model) askForSides() {
 	}
 }
 
-func (p *sidePicker) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+func (p *sidePicker) HandleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch key := msg.String(); {
 	case key == "esc" || key == "q":
 		m.overlay = nil
@@ -122,9 +122,9 @@ func (p *sidePicker) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-func (*sidePicker) lines(*Model, int, int) []string { return nil }
+func (*sidePicker) Lines(*Model, int, int) []string { return nil }
 
-func (p *sidePicker) footer(m *Model) string {
+func (p *sidePicker) Footer(m *Model) string {
 	if slices.Equal(p.sides, m.tree().Started().Sides()) {
 		return m.theme.strong.Render(m.render(i18n.New("terminal.sides.question"))) + " " + m.nodeKeys() + "  " +
 			m.keyHint("tab", i18n.New("terminal.hint.shapes")) + "  " + m.keyHint("esc", i18n.New("terminal.hint.cancel"))

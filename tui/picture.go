@@ -90,7 +90,7 @@ func newLogGrid(nodes []stepper.SceneNode, width int) (g logGrid) {
 // index. draw returns the text for one log index, and row pads or cuts it to the column's width.
 func (g *logGrid) row(draw func(index uint64) string) (line string) {
 	for i, width := range g.widths {
-		line += fit(draw(g.first+uint64(i)), width)
+		line += Fit(draw(g.first+uint64(i)), width)
 	}
 	return line
 }
@@ -129,7 +129,7 @@ func (m *Model) logLines(g *logGrid, n *stepper.SceneNode) (log, replaced string
 	if len(n.Log) > 0 && n.Log[0].Index < g.first {
 		margin = "…"
 		if last := n.Log[len(n.Log)-1]; last.Index < g.first { // The node lags behind all that is shown.
-			log = fit(m.theme.faint.Render(m.render(i18n.New("terminal.picture.ends-at", "Position", last.Position))), Columns(log))
+			log = Fit(m.theme.faint.Render(m.render(i18n.New("terminal.picture.ends-at", "Position", last.Position))), Columns(log))
 		}
 	}
 	if isReplaced {
@@ -186,7 +186,7 @@ func (m *Model) nodeHeadings(nodes []stepper.SceneNode) []string {
 		}
 		for j, field := range fields[i] {
 			if widths[j] > 0 {
-				headings[i] += fit(field, widths[j]) + "  "
+				headings[i] += Fit(field, widths[j]) + "  "
 			}
 		}
 		headings[i] = strings.TrimSuffix(headings[i], " ")

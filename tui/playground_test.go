@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -80,11 +80,7 @@ func TestLeavingALessonAsksFirst(t *testing.T) {
 
 func TestNextLessonAsksFirst(t *testing.T) {
 	s := showLesson(t, "cap-partition", 80, 24).to(8).press("c", "1")
-	chapters, err := course.Builtin().Chapters(s.tree().Lab, course.English)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.options.Course, s.controller.Lessons = chapters, course.Scenarios(chapters)
+	s.controller.Lessons = []*spec.Scenario{s.tree().Scenario, showLesson(t, "quorum-overlap", 80, 24).tree().Scenario}
 	for presses := 0; s.overlay == nil && presses < 50; presses++ {
 		s.press("n")
 	}

@@ -16,7 +16,7 @@ import (
 
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
@@ -52,7 +52,7 @@ func showScenario(t rapid.TB, scenario *spec.Scenario, run, width, height int) *
 		t.Fatal(err)
 	}
 	s := &screen{t, NewModel(context.Background(), Options{
-		Source: &stepper.Source{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: course.English,
+		Source: &stepper.Source{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: library.English,
 	})}
 	s.hashPending = true // No test waits for the hash of a large world.
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
@@ -135,7 +135,7 @@ func (s *screen) showsText(want string) {
 // nextRun goes to the start of the scenario's next run, or else of its first.
 func (s *screen) nextRun() *screen {
 	s.Helper()
-	s.send(callback(func() tea.Cmd {
+	s.send(Callback(func() tea.Cmd {
 		return s.do(stepper.Command{Name: stepper.ShowRun, Number: (s.tree().RunIndex() + 1) % len(s.tree().Runs())})
 	}))
 	return s

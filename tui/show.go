@@ -8,8 +8,6 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/course/challenge"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
@@ -17,7 +15,7 @@ import (
 // Options says which scenario or trace the interactive debugger shows, and on which terminal.
 type Options struct {
 	// Source is the scenario or trace to open. If Source.Scenario is nil, the debugger starts at
-	// the table of contents of the built-in lessons.
+	// the table of contents.
 	Source *stepper.Source
 	// Tree, if not nil, is shown at its position. Source must then be its source, and Run and Step are not used.
 	Tree *stepper.Tree
@@ -30,15 +28,12 @@ type Options struct {
 	Step int
 	// Lang is the code of the user's language; "" means English.
 	Lang string
-	// Game, if not nil, is a challenge to show in place of a run.
-	Game *challenge.Game
-	// Course holds the lessons, whose table of contents is shown when the user leaves a
-	// lesson. If Course is empty, leaving quits the program.
-	Course []course.Chapter
-	// Challenges holds the challenges that the table of contents offers, or is nil.
-	Challenges *challenge.Set
-	// Student is the ID by which the challenges are varied, or "".
-	Student string
+	// Start, if not nil, opens an Overlay in place of a run.
+	Start func(*Model) tea.Cmd
+	// Lessons holds those of a course. Leaving a run shows the table of contents or, if there are no lessons, quits the program.
+	Lessons []*spec.Scenario
+	// Contents, if not nil, returns the arguments of Model.ShowContents.
+	Contents func(*Model) (entries []Entry, cursor int)
 	// CompletedLessons names the lessons that the user finished earlier.
 	CompletedLessons []string
 	// SaveProgress, if not nil, stores the names of all completed lessons.

@@ -15,13 +15,16 @@ func Columns(text string) int { return lipgloss.Width(text) }
 // colourCodes matches the ANSI escape sequences that set colours and styles.
 var colourCodes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
+// StripColours returns a text without colour codes.
+func StripColours(text string) string { return colourCodes.ReplaceAllString(text, "") }
+
 // plainLowerCase returns a text in lower case and without colour codes, for searching.
 func plainLowerCase(text string) string {
-	return strings.ToLower(colourCodes.ReplaceAllString(text, ""))
+	return strings.ToLower(StripColours(text))
 }
 
-// fit returns text at exactly the given width, cut off with an ellipsis or padded with spaces.
-func fit(text string, width int) string {
+// Fit returns text at exactly the given width, cut off with an ellipsis or padded with spaces.
+func Fit(text string, width int) string {
 	if width <= 0 {
 		return ""
 	}
@@ -46,14 +49,14 @@ func fill(lines []string, width, height int) []string {
 	block := make([]string, height)
 	copy(block, lines)
 	for i := range block {
-		block[i] = fit(block[i], width)
+		block[i] = Fit(block[i], width)
 	}
 	return block
 }
 
-// wrapStyled breaks a text, which may contain ANSI colour codes and newlines, into lines of at most
+// WrapStyled breaks a text, which may contain ANSI colour codes and newlines, into lines of at most
 // the given width. Text without colour codes may also be broken between Chinese characters.
-func wrapStyled(text string, width int) []string {
+func WrapStyled(text string, width int) []string {
 	if width < 1 {
 		return nil
 	}
@@ -69,25 +72,25 @@ func wrapStyled(text string, width int) []string {
 
 // wrapAtMost breaks a text into at least one and at most count lines. The last holds all the rest, so it may exceed the width.
 func wrapAtMost(text string, width, count int) []string {
-	lines := wrapStyled(text, width)
+	lines := WrapStyled(text, width)
 	if count <= 1 || len(lines) <= 1 || !strings.HasPrefix(text, lines[0]) {
 		return []string{text}
 	}
 	return append(lines[:1], wrapAtMost(strings.TrimSpace(strings.TrimPrefix(text, lines[0])), width, count-1)...)
 }
 
-// wrapIndented breaks a text, which may contain ANSI colour codes, into lines of at most the given
+// WrapIndented breaks a text, which may contain ANSI colour codes, into lines of at most the given
 // width. It indents every line except the first.
-func wrapIndented(text string, width, indent int) []string {
-	lines := wrapStyled(text, max(4, width-indent))
+func WrapIndented(text string, width, indent int) []string {
+	lines := WrapStyled(text, max(4, width-indent))
 	for i := 1; i < len(lines); i++ {
 		lines[i] = strings.Repeat(" ", indent) + lines[i]
 	}
 	return lines
 }
 
-// applyStyle renders each of the lines in a style, in place, and returns them.
-func applyStyle(style lipgloss.Style, lines []string) []string {
+// ApplyStyle renders each of the lines in a style, in place, and returns them.
+func ApplyStyle(style lipgloss.Style, lines []string) []string {
 	for i := range lines {
 		lines[i] = style.Render(lines[i])
 	}

@@ -50,7 +50,7 @@ func TestWrapChinese(t *testing.T) {
 			}
 		}
 	})
-	if got, want := wrapStyled("» N1 和 N2 各存一份 V。", 12), []string{"» N1 和 N2", "各存一份 V。"}; !slices.Equal(got, want) {
+	if got, want := WrapStyled("» N1 和 N2 各存一份 V。", 12), []string{"» N1 和 N2", "各存一份 V。"}; !slices.Equal(got, want) {
 		t.Errorf("found %q, want %q", got, want)
 	}
 }

@@ -25,7 +25,7 @@ func (m *Model) View() tea.View {
 func (m *Model) Screen() []string {
 	switch {
 	case m.tree() == nil && m.overlay != nil:
-		return append(fill(m.overlay.lines(m, m.width, m.height-1), m.width, m.height-1), fit(m.footer(), m.width))
+		return append(fill(m.overlay.Lines(m, m.width, m.height-1), m.width, m.height-1), Fit(m.footer(), m.width))
 	case m.tree() == nil:
 		return fill([]string{m.render(m.controller.Activity()) + " …"}, m.width, m.height)
 	}
@@ -75,7 +75,7 @@ func (m *Model) statusLine() string {
 	case !activity.IsZero():
 		right = " … " + m.render(activity) + right
 	}
-	return fit(left, m.width-Columns(right)) + right
+	return Fit(left, m.width-Columns(right)) + right
 }
 
 // scrubberLine draws the progress bar of the run, with the current step and symbols for notable
@@ -97,7 +97,7 @@ func (m *Model) scrubberLine() string {
 // pop-up that covers them.
 func (m *Model) bodyLines() []string {
 	if m.overlay != nil {
-		if lines := m.overlay.lines(m, m.width, m.layout.bodyHeight); lines != nil {
+		if lines := m.overlay.Lines(m, m.width, m.layout.bodyHeight); lines != nil {
 			return fill(lines, m.width, m.layout.bodyHeight)
 		}
 	}
@@ -147,7 +147,7 @@ func (m *Model) panelBorder(b box) string {
 	if b.panel == panelNodes && m.layout.isSimple {
 		title += "   " + m.pictureLegend(m.controller.Scene())
 	}
-	title = strings.TrimRight(fit(title, min(b.width-2, Columns(title))), " ") + " "
+	title = strings.TrimRight(Fit(title, min(b.width-2, Columns(title))), " ") + " "
 	rest := max(0, b.width-1-Columns(title))
 	if b.panel == m.focus {
 		return m.theme.holds.Render("═") + m.theme.strong.Render(title) + m.theme.holds.Render(strings.Repeat("═", rest))
@@ -213,7 +213,7 @@ func (m *Model) footer() string {
 	case !isPrompt && !m.controller.Notice.IsZero():
 		return m.theme.strong.Render(m.render(m.controller.Notice))
 	case m.overlay != nil:
-		return m.overlay.footer(m)
+		return m.overlay.Footer(m)
 	}
 	return m.keyHints()
 }

@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
 )
 
 const (
@@ -57,15 +57,15 @@ type publisher struct {
 
 // Pages converts the project's Markdown documents to web pages, and returns the pages by their
 // paths in the web site. source is the root folder of quorumlab's source code. It is an error if a
-// document links to a file that is not in that folder. The files that the lessons in chapters list
+// document links to a file that is not in that folder. The files that the lessons list
 // under `code` get pages too.
-func Pages(source fs.FS, chapters []course.Chapter) (map[string][]byte, error) {
+func Pages(source fs.FS, lessons []*spec.Scenario) (map[string][]byte, error) {
 	p := &publisher{source: source, pages: map[string]*page{}}
 	overview, err := p.publish(readme)
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range listedFunctions(chapters) {
+	for _, f := range listedFunctions(lessons) {
 		_, _ = p.publish(f.File) // CheckCode reports a missing file, with its lesson.
 	}
 	for ; len(p.queue) > 0; p.queue = p.queue[1:] {

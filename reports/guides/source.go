@@ -12,14 +12,13 @@ import (
 	"strings"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 )
 
 // CheckCode returns an error if a lesson lists a function under `code` that the pages do not show.
 // pages holds the files of a site by their paths.
-func CheckCode(pages map[string][]byte, chapters []course.Chapter) error {
-	for lesson, f := range listedFunctions(chapters) {
+func CheckCode(pages map[string][]byte, lessons []*spec.Scenario) error {
+	for lesson, f := range listedFunctions(lessons) {
 		page, anchor, _ := strings.Cut(site.CodeURL(f), "#")
 		if pages[page] == nil {
 			return fmt.Errorf("the lesson %s lists the file %s, which is not among the site's sources", lesson, f.File)
@@ -32,14 +31,12 @@ func CheckCode(pages map[string][]byte, chapters []course.Chapter) error {
 }
 
 // listedFunctions yields each function that a lesson lists under `code`, after the lesson's name.
-func listedFunctions(chapters []course.Chapter) iter.Seq2[string, spec.Function] {
+func listedFunctions(lessons []*spec.Scenario) iter.Seq2[string, spec.Function] {
 	return func(yield func(string, spec.Function) bool) {
-		for _, chapter := range chapters {
-			for _, lesson := range chapter.Lessons {
-				for _, f := range lesson.Scenario.Code {
-					if !yield(lesson.Name, f) {
-						return
-					}
+		for _, lesson := range lessons {
+			for _, f := range lesson.Code {
+				if !yield(lesson.Name, f) {
+					return
 				}
 			}
 		}

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/reports/guides"
 	"quorumlab/scenarios/builtin"
-	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 )
 
@@ -18,15 +17,19 @@ func TestLessonsLeadToCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chapters, err := course.Builtin().Chapters(lab, course.English)
+	var lessons []*spec.Scenario
+	for _, name := range lab.BuiltinNames() {
+		scenario, err := lab.LoadBuiltin(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lessons = append(lessons, scenario)
+	}
+	pages, err := guides.Pages(os.DirFS("../.."), lessons)
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages, err := guides.Pages(os.DirFS("../.."), chapters)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := guides.CheckCode(pages, chapters); err != nil {
+	if err := guides.CheckCode(pages, lessons); err != nil {
 		t.Error(err)
 	}
 }
@@ -47,12 +50,12 @@ func TestAnchors(t *testing.T) {
 		{"a/b.go", "f", ""},
 	} {
 		heading := spec.Heading{Code: []spec.Function{{File: c.file, Function: c.function}}}
-		chapters := []course.Chapter{{Lessons: []course.Lesson{{Scenario: &spec.Scenario{Heading: heading}}}}}
-		pages, err := guides.Pages(source, chapters)
+		lessons := []*spec.Scenario{{Heading: heading}}
+		pages, err := guides.Pages(source, lessons)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := guides.CheckCode(pages, chapters); (err != nil) != (c.shown == "") {
+		if err := guides.CheckCode(pages, lessons); (err != nil) != (c.shown == "") {
 			t.Errorf("%s %s: the error is %v", c.file, c.function, err)
 		}
 		if !strings.Contains(string(pages["docs/a/a.go.html"]), c.shown) {

@@ -7,7 +7,8 @@ import (
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
+	"quorumlab/scenarios/library/glossary"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -50,7 +51,7 @@ func labelIDs() (ids []string) {
 // language; "" means English.
 func newLabels(lab *scenarios.Lab, lang string) Labels {
 	labels := Labels{Text: map[string]string{}}
-	terms, _ := course.Glossary(lab, cmp.Or(lang, course.English)) // Every language has an embedded glossary.
+	terms, _ := glossary.Terms(lab, cmp.Or(lang, library.English)) // Every language has an embedded glossary.
 	for _, term := range terms {
 		labels.Terms = append(labels.Terms, Term{term.Names, render.In(lang, term.Meaning)})
 	}

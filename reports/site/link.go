@@ -19,7 +19,7 @@ import (
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/trace"
@@ -87,32 +87,36 @@ func (l *Link) setParts(parts map[string]string) error {
 	type plainLink Link // This type has no UnmarshalJSON method.
 	for _, name := range slices.Sorted(maps.Keys(parts)) {
 		if strings.ContainsFunc(name+parts[name], func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }) {
-			return malformedLink(url.QueryEscape(name), url.QueryEscape(parts[name])) // A terminal would obey them in an error.
+			return MalformedLink(url.QueryEscape(name), url.QueryEscape(parts[name])) // A terminal would obey them in an error.
 		}
 		part, _ := json.Marshal(map[string]string{name: parts[name]}) // Encoding strings cannot fail.
 		decoder := json.NewDecoder(bytes.NewReader(part))
 		if decoder.DisallowUnknownFields(); decoder.Decode((*plainLink)(l)) != nil {
-			return malformedLink(name, parts[name])
+			return MalformedLink(name, parts[name])
 		}
 	}
-	if l.Lang != "" && !slices.Contains(course.Languages(), l.Lang) {
-		return malformedLink("lang", l.Lang)
+	if l.Lang != "" && !slices.Contains(library.Languages(), l.Lang) {
+		return MalformedLink("lang", l.Lang)
 	}
 	return nil
 }
 
 func (l *Link) isChallenge() bool { return l.Challenge+l.Moves+l.Hints+l.Student != "" }
 
-// malformedLink returns the error for an invalid parameter, with the given name and value, in a URL
+// MalformedLink returns the error for an invalid parameter, with the given name and value, in a URL
 // of the web debugger.
-func malformedLink(name string, value any) error {
+func MalformedLink(name string, value any) error {
 	return refusal{i18n.New("page.link.malformed", "Name", name, "Value", value)}
 }
 
 // openLink shows the step that a shared URL identifies. If it fails, the session stays as it was.
 func (s *Session) openLink(link *Link) error {
 	if link.isChallenge() {
-		return s.openChallenge(link)
+		game, err := s.Course.OpenChallenge(link, s.views.lang)
+		if err == nil {
+			s.game = game
+		}
+		return err
 	}
 	c, err := s.openScenario(link)
 	if err != nil {
@@ -125,9 +129,9 @@ func (s *Session) openLink(link *Link) error {
 	return nil
 }
 
-// Follow returns a debugger at the moment that an address of the site, or its part from "#" on, refers to. chapters holds the
-// lessons of the site's course, in the language lang. The error says what is wrong with the address.
-func Follow(lab *scenarios.Lab, chapters []course.Chapter, address, lang string) (*stepper.Controller, error) {
+// Follow returns a debugger at the moment that an address of the site, or its part from "#" on, refers to, in
+// the language lang. The error says what is wrong with the address.
+func Follow(lab *scenarios.Lab, course Course, address, lang string) (*stepper.Controller, error) {
 	_, fragment, _ := strings.Cut(address, "#")
 	query, err := url.ParseQuery(strings.TrimSpace(fragment))
 	if err != nil {
@@ -142,9 +146,13 @@ func Follow(lab *scenarios.Lab, chapters []course.Chapter, address, lang string)
 		return nil, err
 	}
 	if link.isChallenge() {
-		return nil, malformedLink("challenge", link.Challenge)
+		return nil, MalformedLink("challenge", link.Challenge)
 	}
-	return (&Session{lab: lab, course: chapters, views: viewBuilder{lang: lang}}).openScenario(&link)
+	lessons, err := course.Lessons(lang)
+	if err != nil {
+		return nil, err
+	}
+	return (&Session{Course: course, lab: lab, lessons: lessons, views: viewBuilder{lang: lang}}).openScenario(&link)
 }
 
 // maxLinkedSteps limits the runs of a link, which may come from anybody.
@@ -157,7 +165,7 @@ func (s *Session) openScenario(link *Link) (*stepper.Controller, error) {
 		return nil, refusal{i18n.New("page.link.unreadable")}
 	}
 	if link.Level != "" && link.Level != spec.Values && link.Level != spec.Messages {
-		return nil, malformedLink("level", string(link.Level))
+		return nil, MalformedLink("level", string(link.Level))
 	}
 	source, run, err := s.sourceOf(link, interventions)
 	if err != nil {
@@ -165,7 +173,7 @@ func (s *Session) openScenario(link *Link) (*stepper.Controller, error) {
 	}
 	source.MaxSteps = maxLinkedSteps
 	c := stepper.NewController(context.Background(), stepper.Config{
-		Source: source, Lessons: course.Scenarios(s.course), Translate: course.TranslatorTo(cmp.Or(s.views.lang, course.English)), Render: s.views.render, ChosenLevel: link.Level,
+		Source: source, Lessons: s.lessons, Translate: library.TranslatorTo(cmp.Or(s.views.lang, library.English)), Render: s.views.render, ChosenLevel: link.Level,
 	})
 	if stepper.RunTasks(c.Open(run, 0)); c.Err != nil && link.Branch != "" && !errors.Is(c.Err, stepper.ErrTooLong) {
 		return nil, refusal{i18n.New("page.link.misfit")}
@@ -187,7 +195,7 @@ func repeatChanges(c *stepper.Controller, beside string, interventions []trace.I
 	if beside != "" {
 		stepper.RunTasks(c.Do(stepper.Command{Name: stepper.ShowBeside, Text: strings.TrimPrefix(beside, nothingBeside)}))
 		if !c.Notice.IsZero() {
-			return malformedLink("beside", beside)
+			return MalformedLink("beside", beside)
 		}
 	}
 	for _, intervention := range interventions {
@@ -208,7 +216,7 @@ func goToMoment(c *stepper.Controller, link *Link) error {
 	if link.Time != "" {
 		until, err := time.ParseDuration(link.Time)
 		if err != nil || until <= 0 || until > t.Branch().EndTime() {
-			return malformedLink("time", link.Time)
+			return MalformedLink("time", link.Time)
 		}
 		t.GoToTime(until)
 		return nil
@@ -231,13 +239,13 @@ func goToMoment(c *stepper.Controller, link *Link) error {
 func (s *Session) sourceOf(link *Link, interventions []trace.Intervention) (source *stepper.Source, run int, err error) {
 	if link.Playground != (stepper.Playground{}) {
 		if link.Ask+link.Scenario+link.File+link.Beside+link.Run != "" {
-			return nil, 0, malformedLink("protocol", link.Protocol)
+			return nil, 0, MalformedLink("protocol", link.Protocol)
 		}
 		source, reason := link.Source(s.lab, link.Seed, interventions...)
-		return source, 0, refuse(reason)
+		return source, 0, Refuse(reason)
 	}
 	if link.Ask != "" {
-		source, err = s.answerSource(link)
+		source, err = s.Course.AnswerSource(link, s.views.lang)
 		return source, 0, err
 	}
 	scenario, err := s.loadScenario(link)
@@ -266,8 +274,8 @@ func (s *Session) loadScenario(link *Link) (*spec.Scenario, error) {
 		return s.parseFile(link.File)
 	}
 	name := link.Scenario
-	if lesson, _ := course.FindLesson(s.course, name); lesson != nil {
-		return lesson.Scenario, nil // A lesson may use fewer nodes than the scenario's file.
+	if at := slices.IndexFunc(s.lessons, func(lesson *spec.Scenario) bool { return lesson.Name == name }); at >= 0 {
+		return s.lessons[at], nil // A lesson may use fewer nodes than the scenario's file.
 	}
 	if !slices.Contains(s.lab.BuiltinNames(), name) {
 		return nil, refusal{i18n.New("page.link.no-scenario", "Scenario", name)}
@@ -276,7 +284,7 @@ func (s *Session) loadScenario(link *Link) (*spec.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	return course.Translate(scenario, cmp.Or(s.views.lang, course.English))
+	return library.Translate(scenario, cmp.Or(s.views.lang, library.English))
 }
 
 // parseFile returns the scenario in Link.File. A link may come from anybody, so it must not start a program.
@@ -289,7 +297,7 @@ func (s *Session) parseFile(packed string) (*spec.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Program != nil }) {
+	if slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Capabilities().IsOpaque }) {
 		return nil, refusal{i18n.New("page.link.program")}
 	}
 	return scenario, nil

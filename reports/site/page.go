@@ -7,7 +7,7 @@ import (
 	"io"
 	"io/fs"
 
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 )
 
 // These are the embedded files of the web pages: the style sheet that all pages share, and the HTML
@@ -70,7 +70,7 @@ const pageTemplate = `<!DOCTYPE html>
 
 // Write writes the page as HTML.
 func (p Page) Write(w io.Writer) error {
-	p.Lang, p.Style = cmp.Or(p.Lang, course.English), template.CSS(baseStyle)+p.Style
+	p.Lang, p.Style = cmp.Or(p.Lang, library.English), template.CSS(baseStyle)+p.Style
 	return template.Must(template.New("page").Parse(pageTemplate)).Execute(w, p)
 }
 

@@ -178,7 +178,7 @@ func TestDamagedLinks(t *testing.T) {
 	address := site.PlaygroundAddress(c.Tree)
 	for i := strings.Index(address, "branch=") + len("branch=") + 1; i < len(address); i++ {
 		for _, damaged := range []string{address[:i], address[:i] + "A" + address[i+1:]} {
-			opened, err := site.Follow(lab, nil, damaged, "")
+			opened, err := site.Follow(lab, site.NoCourse{}, damaged, "")
 			if err == nil && !reflect.DeepEqual(opened.Tree.Branch().Interventions, c.Tree.Branch().Interventions) {
 				t.Errorf("%s opens with other actions", damaged)
 			} else if err != nil && !rendertest.Says(err.Error(), "<page.link.unreadable>") {

@@ -11,7 +11,7 @@ import (
 	"strconv"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -117,10 +117,10 @@ func (b *viewBuilder) record(commands iter.Seq[stepper.Command], adjust func(*Vi
 }
 
 // lessonScript returns a script that passes the page a recording of each run of a lesson, with the views that playback shows.
-func lessonScript(lab *scenarios.Lab, chapters []course.Chapter, lesson *course.Lesson, lang string) ([]byte, error) {
+func lessonScript(lab *scenarios.Lab, lessons []*spec.Scenario, lesson *spec.Scenario, lang string) ([]byte, error) {
 	var runs []*recording
-	for _, run := range lesson.Scenario.Runs {
-		s := &Session{lab: lab, course: chapters, views: viewBuilder{lang: lang}}
+	for _, run := range lesson.Runs {
+		s := &Session{lab: lab, lessons: lessons, views: viewBuilder{lang: lang}}
 		if err := s.openLink(&Link{Scenario: lesson.Name, Run: run.Name, Seed: lessonSeed}); err != nil {
 			return nil, err
 		}

@@ -1,15 +1,11 @@
 package site
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/course/challenge"
-	"quorumlab/scenarios/course/question"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -36,6 +32,8 @@ const (
 	GetActions stepper.CommandName = "actions"
 	// OpenFile opens the scenario file whose content is Text.
 	OpenFile stepper.CommandName = "open-file"
+	// Ask is answered by the Course, for the question in Text.
+	Ask stepper.CommandName = "ask"
 	// GetExperiment is answered with a string: the playground's run as a scenario file.
 	GetExperiment stepper.CommandName = "experiment"
 )
@@ -51,29 +49,24 @@ type Request struct {
 	Link Link `json:"link"`
 	// Level is the level of detail that the reader has chosen, or "" for that of the run. If it is nil, the choice stays.
 	Level *spec.Level `json:"level"`
-	// Course is the lecturer's course that the page carries, or nil. Only SetLanguage uses it.
-	Course *course.Course `json:"course"`
+	// Course is the result of Course.Carried, or nil. Only SetLanguage uses it.
+	Course json.RawMessage `json:"course,omitempty"`
 }
 
 // Session connects the web page in one browser tab to the interactive debugger
 // (stepper.Controller). It decodes the page's requests, executes them synchronously, and encodes
 // what the page must show next.
 type Session struct {
-	lab        *scenarios.Lab
-	course     []course.Chapter // course is nil until the language is set.
-	challenges *challenge.Set
-	views      viewBuilder
-	game       *challenge.Game // game is nil unless a challenge is open.
-	// answer is nil, or the answer to the question whose text is asked.
-	answer *question.Answer
-	asked  string
+	// Course must not change after the first request.
+	Course  Course
+	lab     *scenarios.Lab
+	lessons []*spec.Scenario // lessons is nil until the language is set.
+	views   viewBuilder
+	game    Game // game is nil unless a challenge is open.
 }
 
-// NewSession returns the debugger's state for one browser tab, with no scenario open yet.
-func NewSession(lab *scenarios.Lab) *Session {
-	challenges, _ := challenge.Load(course.Builtin()) // A test loads them.
-	return &Session{lab: lab, challenges: challenges}
-}
+// NewSession returns the debugger's state for one browser tab, with no course and no open scenario.
+func NewSession(lab *scenarios.Lab) *Session { return &Session{Course: NoCourse{}, lab: lab} }
 
 // Handle executes a Request from the debugger's web page and returns the response, both as JSON.
 // The response is a View, which holds what the page must show, unless the documentation of the
@@ -100,21 +93,21 @@ type refusal struct{ reason i18n.Message }
 // Error returns, in English, the reason why the user's request was refused.
 func (r refusal) Error() string { return render.English(r.reason) }
 
-// refuse returns reason as an error, or nil if it is empty.
-func refuse(reason i18n.Message) error {
+// Refuse returns reason as an error that the page translates, or nil if it is empty.
+func Refuse(reason i18n.Message) error {
 	if reason.IsZero() {
 		return nil
 	}
 	return refusal{reason}
 }
 
-// setCourse loads the lessons and challenges of a course in the given language.
-func (s *Session) setCourse(c *course.Course, lang string) (err error) {
+// setLanguage loads the lessons of the course that the page carries, in the given language.
+func (s *Session) setLanguage(carried json.RawMessage, lang string) (err error) {
 	s.views.lang = lang
-	if s.course, err = c.Chapters(s.lab, cmp.Or(lang, course.English)); err != nil {
+	if err := s.Course.Adopt(carried); err != nil {
 		return err
 	}
-	s.challenges, err = challenge.Load(c)
+	s.lessons, err = s.Course.Lessons(lang)
 	return err
 }
 
@@ -127,17 +120,17 @@ func (s *Session) respond(request *Request) (response any, err error) {
 	}
 	switch {
 	case request.Name == SetLanguage:
-		return struct{}{}, s.setCourse(cmp.Or(request.Course, course.Builtin()), request.Link.Lang)
+		return struct{}{}, s.setLanguage(request.Course, request.Link.Lang)
 	case request.Name == OpenLink:
 		err = s.openLink(&request.Link)
 	case request.Name == OpenFile:
 		err = s.openLink(&Link{File: pack([]byte(request.Text)), Seed: 1, Lang: request.Link.Lang})
 	case request.Name == Ask:
-		return s.ask(request.Text)
+		return s.Course.Ask(request.Text, s.views.lang)
 	case request.Name == Classify:
 		return s.classify(request.Text)
 	case s.game != nil:
-		return s.doInChallenge(request.Command)
+		return s.game.Do(request.Command)
 	case c == nil || c.Tree == nil:
 		err = refusal{i18n.New("page.error.nothing-open")}
 	case request.Name == GetActions:
@@ -148,7 +141,7 @@ func (s *Session) respond(request *Request) (response any, err error) {
 		s.views.playback.showsRoutine = request.Number != 0
 	case request.Name == GetExperiment:
 		file, reason := c.Tree.Experiment()
-		return file, refuse(reason)
+		return file, Refuse(reason)
 	default:
 		if stepper.RunTasks(c.Do(s.views.playback.resolve(c, request.Command))); c.Tree == nil { // The next lesson failed to open.
 			err = c.Err
@@ -158,7 +151,7 @@ func (s *Session) respond(request *Request) (response any, err error) {
 		return nil, err
 	}
 	if s.game != nil {
-		return s.challengeView(challenge.Hint{})
+		return s.game.View()
 	}
 	return s.views.view(), nil
 }

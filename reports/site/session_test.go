@@ -224,7 +224,7 @@ func TestErrorsRepeatNoControlCharacters(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, part := range []string{"scenario=%1B]0%07", "protocol=raft&settings=%1B]0%07", "%1B=1"} {
-		if _, err := site.Follow(lab, nil, "#"+part, "en"); err == nil || strings.ContainsAny(err.Error(), "\x1b\a") {
+		if _, err := site.Follow(lab, site.NoCourse{}, "#"+part, "en"); err == nil || strings.ContainsAny(err.Error(), "\x1b\a") {
 			t.Errorf("%s: %q", part, err)
 		}
 	}

@@ -85,7 +85,7 @@ type View struct {
 	Picture Picture
 	// Challenge holds the goal and the moves. It is nil unless a challenge is open, in which case only
 	// Link, Title and Picture are set besides.
-	Challenge *Challenge `json:",omitempty"`
+	Challenge any `json:",omitempty"`
 	// Details holds the tables and the diagram. It is nil unless the page has asked for them.
 	Details *Details `json:",omitempty"`
 }

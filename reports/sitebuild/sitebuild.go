@@ -18,7 +18,7 @@ import (
 	"quorumlab/reports/guides"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
 
@@ -33,9 +33,9 @@ const (
 type Base map[string][]byte
 
 // Compile makes a Base from the checkout in the folder source. It needs the go command.
-// The Base has the source files to which the lessons in chapters lead.
-func Compile(ctx context.Context, source string, chapters []course.Chapter) (Base, error) {
-	files, err := guides.Pages(os.DirFS(source), chapters)
+// The Base has the source files to which the lessons lead.
+func Compile(ctx context.Context, source string, lessons []*spec.Scenario) (Base, error) {
+	files, err := guides.Pages(os.DirFS(source), lessons)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func IsSite(folder string) bool {
 }
 
 // Files returns all files of the site for the course c, by their paths.
-func Files(ctx context.Context, lab *scenarios.Lab, c *course.Course, base Base) (map[string][]byte, error) {
+func Files(ctx context.Context, lab *scenarios.Lab, c site.Course, base Base) (map[string][]byte, error) {
 	files, err := site.Files(lab, c, len(base[site.SimulatorFile]))
 	if err != nil {
 		return nil, err

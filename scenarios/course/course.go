@@ -1,5 +1,5 @@
-// Package course arranges scenarios as a course: lessons in chapters, a glossary of the terms that they use, and the
-// translations of their narration. A course is a folder with an [Outline]. The built-in one is this package's.
+// Package course arranges scenarios as a course: lessons in chapters, questions and challenges.
+// A course is a folder with an [Outline]. The built-in one is this package's.
 package course
 
 import (
@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 )
 
@@ -85,11 +86,11 @@ func (c *Course) lesson(l *scenarios.Lab, item, lang string) (lesson Lesson, err
 	if IsFile(name) {
 		translation, err = c.translation(name, lang)
 	} else {
-		translation, err = loadTranslation(name, lang)
+		translation, err = library.LoadTranslation(name, lang)
 	}
 	for i := range lesson.Scenario.Runs {
 		run := &lesson.Scenario.Runs[i]
-		if run.Program != nil {
+		if run.Capabilities().IsOpaque {
 			return lesson, fmt.Errorf("%s runs a program, which a browser cannot do; a lesson needs a built-in protocol", name)
 		}
 		run.Described = nil // The overrides are part of the lesson, so its narration describes them.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/scenarios/builtin"
+	"quorumlab/scenarios/library"
 )
 
 // Every chapter has lessons, no lesson occurs twice, and every scenario with a topic is a lesson.
@@ -14,7 +15,7 @@ func TestChapters(t *testing.T) {
 		t.Fatal(err)
 	}
 	var taught []string
-	for _, lang := range Languages() {
+	for _, lang := range library.Languages() {
 		chapters, err := Builtin().Chapters(lab, lang)
 		if err != nil {
 			t.Fatal(err)
@@ -43,7 +44,7 @@ func TestChapters(t *testing.T) {
 			t.Errorf("%s is listed as %q (%v); write its title on one line", e.Name, e.Title, err)
 		}
 	}
-	rows, err := libraryRows()
+	rows, err := builtin.Rows(lab)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 )
 
@@ -115,7 +116,7 @@ func Read(folder fs.FS) (*Course, error) {
 
 // readTranslations adds the translations of the given files to c.Files, as far as there are any.
 func (c *Course) readTranslations(folder fs.FS, files []string) error {
-	for _, lang := range Languages() {
+	for _, lang := range library.Languages() {
 		for _, file := range files {
 			text, err := readFile(folder, translationFile(file, lang))
 			if err == nil {
@@ -135,7 +136,7 @@ func translationFile(file, lang string) string { return lang + "/" + path.Base(f
 func (c *Course) translation(file, lang string) (spec.Translation, error) {
 	text, exists := c.Files[translationFile(file, lang)]
 	if !exists {
-		return nil, checkLanguage(lang)
+		return nil, library.CheckLanguage(lang)
 	}
 	return spec.Decode[spec.Translation](translationFile(file, lang), []byte(text))
 }
@@ -146,7 +147,7 @@ func (c *Course) UnusedTranslations(lesson *Lesson) (keys []string) {
 	if len(lesson.Sets) > 0 {
 		return nil
 	}
-	for _, lang := range Languages() {
+	for _, lang := range library.Languages() {
 		t, _ := c.translation(lesson.File, lang) // Chapters reports a file that is invalid.
 		for _, key := range slices.Sorted(maps.Keys(t)) {
 			if probe := (spec.Translation{key: "\x00"}); reflect.DeepEqual(probe.Translate(lesson.Scenario), spec.Translation{}.Translate(lesson.Scenario)) {

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -35,7 +36,7 @@ func TestLessons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chapters, err := Builtin().Chapters(lab, English)
+	chapters, err := Builtin().Chapters(lab, library.English)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,14 +95,17 @@ func checkSize(t *testing.T, lesson Lesson) {
 
 // checkReferences fails if a lesson, in any language, refers to something that a student may not have.
 func checkReferences(t *testing.T, english *spec.Scenario) {
-	for _, lang := range Languages() {
-		s, err := Translate(english, lang)
+	for _, lang := range library.Languages() {
+		s, err := library.Translate(english, lang)
 		if err != nil {
 			t.Fatal(err)
 		}
-		texts := append(narration(s), s.Title, s.About, s.Conclusion)
+		texts := []string{s.Title, s.About, s.Conclusion}
 		for _, run := range s.Runs {
 			texts = append(texts, run.Title)
+			for _, entry := range run.Timeline {
+				texts = append(texts, entry.Texts()...)
+			}
 		}
 		for _, text := range texts {
 			if found := outsideReference.FindString(text); found != "" {

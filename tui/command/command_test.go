@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
@@ -53,10 +54,12 @@ var goCache = sync.OnceValue(func() string {
 	return strings.TrimSpace(string(folder))
 })
 
-// runScripts runs each script of a folder as a parallel subtest.
+// runScripts runs each script of a folder, and of that folder in each product, as a parallel subtest.
 func runScripts(t *testing.T, folder string) {
+	own, _ := filepath.Glob(folder + "/*.txt") // The patterns are valid.
+	ofProducts, _ := filepath.Glob("internal/*/" + folder + "/*.txt")
 	testscript.Run(t, testscript.Params{
-		Dir:                 folder,
+		Files:               append(own, ofProducts...),
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Setup: func(env *testscript.Env) error {
@@ -71,6 +74,10 @@ func runScripts(t *testing.T, folder string) {
 		Condition: func(name string) (bool, error) {
 			if name == "root" {
 				return os.Geteuid() == 0, nil
+			}
+			if command, ok := strings.CutPrefix(name, "command:"); ok { // For the lines on which two products meet.
+				root, err := newRoot(cli.ProcessStreams())
+				return err == nil && cli.Subcommand(root, command) != nil, err
 			}
 			return false, fmt.Errorf("no condition %q", name)
 		},
@@ -101,12 +108,12 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// buildWASI implements the script command `wasi FILE`, which builds testdata/node for WASI.
+// buildWASI implements the script command `wasi FILE`, which builds the test node of programcmd for WASI.
 func buildWASI(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: wasi FILE")
 	}
-	build := exec.Command("go", "build", "-buildvcs=false", "-o", ts.MkAbs(args[0]), "./testdata/node")
+	build := exec.Command("go", "build", "-buildvcs=false", "-o", ts.MkAbs(args[0]), "./internal/programcmd/testdata/node")
 	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
 	if said, err := build.CombinedOutput(); err != nil {
 		ts.Fatalf("%v: %s", err, said)

@@ -8,25 +8,34 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
-	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/programs"
+	"quorumlab/scenarios/library"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
-	"quorumlab/tui/command/internal/challengecmd"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/clustercmd"
+	"quorumlab/tui/command/internal/coursecmd"
 	"quorumlab/tui/command/internal/labcli"
 	"quorumlab/tui/command/internal/labcmd"
+	"quorumlab/tui/command/internal/programcmd"
 )
+
+// products lists what the lab works without. A product may use those before it.
+func products() []labcli.Product {
+	return []labcli.Product{
+		programcmd.Product(),
+		coursecmd.Product(),
+	}
+}
 
 // newRoot returns the root command with all its subcommands. extraProtocols are added to the
 // built-in ones; if the definition of one is invalid, it returns a usage error.
 func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Command, error) {
-	runtime := programs.NewRuntime()
-	lab, err := scenarios.New(append(builtin.Kits(extraProtocols...), programs.Kit(runtime.Open))...)
+	plugged := products()
+	lab, err := scenarios.New(append(builtin.Kits(extraProtocols...), cli.Map(plugged, func(p labcli.Product) runner.Kit { return p.Kit })...)...)
 	if err != nil {
 		return nil, cli.UsageError("see `go doc "+cli.ModulePath()+"/protocols.Protocol`", "%w", err)
 	}
-	env := &labcli.Env{Streams: s, WriteJSON: render.WriteJSON, Lab: lab, Lang: course.English}
+	env := &labcli.Env{Streams: s, WriteJSON: render.WriteJSON, Lab: lab, Lang: library.English, Hosting: labcli.NoHosting{}, Course: labcli.NoCourse{}}
 	root := &cobra.Command{
 		Short: "A lab for consensus protocols",
 		Long: "Quorumlab runs consensus protocols on a simulated cluster, injects faults, and checks the\n" +
@@ -35,8 +44,10 @@ func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Comman
 			"A mutant is a protocol with one bug planted on purpose, to show that the checks find it.\n\n" + cli.ExitCodesHelp,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { env.Command = cmd },
 	}
-	commands := slices.Concat(labcmd.Commands(env, runtime), challengecmd.Commands(env), clustercmd.Commands(env))
-	cli.NewRoot(root, s, commands...)
+	cli.NewRoot(root, s, slices.Concat(labcmd.Commands(env), clustercmd.Commands(env))...)
+	for _, product := range plugged {
+		product.Plug(env, root)
+	}
 	groupCommands(root)
 	return root, nil
 }

@@ -9,7 +9,7 @@ let pen = 1;
 
 function questionsSection() {
   const link = (q) => listLink(addressOf({ ask: q.Text, lang }), q.Title, q.Protocol);
-  return homeSection("questions", label("page.heading.questions"), label("page.about.questions"),
+  return homeContent().Blackboards && homeSection("questions", label("page.heading.questions"), label("page.about.questions"),
     element("div", { class: "offers" }, element("a", { id: "own-question", class: "button", href: addressOf({ ask: "protocol: raft", lang }) }, label("page.question.own"))),
     element("ul", { class: "columns" }, ...(homeContent().Questions ?? []).map(link)));
 }

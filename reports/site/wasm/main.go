@@ -7,8 +7,10 @@ package main
 import (
 	"syscall/js"
 
+	"quorumlab/reports/coursesite"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios/builtin"
+	"quorumlab/scenarios/course"
 )
 
 // main lets the JavaScript of the debugger's web page send requests to the simulator, which runs in
@@ -19,6 +21,7 @@ func main() {
 		panic(err)
 	}
 	session := site.NewSession(lab)
+	session.Course = coursesite.New(lab, course.Builtin())
 	js.Global().Set("quorumlab", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		return string(session.Handle([]byte(args[0].String())))
 	}))

@@ -1,7 +1,7 @@
 package challenge
 
 import (
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 )
 
 // Challenge is a puzzle in which a student makes a protocol violate a property, by choosing moves
@@ -108,5 +108,5 @@ func (c *Challenge) Text(lang string) Text {
 	if text, ok := c.Texts[lang]; ok {
 		return text
 	}
-	return c.Texts[course.English]
+	return c.Texts[library.English]
 }

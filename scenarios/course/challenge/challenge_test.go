@@ -14,6 +14,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 )
 
 // testLab returns the lab that all tests share.
@@ -139,7 +140,7 @@ func TestFiles(t *testing.T) {
 			t.Error(err)
 		}
 		r := &c.Rules
-		for _, lang := range course.Languages() {
+		for _, lang := range library.Languages() {
 			if text, ok := c.Texts[lang]; !ok || !slices.Equal(slices.Sorted(maps.Keys(text.Timers)), slices.Sorted(maps.Keys(r.Timers))) {
 				t.Errorf("the text in %q is missing, or does not describe exactly the timers of the rules", lang)
 			}

@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 )
 
@@ -54,7 +55,7 @@ var validName = lazyregexp.New(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 // Parse reads a challenge from YAML. The name of the file is used in errors.
 func Parse(file string, data []byte) (*Challenge, error) {
 	c, err := spec.Decode[Challenge](file, data)
-	_, hasEnglish := c.Texts[course.English]
+	_, hasEnglish := c.Texts[library.English]
 	switch {
 	case err != nil:
 		return nil, err

@@ -15,6 +15,7 @@ import (
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/course/challenge"
 	"quorumlab/scenarios/course/question"
+	"quorumlab/scenarios/library"
 )
 
 // example is a course with one lesson, one question and one challenge of its own.
@@ -63,7 +64,7 @@ const lessonSeed = 1
 // course does not change, which this module's tests check. It returns an error if a part is invalid, or ctx ends.
 func Check(ctx context.Context, lab *scenarios.Lab, c *course.Course) (findings []Finding, err error) {
 	var chapters []course.Chapter
-	for _, lang := range slices.Backward(course.Languages()) { // English comes last.
+	for _, lang := range slices.Backward(library.Languages()) { // English comes last.
 		if chapters, err = c.Chapters(lab, lang); err != nil {
 			return nil, err
 		}

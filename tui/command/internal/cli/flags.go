@@ -186,3 +186,25 @@ func CompleteFrom(choices func() []string) cobra.CompletionFunc {
 		return matching, cobra.ShellCompDirectiveDefault
 	}
 }
+
+// RejectEmptyFlags returns a usage error if the user has given a flag an empty value, which would
+// otherwise count as leaving the flag out.
+func RejectEmptyFlags(cmd *cobra.Command) (err error) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		list, isList := f.Value.(pflag.SliceValue)
+		if f.Value.String() == "" || isList && (len(list.GetSlice()) == 0 || slices.Contains(list.GetSlice(), "")) {
+			err = UsageError("give a value or leave the flag out; is a shell variable unset?", "--%s is empty", f.Name)
+		}
+	})
+	return err
+}
+
+// Subcommand returns the subcommand with the given name, or nil.
+func Subcommand(parent *cobra.Command, name string) *cobra.Command {
+	for _, cmd := range parent.Commands() {
+		if cmd.Name() == name {
+			return cmd
+		}
+	}
+	return nil
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"os"
+	"strings"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -49,4 +50,10 @@ func completeHelp(cmd *cobra.Command) {
 	for _, subcommand := range cmd.Commands() {
 		completeHelp(subcommand)
 	}
+}
+
+// InsertIntoHelp adds paragraphs, which end with an empty line, before the last one of a command's help.
+func InsertIntoHelp(cmd *cobra.Command, paragraphs string) {
+	before, last, _ := strings.CutLast(cmd.Long, "\n\n")
+	cmd.Long = before + "\n\n" + paragraphs + last
 }

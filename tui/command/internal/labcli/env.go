@@ -1,5 +1,5 @@
-// Package labcli holds what the lab's commands share beyond package cli: the protocols and scenarios, courses,
-// languages and limits. The program that is only a server does not import it.
+// Package labcli holds what the lab's commands share beyond package cli: the protocols and scenarios, products,
+// languages, limits, and the report on a run. The program that is only a server does not import it.
 package labcli
 
 import (
@@ -12,7 +12,7 @@ import (
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -23,16 +23,18 @@ type Env struct {
 	cli.Console
 	// Lab holds the protocols and the built-in scenarios.
 	*scenarios.Lab
+	Hosting Hosting
+	Course  Course
+	// Assignments is nil unless programs are hosted.
+	Assignments Assignments
+	// IsUnrepeatable is true once a scenario has been loaded whose nodes run in real time.
+	IsUnrepeatable bool
 	// Command is the command that is running.
 	Command *cobra.Command
 	// Lang is the value of --lang.
 	Lang string
 	// Verbose is the value of --verbose.
 	Verbose bool
-	// CourseFolder is the value of --course.
-	CourseFolder string
-	// Student is the value of --student.
-	Student string
 }
 
 // ChangedFlags returns command-line arguments that reproduce the current values of the named flags.
@@ -60,9 +62,9 @@ func (e *Env) ChangedFlags(names ...string) (args []string) {
 
 // AddLanguageFlag adds to a command the flag --lang, which selects the language of its output.
 func (e *Env) AddLanguageFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&e.Lang, "lang", course.English,
-		"the `language` of events and verdicts: "+strings.Join(course.Languages(), " or ")+"; untranslated text appears in English")
-	cli.RestrictFlag(cmd, "lang", "language", course.Languages)
+	cmd.Flags().StringVar(&e.Lang, "lang", library.English,
+		"the `language` of events and verdicts: "+strings.Join(library.Languages(), " or ")+"; untranslated text appears in English")
+	cli.RestrictFlag(cmd, "lang", "language", library.Languages)
 }
 
 // AddVerboseFlag adds the flag --verbose to cmd. Its help text is "also show " followed by

@@ -62,3 +62,13 @@ func ExitCodeOf(report *runner.Report) int {
 	}
 	return cli.ExitOK
 }
+
+// ExplainSaveError takes the error from repeating a failing run in order to save its trace. If the
+// run did not fail again, which means that something is nondeterministic, it gives the error the
+// exit code ExitInternal. Any other error is returned unchanged.
+func ExplainSaveError(err error) error {
+	if errors.Is(err, runner.ErrNotRepeated) {
+		return cli.InternalError(err)
+	}
+	return err
+}

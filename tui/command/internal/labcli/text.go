@@ -5,6 +5,7 @@ import (
 	"io"
 	"unicode/utf8"
 
+	"quorumlab/checker/history"
 	"quorumlab/protocols/i18n"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
@@ -29,4 +30,9 @@ func PrintParagraph(w io.Writer, firstPrefix, indent, text string) {
 // message's text, in which the placeholder Number stands for n with its digits grouped.
 func Count[N int | uint64](id string, n N) i18n.Message {
 	return i18n.New(id, "Count", n, "Number", cli.GroupDigits(uint64(n)))
+}
+
+// LevelNames returns the names of the isolation levels, each after those that it implies.
+func LevelNames() []string {
+	return cli.Map(history.Levels(), func(l history.Level) string { return l.Name })
 }

@@ -153,9 +153,9 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		return err
 	}
 	var started time.Time
-	options.Search.Progress = func(p explore.Progress) { l.updateProgress(labcli.ExploreProgress(p, time.Since(started))) }
+	options.Search.Progress = func(p explore.Progress) { l.UpdateProgress(labcli.ExploreProgress(p, time.Since(started))) }
 	options.Walk.Progress = func(walks int, steps uint64) {
-		l.updateProgress(i18n.List(labcli.Count("command.count.walks", walks), labcli.Count("command.count.steps", steps)))
+		l.UpdateProgress(i18n.List(labcli.Count("command.count.walks", walks), labcli.Count("command.count.steps", steps)))
 	}
 	if len(models) > 0 && !flags.describesOneSearch() {
 		return l.checkSmallModels(ctx, scenarios.Series{Definition: model, Models: models, ExpectsLimits: flags.deep}, options, flags)
@@ -200,7 +200,7 @@ func (l *lab) checkSmallModels(ctx context.Context, series scenarios.Series, opt
 	var started time.Time
 	models := series.Models
 	options.Search.Progress = func(p explore.Progress) {
-		l.updateProgress(i18n.New("command.progress.model", "Name", models[current].Name, "Index", current+1, "Total", len(models), "Progress", labcli.ExploreProgress(p, time.Since(started))))
+		l.UpdateProgress(i18n.New("command.progress.model", "Name", models[current].Name, "Index", current+1, "Total", len(models), "Progress", labcli.ExploreProgress(p, time.Since(started))))
 	}
 	series.OnStart = func(index int) { current, started = index, time.Now() }
 	series.OnResult = func(index int, result *scenarios.CheckResult) {
@@ -246,7 +246,7 @@ func (l *lab) showLastModel(report *smallModelsReport, result *scenarios.CheckRe
 
 // printWithName prints the name and the status of one of a protocol's small models, and then its full report.
 func (c *checkPrinter) printWithName(report *checkReport) {
-	c.lab.printWithSymbol(c.result.Status().Symbol(), i18n.Plain(report.Run), c.result.Status().Describe())
+	c.lab.PrintWithSymbol(c.result.Status().Symbol(), i18n.Plain(report.Run), c.result.Status().Describe())
 	fmt.Fprintln(c.lab.Out)
 	c.print(report)
 }

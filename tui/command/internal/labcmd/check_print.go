@@ -40,19 +40,19 @@ func (c *checkPrinter) print(report *checkReport) {
 	var description string
 	switch {
 	case c.isBrief():
-		description = l.title(c.result.Run.Name, c.result.Run.Title)
+		description = l.Title(c.result.Run.Name, c.result.Run.Title)
 	case l.Verbose || report.Bounds == nil: // The bounds, if there are any, put the settings into words.
 		description = c.result.FormatSettings()
 	}
-	labcli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.result.Name, description))
+	labcli.PrintParagraph(l.Out, "", labcli.ContinuationIndent, l.Title(c.result.Name, description))
 	if c.flags.mutant != "" {
-		l.printLine(i18n.New("command.mutant-planted", "Mutant", c.flags.mutant))
+		l.PrintLine(i18n.New("command.mutant-planted", "Mutant", c.flags.mutant))
 	}
 	var hidden []verdict.Verdict
 	for i, v := range report.Properties {
 		switch {
 		case i >= len(report.Findings): // The scenario expects a property that the model lacks.
-			l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
+			l.PrintWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
 				i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Detail))
 		case v.IsOptional:
 			c.printGoal(report, i)
@@ -63,7 +63,7 @@ func (c *checkPrinter) print(report *checkReport) {
 		}
 	}
 	if unknown := slices.DeleteFunc(slices.Clone(hidden), func(v verdict.Verdict) bool { return v.AsExpected }); len(unknown) > 0 {
-		l.printWithSymbol(verdict.SymbolUnknown, verdict.Unknown.Describe(), i18n.List(cli.Map(unknown, func(v verdict.Verdict) i18n.Message { return c.describeProperty(v.Property) })...))
+		l.PrintWithSymbol(verdict.SymbolUnknown, verdict.Unknown.Describe(), i18n.List(cli.Map(unknown, func(v verdict.Verdict) i18n.Message { return c.describeProperty(v.Property) })...))
 	}
 	fmt.Fprintln(l.Out)
 	if c.result.Scheduler != "" {
@@ -73,30 +73,30 @@ func (c *checkPrinter) print(report *checkReport) {
 	}
 	l.printUnexplored(report.Unexplored)
 	if report.Bounds != nil {
-		l.printParagraph(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
+		l.PrintParagraph(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
 	}
 	if report.Growth != nil {
-		l.printParagraph(report.Growth.Describe())
+		l.PrintParagraph(report.Growth.Describe())
 	}
-	l.printUnchecked(report.Unchecked, false)
+	l.PrintUnchecked(report.Unchecked, false)
 	if c.flags.coverage {
 		l.printCoverage(report)
 	}
 	if c.result.Run != nil {
-		l.printHiddenCount(hidden, len(c.result.Verdicts))
-		l.printOutcome(c.result.Verdicts)
+		l.PrintHiddenCount(hidden, len(c.result.Verdicts))
+		l.PrintOutcome(c.result.Verdicts)
 	} else if len(report.MissedSituations) > 0 {
-		l.printConclusion(verdict.Unknown, i18n.New("command.check.missed-situations", "Names", i18n.List(cli.Map(report.MissedSituations, strconv.Quote)...)))
+		l.PrintConclusion(verdict.Unknown, i18n.New("command.check.missed-situations", "Names", i18n.List(cli.Map(report.MissedSituations, strconv.Quote)...)))
 	} else {
 		status := c.result.Status()
-		l.printConclusion(status, i18n.New("command.check.outcome."+string(status)))
+		l.PrintConclusion(status, i18n.New("command.check.outcome."+string(status)))
 	}
 	if len(report.OmittedFaults) > 0 { // This comes last, because it may be the reason for the exit code.
 		text := i18n.New("command.check.omitted-faults", "Faults", i18n.Clauses(report.OmittedFaults...))
 		if report.Growth != nil {
 			text = i18n.New("command.check.unexplored", "Gaps", i18n.Clauses(report.OmittedFaults...))
 		}
-		labcli.PrintParagraph(l.Out, verdict.SymbolUnknown+" ", continuationIndent, l.Text(text))
+		labcli.PrintParagraph(l.Out, verdict.SymbolUnknown+" ", labcli.ContinuationIndent, l.Text(text))
 	}
 }
 
@@ -105,16 +105,16 @@ func (c *checkPrinter) print(report *checkReport) {
 func (c *checkPrinter) printSmallModel(report *checkReport, isFirst bool) {
 	l := c.lab
 	if isFirst {
-		l.printLine(i18n.New("command.check.small-models", "Protocol", report.Model))
+		l.PrintLine(i18n.New("command.check.small-models", "Protocol", report.Model))
 	}
 	size := labcli.Count("command.count.distinct-states", report.Distinct)
 	if cluster, ok := c.result.Model.(*nodes.Model); ok && len(cluster.UncheckedStepRules()) > 0 {
 		size = i18n.New("command.check.without-step-rules", "States", size)
 	}
-	l.printWithSymbol(verdict.SymbolHolds, i18n.Plain(report.Run), size)
+	l.PrintWithSymbol(verdict.SymbolHolds, i18n.Plain(report.Run), size)
 	if l.Verbose {
-		l.printDetail(i18n.Plain(c.result.FormatSettings()))
-		l.printDetail(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
+		l.PrintDetail(i18n.Plain(c.result.FormatSettings()))
+		l.PrintDetail(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
 	}
 }
 
@@ -125,15 +125,15 @@ func (l *lab) printSmallModelsSummary(report *smallModelsReport) {
 	for _, v := range report.Properties {
 		symbol := v.Status.Symbol()
 		if v.IsOptional {
-			symbol = goalSymbol(v.Status)
+			symbol = labcli.GoalSymbol(v.Status)
 		}
-		l.printWithSymbol(symbol, verdict.PropertyName(v.Property), i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Statement))
+		l.PrintWithSymbol(symbol, verdict.PropertyName(v.Property), i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Statement))
 	}
 	fmt.Fprintln(l.Out)
 	l.printUnexplored(report.Unexplored)
-	l.printParagraph(i18n.New("command.check.left-to-sweeps", "Names", i18n.List(l.uncheckedProperties(report)...), "Command", cli.CommandLine("sweep", report.Model)))
-	l.printParagraph(i18n.New("command.check.see-bounds", "Command", cli.CommandLine("check", report.Model, "--run", report.Models[0].Run)))
-	l.printConclusion(report.Status, i18n.New("command.check.outcome."+string(report.Status)))
+	l.PrintParagraph(i18n.New("command.check.left-to-sweeps", "Names", i18n.List(l.uncheckedProperties(report)...), "Command", cli.CommandLine("sweep", report.Model)))
+	l.PrintParagraph(i18n.New("command.check.see-bounds", "Command", cli.CommandLine("check", report.Model, "--run", report.Models[0].Run)))
+	l.PrintConclusion(report.Status, i18n.New("command.check.outcome."+string(report.Status)))
 }
 
 // uncheckedProperties names the invariants of a protocol that none of its small models has checked, and the
@@ -174,19 +174,19 @@ func (c *checkPrinter) printWalks(r *explore.Result) {
 	if c.result.Scheduler != explore.Uniform {
 		scheduler = i18n.New("command.check.scheduler", "Name", scheduler, "Depth", options.Depth)
 	}
-	l.printParagraph(i18n.New("command.check.walks", "Walks", labcli.Count("command.count.walks", r.Walks),
+	l.PrintParagraph(i18n.New("command.check.walks", "Walks", labcli.Count("command.count.walks", r.Walks),
 		"Steps", labcli.Count("command.count.steps", options.MaxSteps), "Scheduler", scheduler, "Seed", c.flags.Seed))
 	if r.HasFailure() {
-		l.printParagraph(i18n.New("command.check.found-by-walk"))
+		l.PrintParagraph(i18n.New("command.check.found-by-walk"))
 	}
 	if r.Walks < options.Walks && r.Bound != explore.StatesBound {
-		l.printParagraph(i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.Bound))))
+		l.PrintParagraph(i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.Bound))))
 	}
 	if options.Scheduler == explore.PCT { // This is the guarantee of PCT (Burckhardt et al., 2010).
 		walks := uint64(min(1e18, float64(r.Actors)*math.Pow(float64(options.MaxSteps), float64(options.Depth-1))))
-		l.printParagraph(i18n.New("command.check.pct-guarantee", "Depth", options.Depth, "Walks", labcli.Count("command.count.walks", walks), "Actors", r.Actors))
+		l.PrintParagraph(i18n.New("command.check.pct-guarantee", "Depth", options.Depth, "Walks", labcli.Count("command.count.walks", walks), "Actors", r.Actors))
 	}
-	l.printParagraph(i18n.New("command.check.walk-totals", "States", labcli.Count("command.count.states", r.Generated), "Duration", r.Elapsed,
+	l.PrintParagraph(i18n.New("command.check.walk-totals", "States", labcli.Count("command.count.states", r.Generated), "Duration", r.Elapsed,
 		"Terminal", labcli.Count("command.count.walks", r.Terminal)))
 }
 
@@ -195,27 +195,27 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 	l, r := c.lab, report.Result
 	distinct, generated := labcli.Count("command.count.distinct-states", r.Distinct), cli.GroupDigits(r.Generated)
 	if report.Complete {
-		l.printParagraph(i18n.New("command.check.complete", "States", distinct, "Generated", generated, "Depth", r.Depth))
+		l.PrintParagraph(i18n.New("command.check.complete", "States", distinct, "Generated", generated, "Depth", r.Depth))
 	} else {
-		l.printParagraph(i18n.New("command.check.incomplete", "Limit", describeLimit(string(r.Bound)), "States", distinct,
+		l.PrintParagraph(i18n.New("command.check.incomplete", "Limit", describeLimit(string(r.Bound)), "States", distinct,
 			"Generated", generated, "Depth", r.Depth, "Frontier", cli.GroupDigits(r.Frontier)))
 		c.printHigherLimit(r)
 		c.printLaterWalks(r)
 	}
 	if l.Verbose {
-		l.printParagraph(i18n.New("command.check.cost", "Duration", r.Elapsed, "Rate", cli.GroupDigits(uint64(report.PerSecond)),
+		l.PrintParagraph(i18n.New("command.check.cost", "Duration", r.Elapsed, "Rate", cli.GroupDigits(uint64(report.PerSecond)),
 			"Workers", labcli.Count("command.count.workers", report.Workers), "Megabytes", fmt.Sprintf("%.1f", float64(r.Bytes)/1e6),
 			"BytesPerState", fmt.Sprintf("%.1f", report.BytesPerState)))
-		l.printParagraph(i18n.New("command.check.method", "Reductions", c.describeReductions(),
+		l.PrintParagraph(i18n.New("command.check.method", "Reductions", c.describeReductions(),
 			"Terminal", cli.GroupDigits(r.Terminal)))
-		l.printParagraph(c.describeCollisions(r.CollisionBound))
+		l.PrintParagraph(c.describeCollisions(r.CollisionBound))
 	}
 	if r.Suffixes > 0 {
 		text := i18n.New("command.check.simulated", "States", labcli.Count("command.count.quiescent-states", r.Suffixes), "Properties", i18n.Clauses(cli.Map(report.Simulated, c.describeProperty)...))
 		if r.SuffixesTruncated {
 			text = i18n.Sentences(text, i18n.New("command.check.simulated-partly"))
 		}
-		l.printParagraph(text)
+		l.PrintParagraph(text)
 	}
 }
 
@@ -231,7 +231,7 @@ func (c *checkPrinter) printLaterWalks(r *explore.Result) {
 	} else if r.Walks < c.flags.walk.Walks && r.WalkBound != explore.StatesBound {
 		text = i18n.Sentences(text, i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.WalkBound))))
 	}
-	c.lab.printParagraph(text)
+	c.lab.PrintParagraph(text)
 }
 
 // printHigherLimit tells the user which command-line flag to raise if the model checker stopped at
@@ -241,7 +241,7 @@ func (c *checkPrinter) printHigherLimit(r *explore.Result) {
 	switch r.Bound {
 	case explore.StatesBound:
 		if limit := c.flags.MaxStates; limit > 0 && r.Distinct > limit {
-			c.lab.printParagraph(i18n.New("command.check.limit-exceeded", "Limit", cli.GroupDigits(limit)))
+			c.lab.PrintParagraph(i18n.New("command.check.limit-exceeded", "Limit", cli.GroupDigits(limit)))
 		}
 		flag = fmt.Sprint("--max-states ", uint64(math.Pow10(len(fmt.Sprint(r.Distinct))+1)))
 	case explore.DepthBound:
@@ -251,7 +251,7 @@ func (c *checkPrinter) printHigherLimit(r *explore.Result) {
 	default:
 		return
 	}
-	c.lab.printParagraph(i18n.New("command.check.raise-limit", "Flag", flag))
+	c.lab.PrintParagraph(i18n.New("command.check.raise-limit", "Flag", flag))
 }
 
 // describeReductions names the state-space reduction that the flags turned on.
@@ -326,26 +326,26 @@ func (c *checkPrinter) printFinding(report *checkReport, index int) {
 	if v.Status == verdict.Violated { // Without a label, the statement would read as what was found.
 		statement = i18n.New("command.check.violated-statement", "Statement", statement)
 	}
-	l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
+	l.PrintWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
 		i18n.New("verdict.with-detail", "Text", c.describeStatus(report, index), "Detail", statement))
 	if f.Verdict != verdict.Violated {
-		l.printDetail(v.Detail)
+		l.PrintDetail(v.Detail)
 		return
 	}
 	sameAs := propertyWithSamePath(report.Findings[:index], f)
 	if sameAs != "" && v.Length > 0 {
-		l.printDetail(i18n.New("command.check.same-counterexample", "Property", c.describeProperty(sameAs)))
+		l.PrintDetail(i18n.New("command.check.same-counterexample", "Property", c.describeProperty(sameAs)))
 	} else if len(v.Outline) > 0 {
 		if c.isBrief() {
-			l.printDetail(i18n.New("command.check.outline-only"))
+			l.PrintDetail(i18n.New("command.check.outline-only"))
 		} else {
-			l.printDetail(i18n.New("command.check.outline"))
+			l.PrintDetail(i18n.New("command.check.outline"))
 		}
 		for _, entry := range v.Outline {
 			labcli.PrintParagraph(l.Out, fmt.Sprintf("      %3d  ", entry.Step), "           ", l.Text(entry.Text))
 		}
 	}
-	l.printDetail(v.Detail)
+	l.PrintDetail(v.Detail)
 	labcli.PrintStack(l.Out, v.Stack)
 	if sameAs == "" && (!c.isBrief() || f.Path.Loop > 0) {
 		l.printSteps(v.Run, f.Path.Loop)
@@ -368,7 +368,7 @@ func (l *lab) printSteps(steps []explore.DescribedStep, loop int) {
 		}
 	}
 	if loop > 0 {
-		l.printDetail(i18n.New("command.check.loop", "Step", loop))
+		l.PrintDetail(i18n.New("command.check.loop", "Step", loop))
 	}
 }
 
@@ -400,7 +400,7 @@ func changeLines(before, after string) []string {
 // did each kind of thing, such as handling a message of a certain type.
 func (l *lab) printCoverage(report *checkReport) {
 	if len(report.Coverage) == 0 {
-		l.printParagraph(i18n.New("command.coverage.no-steps"))
+		l.PrintParagraph(i18n.New("command.coverage.no-steps"))
 		return
 	}
 	printRow := func(name string, times uint64) {
@@ -410,17 +410,17 @@ func (l *lab) printCoverage(report *checkReport) {
 		}
 		fmt.Fprintf(l.Out, "    %-40s %s\n", name, text)
 	}
-	l.printParagraph(i18n.New("command.coverage.steps"))
+	l.PrintParagraph(i18n.New("command.coverage.steps"))
 	for _, kind := range report.Coverage {
 		printRow(kind.Kind, kind.Steps)
 	}
 	for i, branch := range report.Branches {
 		if i == 0 || branch.Category != report.Branches[i-1].Category {
-			l.printParagraph(i18n.New("command.coverage.branches", "Category", branch.Category))
+			l.PrintParagraph(i18n.New("command.coverage.branches", "Category", branch.Category))
 		}
 		printRow(branch.Name, branch.Taken)
 	}
-	l.printParagraph(i18n.New("command.coverage.never-taken", "Names", i18n.First(i18n.Clauses(report.NeverTaken...), i18n.New("command.none"))))
+	l.PrintParagraph(i18n.New("command.coverage.never-taken", "Names", i18n.First(i18n.Clauses(report.NeverTaken...), i18n.New("command.none"))))
 }
 
 // printUnexplored lists the kinds of event, such as a crash, that never occurred in a
@@ -436,5 +436,5 @@ func (l *lab) printUnexplored(gaps []checkGap) {
 		}
 		return i18n.New("command.check.gap", "Text", gap.Text, "Setting", gap.Setting)
 	})
-	l.printParagraph(i18n.New("command.check.unexplored", "Gaps", i18n.Clauses(texts...)))
+	l.PrintParagraph(i18n.New("command.check.unexplored", "Gaps", i18n.Clauses(texts...)))
 }

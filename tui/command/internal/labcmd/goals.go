@@ -10,35 +10,20 @@ import (
 	"quorumlab/tui/command/internal/labcli"
 )
 
-// goalSymbol returns the symbol for the status of a goal. Missing a goal is no failure.
-func goalSymbol(status verdict.Status) string {
-	if status == verdict.Unreachable {
-		return verdict.SymbolVacuous
-	}
-	return status.Symbol()
-}
-
-// printRunGoals prints whether and when a run has reached each goal.
-func (l *lab) printRunGoals(goals []verdict.Verdict) {
-	for _, v := range goals {
-		l.printWithSymbol(goalSymbol(v.Status), i18n.Plain(v.Property), v.Detail)
-	}
-}
-
 // printSweepGoals prints how many runs of a sweep have reached each goal, and the first of them.
 func (l *lab) printSweepGoals(report *scenarios.SweepReport) {
 	for _, key := range slices.Sorted(maps.Keys(report.Goals)) {
 		g := report.Goals[key]
 		runs := labcli.Count("command.count.runs", g.Runs)
 		if g.Reached == 0 {
-			l.printWithSymbol(goalSymbol(verdict.Unreachable), i18n.Plain(key), i18n.New("state.goal-in-no-run", "Runs", runs))
+			l.PrintWithSymbol(labcli.GoalSymbol(verdict.Unreachable), i18n.Plain(key), i18n.New("state.goal-in-no-run", "Runs", runs))
 			continue
 		}
 		first := i18n.New("command.sweep.failed-in-generated", "Name", generatedPrefix+g.First.Protocol, "Seed", g.First.Seed)
 		if g.First.Protocol == "" {
 			first = i18n.New("command.sweep.failed-in", "Scenario", g.First.Scenario, "Run", g.First.Run, "Seed", g.First.Seed, "Faults", describeMode(g.First.Mode))
 		}
-		l.printWithSymbol(goalSymbol(verdict.Reachable), i18n.Plain(key), i18n.New("state.goal-in-runs", "Reached", g.Reached, "Runs", runs, "First", first))
+		l.PrintWithSymbol(labcli.GoalSymbol(verdict.Reachable), i18n.Plain(key), i18n.New("state.goal-in-runs", "Reached", g.Reached, "Runs", runs, "First", first))
 	}
 }
 
@@ -49,7 +34,7 @@ func (c *checkPrinter) printGoal(report *checkReport, index int) {
 	if f.Verdict != verdict.Unreachable {
 		status = c.describeStatus(report, index)
 	}
-	l.printWithSymbol(goalSymbol(f.Verdict), i18n.Plain(v.Property), i18n.New("verdict.with-detail", "Text", status, "Detail", v.Statement))
-	l.printDetail(v.Detail)
+	l.PrintWithSymbol(labcli.GoalSymbol(f.Verdict), i18n.Plain(v.Property), i18n.New("verdict.with-detail", "Text", status, "Detail", v.Statement))
+	l.PrintDetail(v.Detail)
 	l.printSteps(v.Run, 0)
 }

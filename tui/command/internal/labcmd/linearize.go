@@ -99,7 +99,7 @@ func newLinearize(l *lab) *cobra.Command {
 	f.Func("level", "the isolation `level` that transactions must have; default: the strictest", flags.addLevels)
 	cli.CompleteFlag(cmd, "model", historyfile.ModelNames)
 	cli.RestrictFlag(cmd, "order", "order", func() []string { return []string{orderRealTime, orderSession} })
-	cli.CompleteFlag(cmd, "level", levelNames)
+	cli.CompleteFlag(cmd, "level", labcli.LevelNames)
 	f.StringSliceVar(&flags.allow, "allow", nil, "`anomalies` that do not violate the level, such as G2-item")
 	f.StringSliceVar(&flags.forbid, "forbid", nil, "further `anomalies` that violate the level, such as lost-update")
 	f.StringVar(&flags.picture, "svg", "", "draw a short history of registers, or the cycle of transactions that violates the level, in an .svg `file`")
@@ -148,11 +148,6 @@ func (f *linearizeFlags) addElleCLIFlags(cmd *cobra.Command) {
 // `linearize --model` can check a history.
 func modelNames() []string {
 	return cli.Map(history.Models(), func(m history.Model) string { return m.Name })
-}
-
-// levelNames returns the names of the isolation levels, each after those that it implies.
-func levelNames() []string {
-	return cli.Map(history.Levels(), func(l history.Level) string { return l.Name })
 }
 
 // modelTable formats, for the help text, the data types against which a history can be checked,

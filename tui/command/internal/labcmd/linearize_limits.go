@@ -55,7 +55,7 @@ func (p *historyProgress) describe() i18n.Message {
 func (l *lab) progressTicker(p *historyProgress) func() {
 	return func() {
 		if l.Progress.IsDue() {
-			l.showProgress(p.describe())
+			l.ShowProgress(p.describe())
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/builtin"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
@@ -141,19 +141,19 @@ func (l *lab) listEntries(kind string) ([]listEntry, error) {
 			return listEntry{d.Name, d.Statement, form}
 		}), nil
 	}
-	rows, err := course.Rows(l.Lab)
-	return cli.Map(rows, func(r course.Row) listEntry { return listEntry{r.Topic, l.rowText(r), r} }), err
+	rows, err := builtin.Rows(l.Lab)
+	return cli.Map(rows, func(r builtin.Row) listEntry { return listEntry{r.Topic, l.rowText(r), r} }), err
 }
 
 // scenarioEntries returns the items that the command `list` shows for the built-in scenarios. The
 // titles in the text output are in the language of --lang.
 func (l *lab) scenarioEntries() (entries []listEntry, err error) {
-	library, err := l.Library()
+	all, err := l.Library()
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range library {
-		title, err := course.TranslateTitle(e.Name, e.Title, l.Lang)
+	for _, e := range all {
+		title, err := library.TranslateTitle(e.Name, e.Title, l.Lang)
 		if err != nil {
 			return nil, err
 		}
@@ -179,7 +179,7 @@ func modelEntry(entry explore.Definition) listEntry {
 // rowText formats one demonstration from the built-in course on distributed systems, for the
 // command `list`. A demonstration is a simulated run of a scenario. The text gives its command
 // line, what it teaches, and which properties should hold or be violated.
-func (l *lab) rowText(r course.Row) string {
+func (l *lab) rowText(r builtin.Row) string {
 	var w strings.Builder
 	fmt.Fprintln(&w, "  "+cli.CommandLine("run", r.Scenario, "--run", r.Run))
 	labcli.PrintParagraph(&w, "      ", "      ", r.Lesson)

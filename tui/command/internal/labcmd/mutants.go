@@ -41,8 +41,8 @@ func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 			wanted = append(wanted, m)
 		}
 	}
-	l.showProgress(i18n.New("command.progress.mutants", "Count", len(wanted)))
-	report, err := l.TestMutants(ctx, scenarios.MutationOptions{Mutants: wanted, Jobs: flags.jobs, Progress: l.updateProgress})
+	l.ShowProgress(i18n.New("command.progress.mutants", "Count", len(wanted)))
+	report, err := l.TestMutants(ctx, scenarios.MutationOptions{Mutants: wanted, Jobs: flags.jobs, Progress: l.UpdateProgress})
 	if err != nil {
 		return err
 	}
@@ -101,13 +101,13 @@ func (l *lab) printSweptMutants(report *scenarios.MutationReport) {
 		statuses = append(statuses, status)
 		rows = append(rows, []i18n.Message{i18n.Plain(m.Mutant), i18n.Plain(m.Property), i18n.Plain(m.Scenario), detected, size, control})
 	}
-	l.printTable(rows)
+	l.PrintTable(rows)
 	for _, m := range report.Mutants {
 		if m.Found && m.ViolatedProperty != m.Property {
-			l.printParagraph(i18n.New("command.mutants.other-property", "Mutant", m.Mutant, "Expected", m.Property, "Violated", m.ViolatedProperty, "Detail", m.Counterexample))
+			l.PrintParagraph(i18n.New("command.mutants.other-property", "Mutant", m.Mutant, "Expected", m.Property, "Violated", m.ViolatedProperty, "Detail", m.Counterexample))
 		}
 		if !m.ControlFailure.IsZero() {
-			l.printParagraph(i18n.New("command.mutants.control-failure", "Mutant", m.Mutant, "Failure", m.ControlFailure))
+			l.PrintParagraph(i18n.New("command.mutants.control-failure", "Mutant", m.Mutant, "Failure", m.ControlFailure))
 		}
 	}
 	l.printMutationOutcome(statuses)
@@ -150,7 +150,7 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 		return err
 	}
 	results, err := l.CheckMutants(ctx, wanted, flags.Options, func(i int) {
-		l.showProgress(i18n.New("command.progress.mutant", "Mutant", wanted[i].Name, "Index", i+1, "Total", len(wanted)))
+		l.ShowProgress(i18n.New("command.progress.mutant", "Mutant", wanted[i].Name, "Index", i+1, "Total", len(wanted)))
 	})
 	if err != nil && (ctx.Err() == nil || len(results) == 0) {
 		return cmp.Or(ctx.Err(), cli.InternalError(err))
@@ -181,13 +181,13 @@ func (l *lab) printCheckedMutants(report mutantChecks) {
 		}
 		rows = append(rows, []i18n.Message{
 			i18n.Plain(m.Mutant), property, i18n.Plain(length), i18n.Plain(cli.GroupDigits(m.Distinct)),
-			i18n.Plain(render.Duration(fromSeconds(m.Seconds))), describeControl(m.Control),
+			i18n.Plain(render.Duration(labcli.FromSeconds(m.Seconds))), describeControl(m.Control),
 			i18n.First(i18n.Plain(m.DefaultModel), i18n.New("command.mutants.beyond-default")),
 		})
 	}
-	l.printTable(rows)
+	l.PrintTable(rows)
 	if len(report.Skipped) > 0 {
-		l.printParagraph(i18n.New("command.mutants.skipped", "Names", i18n.List(report.Skipped...)))
+		l.PrintParagraph(i18n.New("command.mutants.skipped", "Names", i18n.List(report.Skipped...)))
 	}
 	l.printMutationOutcome(cli.Map(report.Mutants, (*runner.MutantCheck).Verdict))
 }
@@ -213,10 +213,10 @@ func (l *lab) printMutationOutcome(statuses []verdict.Status) {
 	partly := i18n.New("command.mutants.some-detected", "Count", len(statuses)-len(failed), "Total", len(statuses))
 	switch {
 	case len(failed) == 0:
-		l.printConclusion(verdict.Holds, i18n.New("command.mutants.all-detected", "Count", len(statuses)))
+		l.PrintConclusion(verdict.Holds, i18n.New("command.mutants.all-detected", "Count", len(statuses)))
 	case slices.Contains(failed, verdict.Violated):
-		l.printConclusion(verdict.Violated, partly)
+		l.PrintConclusion(verdict.Violated, partly)
 	default:
-		l.printConclusion(verdict.Unknown, partly)
+		l.PrintConclusion(verdict.Unknown, partly)
 	}
 }

@@ -19,7 +19,8 @@ import (
 	"quorumlab/reports/guides"
 	"quorumlab/reports/site"
 	"quorumlab/reports/sitebuild"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
@@ -141,7 +142,6 @@ func newSite(l *lab) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&opens, "open", false, "open the site in your browser; the variable BROWSER may name one")
-	l.AddCourseFlag(cmd)
 	labcli.AddSourceFlag(cmd, &source)
 	return cmd
 }
@@ -150,22 +150,19 @@ func newSite(l *lab) *cobra.Command {
 // pages, the guides, and the simulator compiled for browsers. source is the folder of quorumlab's
 // source code, or "" to search for it.
 func (l *lab) site(ctx context.Context, folder, source string) error {
-	c, err := l.Course()
-	if err == nil && l.CourseFolder != "" {
-		err = l.CheckCourse(ctx, c)
-	}
+	c, err := l.Course.Site()
 	if err != nil {
 		return err
 	}
-	chapters, err := c.Chapters(l.Lab, course.English)
+	lessons, err := c.Lessons(library.English)
 	if err != nil {
 		return cli.InternalError(err) // The course has been checked.
 	}
-	base, err := l.siteBase(ctx, source, chapters)
+	base, err := l.siteBase(ctx, source, lessons)
 	if err != nil {
 		return err
 	}
-	if err := guides.CheckCode(base, chapters); err != nil {
+	if err := guides.CheckCode(base, lessons); err != nil {
 		return cli.UsageError("correct the lesson's key `code`, or name a checkout of quorumlab that has the function with --lab", "%w", err)
 	}
 	l.Progress.Show("preparing the lessons, and comparing the protocols")
@@ -183,7 +180,7 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 }
 
 // siteBase returns the simulator and the guides of the site beside this program, or else compiles them. source is the value of --lab.
-func (l *lab) siteBase(ctx context.Context, source string, chapters []course.Chapter) (sitebuild.Base, error) {
+func (l *lab) siteBase(ctx context.Context, source string, lessons []*spec.Scenario) (sitebuild.Base, error) {
 	if shipped := shippedSite(); source == "" && shipped != "" {
 		base, err := sitebuild.Reuse(os.DirFS(shipped))
 		if err != nil {
@@ -203,7 +200,7 @@ func (l *lab) siteBase(ctx context.Context, source string, chapters []course.Cha
 		return nil, cli.UsageError("site needs a checkout of quorumlab; name its folder with --lab", "%s has quorumlab's code, but not its documents", source)
 	}
 	l.Progress.Show("building the simulator for browsers")
-	base, err := sitebuild.Compile(ctx, source, chapters)
+	base, err := sitebuild.Compile(ctx, source, lessons)
 	if err != nil {
 		return nil, cli.UsageError("check that `go build .` works in that folder", "%s: %w", source, err)
 	}
@@ -226,9 +223,7 @@ func shippedSite() string {
 
 // siteFolder returns the folder that the arguments of `site` name, or else one in the user's cache.
 func siteFolder(args []string) (string, error) {
-	if len(args) > 0 && labcli.IsCourse(args[0]) {
-		return "", cli.UsageError("to build it: "+cli.CommandLine("site", "public", "--course", args[0]), "%s is a course, but the argument names the folder to write", args[0])
-	} else if len(args) > 0 {
+	if len(args) > 0 {
 		return args[0], nil
 	}
 	cache, err := os.UserCacheDir()

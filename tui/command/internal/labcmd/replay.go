@@ -26,7 +26,6 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios/cluster/supervisor"
-	"quorumlab/scenarios/course/question"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -61,7 +60,7 @@ func newReplay(l *lab) *cobra.Command {
 			return l.replay(cmd.Context(), args[0])
 		},
 	}
-	l.addRunOutputFlags(cmd)
+	l.AddRunOutputFlags(cmd)
 	return l.WithJSONFlag(cmd)
 }
 
@@ -85,11 +84,11 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	}
 	l.PrintResult(report, func() {
 		fmt.Fprintln(l.Out, l.Paint.Strong(report.Scenario))
-		l.printRuns(report, math.MaxInt)
-		l.printCounts(report)
-		l.printLine(i18n.New("command.replay.same", "Steps", labcli.Count("command.count.steps", report.Steps)))
+		l.PrintRuns(report, math.MaxInt)
+		l.PrintCounts(report)
+		l.PrintLine(i18n.New("command.replay.same", "Steps", labcli.Count("command.count.steps", report.Steps)))
 		if name != "-" {
-			l.printFirstStepCommand(report, name)
+			l.PrintFirstStepCommand(report, name)
 		}
 	})
 	return cli.ExitWith(labcli.ExitCodeOf(report))
@@ -128,7 +127,7 @@ func (l *lab) openTrace(name string) (*traceFile, error) {
 	} else if file, err = cli.OpenFile(name); err != nil {
 		return nil, err
 	}
-	l.programs.Nearby = filepath.Dir(name)
+	l.Hosting.LookIn(filepath.Dir(name))
 	buffered, kind := bufio.NewReaderSize(file, 64<<10), unknownTrace // A node's header is much shorter than the buffer.
 	beginning, _ := buffered.Peek(buffered.Size())
 	switch header, err := trace.NewReader(bytes.NewReader(beginning)).Next(); {
@@ -175,7 +174,7 @@ func (l *lab) replayCounterexample(file *traceFile) error {
 	if err != nil {
 		return cli.InternalError(cli.WithFileName(file.name, err))
 	}
-	if t.Parameters[question.TextParameter] != "" { // The answer to a question need not violate anything.
+	if l.Course.IsAnswer(t) { // The answer to a question need not violate anything.
 		steps := explore.DescribePath(model, path)
 		l.PrintResult(counterexampleReplay{1, t.Model, t.Parameters, t.Mutant, "", false, steps}, func() { l.printSteps(steps, path.Loop) })
 		return nil
@@ -187,15 +186,15 @@ func (l *lab) replayCounterexample(file *traceFile) error {
 	}
 	violated, steps := explore.Demonstrates(model, path, property), explore.DescribePath(model, path)
 	l.PrintResult(counterexampleReplay{1, t.Model, t.Parameters, t.Mutant, t.Property, violated, steps}, func() {
-		fmt.Fprintln(l.Out, l.title(t.Model, l.Text(i18n.New("command.replay.counterexample", "Steps", labcli.Count("command.count.steps", len(steps))))))
+		fmt.Fprintln(l.Out, l.Title(t.Model, l.Text(i18n.New("command.replay.counterexample", "Steps", labcli.Count("command.count.steps", len(steps))))))
 		l.printSteps(steps, path.Loop)
 		if !violated {
-			l.printWithSymbol(verdict.SymbolUnknown, verdict.PropertyName(t.Property), i18n.New("command.replay.not-violated"))
+			l.PrintWithSymbol(verdict.SymbolUnknown, verdict.PropertyName(t.Property), i18n.New("command.replay.not-violated"))
 			return
 		}
-		l.printWithSymbol(verdict.SymbolViolated, verdict.PropertyName(t.Property), verdict.Violated.Describe())
+		l.PrintWithSymbol(verdict.SymbolViolated, verdict.PropertyName(t.Property), verdict.Violated.Describe())
 		if isCluster {
-			l.printDetail(cluster.DescribeViolation(path, t.Property))
+			l.PrintDetail(cluster.DescribeViolation(path, t.Property))
 			if failure := cluster.Failure(path); failure != nil {
 				labcli.PrintStack(l.Out, failure.Stack)
 			}
@@ -247,15 +246,11 @@ func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...f
 	return nodetrace.Check(ctx, l.Catalog, l.Monitors, sources, watchers...)
 }
 
-// historyFileName is the name of the file that holds the history of client operations, in the
-// folder where the results of a simulation or of a test on real processes are saved.
-const historyFileName = "history.jsonl"
-
 // checkClusterHistory checks the client history that `torture`, the fault-injection test on real
 // processes, left in a cluster's folder. traceName is the path of any node's trace in that folder.
 // It returns no verdicts if there is no history.
 func checkClusterHistory(ctx context.Context, traceName string) ([]verdict.Verdict, error) {
-	name := filepath.Join(filepath.Dir(filepath.Dir(traceName)), historyFileName)
+	name := filepath.Join(filepath.Dir(filepath.Dir(traceName)), labcli.HistoryFileName)
 	ops, _, err := labcli.ReadHistory(name, historyfile.DecodeOptions{Model: history.KV()})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -297,17 +292,17 @@ func (l *lab) replayNodes(ctx context.Context, names []string) error {
 func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *nodetrace.Report) {
 	for _, in := range report.Incarnations {
 		text := i18n.New("command.replay.incarnation", "Node", in.Node, "Cluster", in.Cluster, "Protocol", i18n.List(in.Protocol, in.Mutant),
-			"Started", in.Started.Format(time.RFC3339), "Steps", labcli.Count("command.count.steps", in.Steps), "Duration", fromSeconds(in.Seconds), "Hash", in.Hash)
+			"Started", in.Started.Format(time.RFC3339), "Steps", labcli.Count("command.count.steps", in.Steps), "Duration", labcli.FromSeconds(in.Seconds), "Hash", in.Hash)
 		if in.Unfinished {
 			text = i18n.Sentences(text, i18n.New("command.replay.unfinished"))
 		}
-		l.printLine(text)
+		l.PrintLine(text)
 	}
-	l.printVerdicts(report.Verdicts)
+	l.PrintVerdicts(report.Verdicts)
 	l.printStepCommands(names, report.Verdicts, checked)
-	l.printHiddenCount(report.Verdicts, len(report.Verdicts))
-	l.printOutcome(report.Verdicts)
-	l.printLine(i18n.New("command.replay.same-effects", "Steps", labcli.Count("command.count.steps", report.Steps), "Count", len(report.Incarnations)))
+	l.PrintHiddenCount(report.Verdicts, len(report.Verdicts))
+	l.PrintOutcome(report.Verdicts)
+	l.PrintLine(i18n.New("command.replay.same-effects", "Steps", labcli.Count("command.count.steps", report.Steps), "Count", len(report.Incarnations)))
 	if slices.ContainsFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == "single-system-image" }) {
 		l.Hint("the servers' traces do not show what clients do with their locks and watches, so the invariants about that are not exercised")
 	}
@@ -333,7 +328,7 @@ func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, chec
 		if v.Step != 0 && !slices.Contains(printed, v.Step) {
 			printed = append(printed, v.Step)
 			command := cli.CommandLine("step", argument, "--at", fmt.Sprint(v.Step))
-			l.printLine(i18n.New("command.replay.open-step", "Step", i18n.Step(v.Step), "Time", checked.Locate(v.Step).Time, "Command", command))
+			l.PrintLine(i18n.New("command.replay.open-step", "Step", i18n.Step(v.Step), "Time", checked.Locate(v.Step).Time, "Command", command))
 		}
 	}
 }

@@ -20,6 +20,8 @@ import (
 	"quorumlab/protocols/support/hint"
 	"quorumlab/reports"
 	"quorumlab/scenarios/cluster/foreign"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
@@ -181,10 +183,10 @@ func (l *lab) collectReportData(ctx context.Context, flags reportFlags) (*report
 	if err != nil {
 		return nil, err
 	}
-	l.showProgress(i18n.New("command.progress.report", "Count", len(rows), "Seeds", labcli.Count("command.count.seeds", len(seeds))))
+	l.ShowProgress(i18n.New("command.progress.report", "Count", len(rows), "Seeds", labcli.Count("command.count.seeds", len(seeds))))
 	started := time.Now()
 	return reports.Collect(ctx, l.Lab, rows, seeds, func(done, of int) {
-		l.updateProgress(i18n.New("command.progress.report-runs", "Done", done, "Total", of, "Percent", 100*done/of, "Seconds", int(time.Since(started).Seconds())))
+		l.UpdateProgress(i18n.New("command.progress.report-runs", "Done", done, "Total", of, "Percent", 100*done/of, "Seconds", int(time.Since(started).Seconds())))
 	})
 }
 
@@ -213,7 +215,7 @@ func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, serve
 		ClusterOptions: l.clusterOptions,
 		OnViolation: func(v *reports.ServerViolation) error {
 			l.Hint("%s: %s; see %s", v.Server, l.Text(v.Verdict.Line()), v.Dir)
-			return writeHistory(filepath.Join(v.Dir, run, historyFileName), v.Result)
+			return labcli.WriteHistory(filepath.Join(v.Dir, run, labcli.HistoryFileName), v.Result)
 		},
 	})
 	if v, ok := errors.AsType[*reports.ServerViolation](err); ok {
@@ -326,6 +328,23 @@ func (l *lab) printAnswer(report *reports.Report) {
 		labcli.PrintParagraph(l.Out, l.Paint.Violated("✗ "), "    ", report.Failure.Error())
 		labcli.PrintStack(l.Out, report.Failure.Stack)
 	}
-	l.printUnchecked(report.Unchecked, true)
+	l.PrintUnchecked(report.Unchecked, true)
 	fmt.Fprintln(l.Out, report.Command)
+}
+
+// uncheckedByReport lists all expected results of the scenario given to `report --scenario`, so
+// that the user can be told that they were not checked. That command only measures.
+func (l *lab) uncheckedByReport(flags reportFlags) (unchecked []spec.Unchecked, err error) {
+	if flags.scenario == "" {
+		return nil, nil
+	}
+	scenario, err := l.loadScenario(flags.scenario, &scenarioFlags{})
+	if err != nil {
+		return nil, err
+	}
+	for _, run := range scenario.Runs {
+		run.Unchecked = nil // That lists the targets, which a report does check.
+		unchecked = append(unchecked, runner.AllUnchecked(run, i18n.New("command.report-only-measures"))...)
+	}
+	return unchecked, nil
 }

@@ -13,9 +13,10 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // scenarioFlags holds the flags that the commands which execute a scenario have in common.
@@ -34,7 +35,7 @@ type scenarioFlags struct {
 // --mutant, which switches on a deliberate bug. It also makes the shell complete the names of
 // scenarios.
 func (p *scenarioFlags) register(l *lab, cmd *cobra.Command) {
-	p.registerSet(cmd)
+	labcli.AddSetFlag(cmd, &p.sets)
 	cmd.Flags().StringVar(&p.mutant, "mutant", "", "plant the known bug with this `name` in every node; see \"list mutants\"")
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
 	cmd.ValidArgsFunction = cli.CompleteFrom(l.BuiltinNames)
@@ -44,16 +45,8 @@ func (p *scenarioFlags) register(l *lab, cmd *cobra.Command) {
 // --mutant, --seed and --run.
 func (p *scenarioFlags) registerWithSeed(l *lab, cmd *cobra.Command) {
 	p.register(l, cmd)
-	p.registerSeed(cmd)
+	labcli.AddSeedFlag(cmd, &p.seed)
 	cmd.Flags().StringVar(&p.run, "run", "", "execute only the run with this `name`")
-}
-
-func (p *scenarioFlags) registerSet(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "override a value of the scenario, as `path=value`; may be repeated")
-}
-
-func (p *scenarioFlags) registerSeed(cmd *cobra.Command) {
-	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of all random choices")
 }
 
 // registerMode adds the flag --mode, which selects one of the runs that a sweep makes of a scenario and a seed.
@@ -68,20 +61,9 @@ func (p *scenarioFlags) registerMode(cmd *cobra.Command) {
 // modeFor returns the value of --mode, or its default for the scenario.
 func (p *scenarioFlags) modeFor(scenario *spec.Scenario) scenarios.Mode {
 	if p.mode == "" && p.takesMode {
-		return defaultMode(scenario)
+		return labcli.DefaultMode(scenario)
 	}
 	return cmp.Or(scenarios.Mode(p.mode), scenarios.Scripted)
-}
-
-// defaultMode returns the faults of a single run: the scripted ones, except for a program that has only random ones. The
-// faults of `test --nemesis` are random, and the scenario that it writes must not pass without them.
-func defaultMode(scenario *spec.Scenario) scenarios.Mode {
-	for _, run := range scenario.Runs {
-		if run.Program == nil || !run.HasSwarm() || len(run.Timeline) > 0 {
-			return scenarios.Scripted
-		}
-	}
-	return scenarios.Swarm
 }
 
 // refineHelp is the help text of the flag --refine, which checks that the Zab implementation
@@ -102,24 +84,6 @@ func (l *lab) checkRefineFlag(refine bool, all ...*spec.Scenario) error {
 		all[0].Name, strings.Join(used, ", "))
 }
 
-// repeatCommand returns a shell command line with which the user can reproduce a result. The line
-// consists of the given subcommand, scenario name and flags, followed by those flags of the current
-// invocation that affect a run, such as --set. The scenario name is "" for `test`.
-func (l *lab) repeatCommand(subcommand, scenario string, flags ...string) string {
-	if scenario != "" {
-		flags = append([]string{scenario}, flags...)
-	}
-	return cli.CommandLine(slices.Concat([]string{subcommand}, flags, l.ChangedFlags("mode"), l.runFlags(), l.ChangedFlags(outputFlagNames...))...)
-}
-
-// outputFlagNames lists the flags that change only how a result is printed.
-var outputFlagNames = []string{"lang", "verbose"}
-
-// runFlags returns the flags of the current invocation that affect a run, with their values.
-func (l *lab) runFlags() []string {
-	return l.ChangedFlags("set", "mutant", "refine")
-}
-
 // stepArguments returns the arguments with which `step` opens the given scenario and seed, including
 // those flags of the current invocation that affect a run.
 func (l *lab) stepArguments(scenario string, seed uint64) []string {
@@ -132,12 +96,12 @@ func (l *lab) stepArguments(scenario string, seed uint64) []string {
 // loadScenario returns the scenario that nameOrPath names. It loads any external programs that it uses as
 // nodes, and translates the scenario's commentary into the language of --lang.
 func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
-	if scenario, err := l.loadLesson(nameOrPath, p); scenario != nil || err != nil {
+	if scenario, err := l.Course.Lesson(nameOrPath, p.sets, p.mode); scenario != nil || err != nil {
 		return scenario, err
 	}
 	scenario, err := l.readScenario(nameOrPath, p)
 	if err == nil {
-		err = l.openPrograms(scenario)
+		err = l.Hosting.Admit(scenario)
 	}
 	if err != nil {
 		return nil, err
@@ -145,29 +109,12 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 	if scenario.Seed != nil && !l.Command.Flags().Changed("seed") {
 		p.seed = *scenario.Seed
 	}
-	l.markRequiredExpectations(scenario, p)
+	l.MarkRequiredExpectations(scenario, p.sets)
 	mode := p.modeFor(scenario)
 	if scenario, err = l.Variant(scenario, mode, p.seed); err != nil {
 		return nil, cli.UsageError("", "--mode %s: %w", mode, err)
 	}
-	return course.Translate(scenario, l.Lang)
-}
-
-// loadLesson returns the named lesson as its course defines it, if --course is given or the flags repeat the
-// overrides of the built-in course. It returns nil if the scenario is to be read as usual.
-func (l *lab) loadLesson(name string, p *scenarioFlags) (*spec.Scenario, error) {
-	if l.CourseFolder == "" && (p.sets == nil || p.mode != "" || !course.Builtin().HasLesson(name, p.sets)) {
-		return nil, nil
-	}
-	chapters, _, err := l.loadCourse()
-	lesson, _ := course.FindLesson(chapters, name)
-	switch {
-	case lesson == nil:
-		return nil, err
-	case l.CourseFolder != "" && (p.sets != nil || p.mode != ""):
-		return nil, cli.UsageError("name the lesson's file or built-in scenario, without --course", "--set and --mode do not apply to a lesson of a course")
-	}
-	return lesson.Scenario, nil
+	return library.Translate(scenario, l.Lang)
 }
 
 // readScenario parses the scenario file at nameOrPath or, if nameOrPath does not look like a path,

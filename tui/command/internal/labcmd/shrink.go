@@ -3,7 +3,6 @@ package labcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/runner"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
@@ -71,7 +69,7 @@ func newShrink(l *lab) *cobra.Command {
 	cmd.Flags().Uint64Var(&flags.seed, "seed", 1, "the `seed` of the generated run")
 	cmd.Flags().BoolVar(&flags.refine, "refine", true, refineHelp)
 	cmd.Flags().StringVar(&out, "out", "", "the `file` to write (default: TRACE with .shrunk before its extension)")
-	l.addRunOutputFlags(cmd)
+	l.AddRunOutputFlags(cmd)
 	return l.WithJSONFlag(cmd)
 }
 
@@ -120,15 +118,15 @@ func (l *lab) shrinkTrace(ctx context.Context, name, out string) error {
 // shrink minimizes a failure, prints the reduced run, and saves its trace in the file out and its
 // scenario beside that file. If ctx ends, it does so with the smallest run so far.
 func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string) error {
-	l.showProgress(i18n.New("command.progress.shrink", "Seed", failure.Seed, "Scenario", failure.Scenario, "Run", failure.Run,
+	l.ShowProgress(i18n.New("command.progress.shrink", "Seed", failure.Seed, "Scenario", failure.Scenario, "Run", failure.Run,
 		"Property", verdict.PropertyName(failure.Property)))
-	shrunk, err := l.Shrink(ctx, failure, l.updateProgress)
+	shrunk, err := l.Shrink(ctx, failure, l.UpdateProgress)
 	if shrunk == nil {
 		return err
 	}
 	report, err := shrunk.Failure.Save(context.WithoutCancel(ctx), l.Runner, out, cli.CreateFile)
 	if err != nil {
-		return explainSaveError(err)
+		return labcli.ExplainSaveError(err)
 	}
 	f, scenarioFile := &shrunk.Failure, ""
 	if cli.IsRegularFile(out) {
@@ -138,23 +136,13 @@ func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string)
 	}
 	l.PrintResult(shrinkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out, scenarioFile}, func() {
 		labcli.PrintParagraph(l.Out, "", "", l.Text(describeShrinking(shrunk)))
-		l.printRuns(report, math.MaxInt)
-		l.printCounts(report)
+		l.PrintRuns(report, math.MaxInt)
+		l.PrintCounts(report)
 		if scenarioFile != "" {
-			l.printStepCommand(f.Verdict, out)
-			l.printEditCommand(f, scenarioFile)
+			l.PrintStepCommand(f.Verdict, out)
+			l.PrintEditCommand(f, scenarioFile)
 		}
 		fmt.Fprintln(l.Out, cli.CommandLine("replay", out))
 	})
 	return ctx.Err()
-}
-
-// explainSaveError takes the error from repeating a failing run in order to save its trace. If the
-// run did not fail again, which means that something is nondeterministic, it gives the error the
-// exit code ExitInternal. Any other error is returned unchanged.
-func explainSaveError(err error) error {
-	if errors.Is(err, runner.ErrNotRepeated) {
-		return cli.InternalError(err)
-	}
-	return err
 }

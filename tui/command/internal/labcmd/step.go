@@ -14,8 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/course/challenge"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -63,8 +61,6 @@ func newStep(l *lab) *cobra.Command {
 	}
 	flags.registerWithSeed(l, cmd)
 	flags.registerMode(cmd)
-	l.AddCourseFlag(cmd)
-	l.AddStudentFlag(cmd)
 	l.AddLanguageFlag(cmd)
 	l.AddVerboseFlag(cmd, "a lesson's ticks, heartbeats and fsyncs, and a program's idle timers, when the steps are printed")
 	f := cmd.Flags()
@@ -97,7 +93,7 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 		return err
 	}
 	onScreen := l.Interactive && !l.JSON
-	if l.TakeCourse(target) {
+	if l.Course.Take(target) {
 		target = ""
 	}
 	if target == "" {
@@ -108,7 +104,7 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 			return cli.UsageError("name a lesson", "--set, and --mutant without a terminal, do not apply to a whole course")
 		}
 		if !onScreen {
-			return l.printCourse()
+			return l.Course.PrintContents()
 		}
 		return l.showScreen(ctx, "", flags, tui.Options{Source: &stepper.Source{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}, Step: start})
 	}
@@ -140,17 +136,15 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 
 // showScreen runs the full-screen interactive debugger on the terminal. target is the scenario,
 // trace or model that the user asked to open, or "" for the built-in course of lessons.
-func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, options tui.Options) (err error) {
+func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, options tui.Options) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(100) // The stepper makes little garbage and runs for a long time.
 	}
 	options.In, options.Out, options.Lang = l.In, os.Stdout, l.Lang
-	if options.Source.Scenario == nil || slices.Contains(l.BuiltinNames(), target) || l.CourseFolder != "" {
-		if options.Course, options.Challenges, err = l.loadCourse(); err != nil {
+	if options.Source.Scenario == nil || slices.Contains(l.BuiltinNames(), target) || l.ChangedFlags("course") != nil {
+		if err := l.Course.Furnish(&options); err != nil {
 			return err
 		}
-		options.Student = l.Student
-		options.CompletedLessons, options.SaveProgress = labcli.LoadProgress()
 	}
 	options.ReopenCommand = func(t *stepper.Tree) string {
 		if t.IsPlayground() {
@@ -161,15 +155,9 @@ func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, o
 		}
 		name, branch, step := target, t.Branch(), t.Step()
 		if t.Scenario != options.Source.Scenario { // The user chose another scenario in the stepper.
-			name, flags.sets = t.Scenario.Name, nil
-			if lesson, _ := course.FindLesson(options.Course, name); lesson != nil && l.CourseFolder == "" {
-				flags.sets = lesson.Sets
-			}
+			name, flags.sets = t.Scenario.Name, l.Course.Overrides(t.Scenario.Name)
 		}
-		args := []string{"--run", branch.Run.Name}
-		if l.CourseFolder != "" {
-			args = append(args, "--course", l.CourseFolder)
-		}
+		args := append([]string{"--run", branch.Run.Name}, l.ChangedFlags("course")...)
 		if t.IsSimulated() && options.Verify == nil { // A trace contains its seed.
 			args = append([]string{"--seed", fmt.Sprint(t.Seed)}, args...)
 		}
@@ -179,47 +167,9 @@ func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, o
 			interventions, _ := json.Marshal(branch.Interventions) // Interventions are plain data, so this cannot fail.
 			args = append(args, "--branch", string(interventions))
 		}
-		return l.repeatCommand("step", name, append(args, "--at", strconv.Itoa(step))...)
+		return l.RepeatCommand("step", name, append(args, "--at", strconv.Itoa(step))...)
 	}
 	return tui.Show(ctx, options)
-}
-
-// loadCourse returns the lessons and challenges of the course that --course names, or else of the built-in one.
-func (l *lab) loadCourse() ([]course.Chapter, *challenge.Set, error) {
-	c, err := l.Course()
-	if err != nil {
-		return nil, nil, err
-	}
-	chapters, err := c.Chapters(l.Lab, l.Lang)
-	if err != nil {
-		return nil, nil, l.CourseError(err)
-	}
-	challenges, err := challenge.Load(c)
-	return chapters, challenges, l.CourseError(err)
-}
-
-// printCourse prints the table of contents of the course, whose lessons are scenarios to step through.
-func (l *lab) printCourse() error {
-	chapters, _, err := l.loadCourse()
-	if err != nil {
-		return err
-	}
-	l.PrintResult(cli.JSONObject{"schema": 1, "chapters": chapters}, func() {
-		for _, chapter := range chapters {
-			if chapter.Track != "" {
-				fmt.Fprintln(l.Out, l.Paint.Strong("== "+chapter.Track+" =="))
-			}
-			fmt.Fprintln(l.Out, chapter.Title)
-			for _, lesson := range chapter.Lessons {
-				fmt.Fprintf(l.Out, "  %-30s %s\n", lesson.Name, lesson.Title)
-			}
-		}
-		if len(chapters) > 0 {
-			l.Hint("on a terminal you can pick one; %s prints one", cli.CommandLine(append([]string{"step", chapters[0].Lessons[0].Name}, l.ChangedFlags("course")...)...))
-		}
-		l.Hint("%s lists the challenges", cli.CommandLine(append([]string{"challenge"}, l.ChangedFlags("course")...)...))
-	})
-	return nil
 }
 
 // applyBranchFlag makes the simulation of s.Scenario.Runs[run] repeat what the user did by hand in
@@ -246,7 +196,7 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 	printed := stepJSON{Schema: 1, Scenario: source.Scenario.Name, Seed: source.Seed, Mutant: source.Mutant}
 	report := &runner.Report{}
 	if s := source.Scenario; s.Conclusion != "" && !l.JSON && start == 0 {
-		fmt.Fprintln(l.Out, l.title(s.Name, s.Title))
+		fmt.Fprintln(l.Out, l.Title(s.Name, s.Title))
 		labcli.PrintParagraph(l.Out, "", "", s.About)
 	}
 	printRun := func(t *stepper.Tree) error {

@@ -9,8 +9,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/scenarios/cluster/supervisor"
-	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/course/question"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -81,7 +80,7 @@ func (l *lab) openTraceSource(file *traceFile) (s *stepper.Source, err error) {
 	if s, err = stepper.NewTraceSource(l.Lab, data); err != nil {
 		return s, cli.WithFileName(file.name, err)
 	}
-	s.Scenario, err = course.Translate(s.Scenario, l.Lang)
+	s.Scenario, err = library.Translate(s.Scenario, l.Lang)
 	return s, err
 }
 
@@ -123,8 +122,8 @@ func (l *lab) openModelSource(name string, t *explore.Trace) (s *stepper.Source,
 // modelOf builds the model in which the saved counterexample t was found. It also adds to t the
 // model parameters that were left at their defaults. The name identifies the file in errors.
 func (l *lab) modelOf(name string, t *explore.Trace) (model explore.Model, err error) {
-	if t.Parameters[question.TextParameter] != "" {
-		model, err = question.ModelOf(l.Lab, t)
+	if l.Course.IsAnswer(t) {
+		model, err = l.Course.ModelOfAnswer(t)
 		return model, l.Explain(name, err)
 	}
 	var entry *explore.Definition

@@ -67,11 +67,11 @@ func (l *lab) followLink(ctx context.Context, target string, flags *stepFlags, o
 		}
 		address = string(data)
 	}
-	chapters, _, err := l.loadCourse()
+	course, err := l.Course.Site()
 	if err != nil {
 		return err
 	}
-	c, err := site.Follow(l.Lab, chapters, address, l.Lang)
+	c, err := site.Follow(l.Lab, course, address, l.Lang)
 	if err != nil {
 		return cli.UsageError("", "%w", err)
 	}

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"quorumlab/checker/property"
 	"quorumlab/protocols/i18n"
@@ -106,7 +105,7 @@ func newSweep(l *lab) *cobra.Command {
 			"  quorumlab sweep zab-reconfigure --seeds 1..500\n" +
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
-			if err := cmp.Or(rejectEmptyFlags(cmd), checkSchedulerFlags(cmd)); err != nil {
+			if err := cmp.Or(cli.RejectEmptyFlags(cmd), checkSchedulerFlags(cmd)); err != nil {
 				return err
 			}
 			if flags.mutants != "" {
@@ -143,18 +142,6 @@ func newSweep(l *lab) *cobra.Command {
 	cli.RestrictFlag(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
 	return l.WithJSONFlag(cmd)
-}
-
-// rejectEmptyFlags returns a usage error if the user has given a flag an empty value, which would
-// otherwise count as leaving the flag out.
-func rejectEmptyFlags(cmd *cobra.Command) (err error) {
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		list, isList := f.Value.(pflag.SliceValue)
-		if f.Value.String() == "" || isList && (len(list.GetSlice()) == 0 || slices.Contains(list.GetSlice(), "")) {
-			err = cli.UsageError("give a value or leave the flag out; is a shell variable unset?", "--%s is empty", f.Name)
-		}
-	})
-	return err
 }
 
 // sweepOptions returns the options of a sweep that the flags give, without its scenarios and
@@ -228,7 +215,7 @@ func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, fla
 	for _, protocol := range sweep.Protocols {
 		first, err := l.Generate(protocol, sweep.From, sweep.Overrides...)
 		if err == nil {
-			err = l.openPrograms(first) // Building the real server must not use up the budget.
+			err = l.Hosting.Admit(first) // Building the real server must not use up the budget.
 		}
 		if err != nil {
 			return nil, err
@@ -277,20 +264,20 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 			return cli.FileError(folder, err)
 		}
 	}
-	invocation := scenarios.SweepInvocation{Flags: l.runFlags(), Arguments: arguments}
+	invocation := scenarios.SweepInvocation{Flags: l.RunFlags(), Arguments: arguments}
 	if l.JSON || flags.results != "" {
 		invocation.Build = buildID() // The executable may be replaced while the sweep runs.
 	}
 	targets := i18n.List(sweptNames(cli.Map(sweep.Scenarios, func(s *spec.Scenario) string { return s.Name }), sweep.Protocols)...)
 	if sweep.Budget > 0 {
-		l.showProgress(i18n.New("command.progress.sweep-for", "Scenarios", targets, "Budget", sweep.Budget.String(), "Jobs", sweep.Jobs))
+		l.ShowProgress(i18n.New("command.progress.sweep-for", "Scenarios", targets, "Budget", sweep.Budget.String(), "Jobs", sweep.Jobs))
 	} else {
-		l.showProgress(i18n.New("command.progress.sweep", "Scenarios", targets, "Seeds", flags.seeds, "Jobs", sweep.Jobs))
+		l.ShowProgress(i18n.New("command.progress.sweep", "Scenarios", targets, "Seeds", flags.seeds, "Jobs", sweep.Jobs))
 	}
 	started := time.Now()
 	sweep.Progress = func(p scenarios.SweepProgress) {
 		if l.Progress.IsDue() {
-			l.showProgress(labcli.SweepProgress(p, time.Since(started), sweep.Budget))
+			l.ShowProgress(labcli.SweepProgress(p, time.Since(started), sweep.Budget))
 		}
 	}
 	report, err := l.Sweep(ctx, sweep)
@@ -312,9 +299,9 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	l.showSweep(report, shrunk)
 	if flags.results != "" && err == nil && ctx.Err() == nil {
 		err := scheduler.WriteResult(flags.results, sweep.Shard.Index, func(w io.Writer) error { return render.WriteJSON(w, report) })
-		return cmp.Or(cli.WithFileName(flags.results, err), explainSaveError(saveErr))
+		return cmp.Or(cli.WithFileName(flags.results, err), labcli.ExplainSaveError(saveErr))
 	}
-	return cmp.Or(err, explainSaveError(saveErr), ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
+	return cmp.Or(err, labcli.ExplainSaveError(saveErr), ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
 }
 
 // protectPath puts "./" before a path that begins with a hyphen. The commands that a sweep writes, for
@@ -331,7 +318,7 @@ func (l *lab) saveOptions(folder string) scenarios.SaveOptions {
 	return scenarios.SaveOptions{
 		Folder: folder, CreateFile: cli.CreateFile,
 		Progress: func(f *scenarios.Failure, text i18n.Message) {
-			l.updateProgress(i18n.New("command.progress.failure", "Seed", f.Seed, "Scenario", f.Scenario, "Run", f.Run, "Text", text))
+			l.UpdateProgress(i18n.New("command.progress.failure", "Seed", f.Seed, "Scenario", f.Scenario, "Run", f.Run, "Text", text))
 		},
 		OnUnshrunk: func(f *scenarios.Failure, err error) {
 			l.Hint("seed %d of %s/%s is saved unshrunk: %v", f.Seed, f.Scenario, f.Run, err)
@@ -356,8 +343,8 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 			saved = &shrunk[at].Failure
 		}
 		if f.ScenarioFile != "" && shrunk != nil { // A merged report lacks the step and the seed of the shrunk run.
-			l.printStepCommand(saved.Verdict, f.Trace)
-			l.printEditCommand(saved, f.ScenarioFile)
+			l.PrintStepCommand(saved.Verdict, f.Trace)
+			l.PrintEditCommand(saved, f.ScenarioFile)
 		}
 		l.PrintRepeatCommand(cli.CommandLine("replay", f.Trace))
 		return
@@ -372,7 +359,7 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 // not saved. Before that it prints one that opens the stepper.
 func (l *lab) printReproduction(report *scenarios.SweepReport, f *scenarios.Failure) {
 	command, stepArguments := l.reproduction(report, f)
-	l.printStepCommand(f.Verdict, stepArguments...)
+	l.PrintStepCommand(f.Verdict, stepArguments...)
 	l.PrintRepeatCommand(command)
 }
 
@@ -407,7 +394,7 @@ func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) 
 	if !isNamed { // The scenario's other runs may be of other protocols.
 		arguments = stepArguments
 	}
-	return cli.CommandLine(slices.Concat([]string{"run"}, arguments, l.ChangedFlags(outputFlagNames...))...), stepArguments
+	return cli.CommandLine(slices.Concat([]string{"run"}, arguments, l.ChangedFlags(labcli.OutputFlagNames...))...), stepArguments
 }
 
 // mayDefaultToSwarm reports whether `run` might draw faults for the failure's scenario unless it gets --mode. A failure in a merged
@@ -416,7 +403,7 @@ func mayDefaultToSwarm(f *scenarios.Failure, argument string) bool {
 	if f.Document == nil {
 		return isPath(argument)
 	}
-	return f.Document.Runs[0].Program != nil
+	return f.Document.Runs[0].Capabilities().IsOpaque
 }
 
 // sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). If
@@ -517,7 +504,7 @@ func checkSchedulerFlags(cmd *cobra.Command) error {
 func (l *lab) scheduleSweep(ctx context.Context, names []string, flags *sweepFlags) error {
 	job := flags.job
 	job.Budget, job.Results, job.Keep, job.Build = flags.budget, flags.results, flags.keep, buildID()
-	job.Arguments = slices.Concat(names, l.runFlags(), l.ChangedFlags("keep-going"))
+	job.Arguments = slices.Concat(names, l.RunFlags(), l.ChangedFlags("keep-going"))
 	for _, name := range []string{"seeds", "mode"} { // Giving these flags matters, even with their default values.
 		if f := l.Command.Flag(name); f.Changed {
 			job.Arguments = append(job.Arguments, "--"+name, f.Value.String())

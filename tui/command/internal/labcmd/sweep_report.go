@@ -51,14 +51,14 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	}
 	seeds := i18n.New("command.sweep.seeds", "From", report.Range.From, "To", report.Range.To, "Faults", faults)
 	if report.BudgetSeconds > 0 {
-		seeds = i18n.New("command.sweep.budget", "From", report.Range.From, "Budget", fromSeconds(report.BudgetSeconds).String(), "Faults", faults)
+		seeds = i18n.New("command.sweep.budget", "From", report.Range.From, "Budget", labcli.FromSeconds(report.BudgetSeconds).String(), "Faults", faults)
 	}
 	if report.Shard.Of > 1 {
 		seeds = i18n.List(seeds, i18n.New("command.sweep.shard", "Index", report.Shard.Index, "Of", report.Shard.Of))
 	}
-	fmt.Fprintln(l.Out, l.title(strings.Join(sweptNames(report.Scenarios, report.Protocols), ", "), l.Text(seeds)))
+	fmt.Fprintln(l.Out, l.Title(strings.Join(sweptNames(report.Scenarios, report.Protocols), ", "), l.Text(seeds)))
 	if report.Mutant != "" {
-		l.printLine(i18n.New("command.mutant-planted", "Mutant", report.Mutant))
+		l.PrintLine(i18n.New("command.mutant-planted", "Mutant", report.Mutant))
 	}
 	for _, group := range report.GroupByCause() {
 		l.printCause(report, group, shrunk)
@@ -67,27 +67,27 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 		l.printFailure(&f)
 	}
 	if unlisted := len(report.Undecided) - maxListedUndecided; unlisted > 0 {
-		l.printParagraph(i18n.New("command.sweep.more", "Count", unlisted, "Status", verdict.Unknown.Describe()))
+		l.PrintParagraph(i18n.New("command.sweep.more", "Count", unlisted, "Status", verdict.Unknown.Describe()))
 	}
 	l.printSweepGoals(report)
 	l.printSweepGaps(report)
-	l.printParagraph(i18n.New("command.sweep.liveness", "Runs", labcli.Count("command.count.runs", report.Runs), "Held", cli.GroupDigits(report.Liveness.Held),
+	l.PrintParagraph(i18n.New("command.sweep.liveness", "Runs", labcli.Count("command.count.runs", report.Runs), "Held", cli.GroupDigits(report.Liveness.Held),
 		"Violated", report.Liveness.Violated, "Seed", report.Liveness.FirstUnknown,
 		"Unknown", cli.GroupDigits(report.Liveness.Unknown), "NotRequired", cli.GroupDigits(report.Liveness.NotRequired)))
 	if report.SafetyOnlyOverride != "" {
-		l.printParagraph(i18n.New("command.sweep.safety-only", "Setting", report.SafetyOnlyOverride))
+		l.PrintParagraph(i18n.New("command.sweep.safety-only", "Setting", report.SafetyOnlyOverride))
 	}
 	for _, a := range report.Abandoned {
-		l.printParagraph(i18n.New("command.sweep.abandoned", "Seed", a.Seed, "Name", a.Name, "Duration", fromSeconds(a.Seconds).Round(time.Second)))
+		l.PrintParagraph(i18n.New("command.sweep.abandoned", "Seed", a.Seed, "Name", a.Name, "Duration", labcli.FromSeconds(a.Seconds).Round(time.Second)))
 	}
 	for _, s := range report.Stuck {
-		l.printParagraph(i18n.New("command.sweep.stuck", "Seed", s.Seed, "Name", s.Name, "Duration", fromSeconds(s.Seconds).Round(time.Second)))
+		l.PrintParagraph(i18n.New("command.sweep.stuck", "Seed", s.Seed, "Name", s.Name, "Duration", labcli.FromSeconds(s.Seconds).Round(time.Second)))
 	}
 	if first := report.FirstFailure; first != nil {
-		l.printLine(i18n.New("command.sweep.first-failure", "Seed", first.Seed, "Duration", fromSeconds(first.Seconds).Round(10*time.Millisecond)))
+		l.PrintLine(i18n.New("command.sweep.first-failure", "Seed", first.Seed, "Duration", labcli.FromSeconds(first.Seconds).Round(10*time.Millisecond)))
 	}
-	l.printLine(i18n.New("command.sweep.totals", "Seeds", labcli.Count("command.count.seeds", report.Done), "Steps", labcli.Count("command.count.steps", report.Steps),
-		"Hours", fmt.Sprintf("%.1f", report.VirtualSeconds/3600), "Duration", fromSeconds(report.Seconds).Round(10*time.Millisecond),
+	l.PrintLine(i18n.New("command.sweep.totals", "Seeds", labcli.Count("command.count.seeds", report.Done), "Steps", labcli.Count("command.count.steps", report.Steps),
+		"Hours", fmt.Sprintf("%.1f", report.VirtualSeconds/3600), "Duration", labcli.FromSeconds(report.Seconds).Round(10*time.Millisecond),
 		"Rate", cli.GroupDigits(uint64(report.SeedsPerHour))))
 	l.printSweepOutcome(report)
 }
@@ -109,28 +109,28 @@ func (l *lab) printCause(report *scenarios.SweepReport, group []int, shrunk map[
 	}
 	if runs := report.Causes[first.Cause]; runs > 1 {
 		seeds := slices.Compact(cli.Map(group, func(i int) string { return fmt.Sprint(report.Failed[i].Seed) }))
-		l.printDetail(i18n.New("command.sweep.same-cause", "Runs", labcli.Count("command.count.runs", runs), "Seeds", i18n.List(seeds[:min(len(seeds), maxListedSeeds)]...)))
+		l.PrintDetail(i18n.New("command.sweep.same-cause", "Runs", labcli.Count("command.count.runs", runs), "Seeds", i18n.List(seeds[:min(len(seeds), maxListedSeeds)]...)))
 	}
 	for _, i := range group {
 		if shrunk[i] != nil {
-			l.printDetail(describeShrinking(shrunk[i]))
+			l.PrintDetail(describeShrinking(shrunk[i]))
 		}
 		if trace := report.Failed[i].Trace; trace != "" {
-			fmt.Fprintln(l.Out, continuationIndent+trace)
+			fmt.Fprintln(l.Out, labcli.ContinuationIndent+trace)
 		}
 	}
 	if len(report.Causes) > 1 { // The command for a single cause is the last line of the output.
 		command, stepArguments := l.reproduction(report, first)
-		if stepArguments != nil && first.Status == verdict.Violated && !l.hasNativeProgram {
-			fmt.Fprintln(l.Out, continuationIndent+l.stepCommand(first.Verdict, stepArguments...))
+		if stepArguments != nil && first.Status == verdict.Violated && !l.IsUnrepeatable {
+			fmt.Fprintln(l.Out, labcli.ContinuationIndent+l.StepCommand(first.Verdict, stepArguments...))
 		}
-		fmt.Fprintln(l.Out, continuationIndent+command)
+		fmt.Fprintln(l.Out, labcli.ContinuationIndent+command)
 	}
 }
 
 // printFailure prints the unexpected verdict of a run, the stack of its panic if any, and its seed.
 func (l *lab) printFailure(f *scenarios.Failure) {
-	l.printVerdict(f.Verdict)
+	l.PrintVerdict(f.Verdict)
 	labcli.PrintStack(l.Out, f.Stack)
 	l.printFailedRun(f)
 }
@@ -142,9 +142,9 @@ func (l *lab) printFailedRun(f *scenarios.Failure) {
 		faults = i18n.New("command.mode.slow")
 	}
 	if f.Protocol != "" {
-		l.printDetail(i18n.New("command.sweep.failed-in-generated", "Name", generatedPrefix+f.Protocol, "Seed", f.Seed))
+		l.PrintDetail(i18n.New("command.sweep.failed-in-generated", "Name", generatedPrefix+f.Protocol, "Seed", f.Seed))
 	} else {
-		l.printDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", faults))
+		l.PrintDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", faults))
 	}
 }
 
@@ -170,30 +170,30 @@ func describeShrinking(s *scenarios.ShrinkResult) i18n.Message {
 // the checks that never had anything to check. Without --verbose it only counts them.
 func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
 	if unchecked := i18n.New("command.sweep.unchecked", "Count", len(report.Unchecked)); len(report.Unchecked) > 0 && l.Verbose {
-		l.printParagraph(i18n.New("command.sweep.gap-list", "Text", unchecked))
-		l.printUnchecked(report.Unchecked, true)
+		l.PrintParagraph(i18n.New("command.sweep.gap-list", "Text", unchecked))
+		l.PrintUnchecked(report.Unchecked, true)
 	} else if len(report.Unchecked) > 0 {
-		l.printParagraph(i18n.New("command.sweep.gap-count", "Text", unchecked))
+		l.PrintParagraph(i18n.New("command.sweep.gap-count", "Text", unchecked))
 	}
 	printGaps := func(heading i18n.Message, names []string) {
 		switch {
 		case len(names) == 0:
 		case !l.Verbose:
-			l.printParagraph(i18n.New("command.sweep.gap-count", "Text", heading))
+			l.PrintParagraph(i18n.New("command.sweep.gap-count", "Text", heading))
 		default:
-			l.printParagraph(i18n.New("command.sweep.gap-list", "Text", heading))
+			l.PrintParagraph(i18n.New("command.sweep.gap-list", "Text", heading))
 			for _, name := range names {
-				l.printDetail(i18n.Plain(name))
+				l.PrintDetail(i18n.Plain(name))
 			}
 		}
 	}
 	printGaps(i18n.New("command.sweep.never-occurred", "Count", len(report.NeverReached)), report.NeverReached)
 	printGaps(i18n.New("command.sweep.never-exercised", "Count", len(report.NeverTested)), report.NeverTested)
 	for _, hint := range report.Hints {
-		l.printParagraph(hint)
+		l.PrintParagraph(hint)
 	}
 	for _, key := range report.RarelyTested() {
-		l.printParagraph(i18n.New("command.sweep.rarely-exercised", "Name", key, "Exercised", report.Tested[key], "Runs", report.Tested[key]+report.Untested[key]))
+		l.PrintParagraph(i18n.New("command.sweep.rarely-exercised", "Name", key, "Exercised", report.Tested[key], "Runs", report.Tested[key]+report.Untested[key]))
 	}
 }
 
@@ -214,9 +214,9 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 	}
 	if m, err := l.Catalog.Mutant(report.Mutant); err == nil && len(report.Failed) == 0 {
 		labcli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.sweep.mutant-missed", "Scenario", m.Scenario)))
-		fmt.Fprintln(l.Out, itemIndent+cli.CommandLine("sweep", "--mutants", m.Name))
+		fmt.Fprintln(l.Out, labcli.ItemIndent+cli.CommandLine("sweep", "--mutants", m.Name))
 	}
-	l.printConclusion(status, text)
+	l.PrintConclusion(status, text)
 }
 
 // newMerge returns the command `sweep merge`. When a range of seeds was split into parts (shards)

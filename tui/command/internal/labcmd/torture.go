@@ -104,7 +104,7 @@ func newTorture(l *lab) *cobra.Command {
 	f.BoolVar(&flags.hostile, "hostile", false, "add a ZooKeeper client that means harm")
 	cli.RestrictFlag(cmd, "mode", "mode", func() []string { return []string{string(scenarios.Scripted), string(scenarios.Swarm)} })
 	flags.registerWithSeed(l, cmd)
-	l.addRunOutputFlags(cmd)
+	l.AddRunOutputFlags(cmd)
 	return l.WithJSONFlag(cmd)
 }
 
@@ -133,7 +133,7 @@ func (l *lab) planTorture(nameOrPath string, flags *tortureFlags) (plan *cluster
 		return nil, nil, err
 	}
 	if server != nil {
-		l.markRequiredExpectations(scenario, &flags.scenarioFlags)
+		l.MarkRequiredExpectations(scenario, flags.sets)
 	}
 	plan, err = cluster.NewPlan(l.Runner, scenario, cluster.Selection{
 		Run: flags.run, Mutant: flags.mutant, Mode: scenarios.Mode(flags.mode), Duration: flags.duration, Seed: flags.seed, Server: server,
@@ -201,12 +201,12 @@ func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags
 	for i := range report.Runs {
 		result := &report.Runs[i]
 		dir := filepath.Join(flags.dir, result.Run.Name)
-		if err := cmp.Or(writeHistory(filepath.Join(dir, historyFileName), result), l.writeRunReport(ctx, dir, plan.Scenario, result)); err != nil {
+		if err := cmp.Or(labcli.WriteHistory(filepath.Join(dir, labcli.HistoryFileName), result), l.writeRunReport(ctx, dir, plan.Scenario, result)); err != nil {
 			return err
 		}
 	}
 	l.PrintResult(report, func() {
-		l.printReport(plan.Scenario, report)
+		l.PrintReport(plan.Scenario, report)
 		for i := range report.Runs {
 			dir := filepath.Join(flags.dir, report.Runs[i].Run.Name)
 			if fmt.Fprintln(l.Out, filepath.Join(dir, reports.RunPage)); server == nil {
