@@ -37,9 +37,8 @@ var ErrNotRepeated = errors.New("does not fail again")
 type Runner struct {
 	// Kit is the sum of the kits, with the engine's own monitors.
 	Kit
-	kits []Kit
-	// hasStepRules holds the names of the protocols for which ReliesOnStepRules is true.
-	hasStepRules map[string]bool
+	kits    []Kit
+	builtin []protocols.Protocol
 	// codec knows the types of all nodes, messages and records, and modelCodec those in the states of a model too.
 	// They are made when a run needs them, which saves a quarter of the time in which a command starts.
 	codec, modelCodec func() (*codec.Codec, error)
@@ -52,7 +51,7 @@ type Runner struct {
 // error if the description of a protocol is incomplete, or if two protocols or scenarios have the
 // same name.
 func New(kits ...Kit) (*Runner, error) {
-	r := &Runner{kits: kits, hasStepRules: map[string]bool{}}
+	r := &Runner{kits: kits}
 	needsValidation := false
 	for _, kit := range kits {
 		r.add(kit)
@@ -86,12 +85,12 @@ func (r *Runner) Only(protocol string) *Runner {
 }
 
 func (r *Runner) add(kit Kit) {
-	kit.Catalog.Protocols = slices.Clone(kit.Catalog.Protocols)
-	for i, protocol := range kit.Catalog.Protocols {
-		if !kit.IsBuiltin {
+	if kit.IsBuiltin {
+		r.builtin = append(r.builtin, kit.Catalog.Protocols...)
+	} else {
+		kit.Catalog.Protocols = slices.Clone(kit.Catalog.Protocols)
+		for i, protocol := range kit.Catalog.Protocols {
 			kit.Catalog.Protocols[i].Lab.Invariants = slices.Concat(protocol.Lab.Invariants, invariant.NoteRules(&protocol))
-		} else if slices.ContainsFunc(steprule.Invariants(), func(rule protocols.Invariant) bool { return protocol.HasInvariant(rule.Name) }) {
-			r.hasStepRules[protocol.Name] = true
 		}
 	}
 	r.Catalog = r.Catalog.With(kit.Catalog)
@@ -127,7 +126,8 @@ func (r *Runner) Validate() error {
 // ReliesOnStepRules reports whether a protocol's first wrong step is caught. Otherwise a run must go on until it does harm, and a
 // client must see that. A user's rules may cover only some steps, and so never make the search weaker.
 func (r *Runner) ReliesOnStepRules(protocol protocols.Protocol) bool {
-	return r.hasStepRules[protocol.Name]
+	_, isBuiltin := protocols.Find(r.builtin, protocol.Name)
+	return isBuiltin && slices.ContainsFunc(steprule.Invariants(), func(rule protocols.Invariant) bool { return protocol.HasInvariant(rule.Name) })
 }
 
 // SpecificationOf returns nil unless the named protocol has a specification.

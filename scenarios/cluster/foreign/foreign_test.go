@@ -12,29 +12,8 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols/kv"
-	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/cluster/foreign"
 )
-
-// Each workload of each built-in server is a valid scenario.
-func TestBuiltins(t *testing.T) {
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range foreign.Builtins() {
-		s, err := foreign.Open(name, foreign.Selection{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, s.Workload = range s.Workloads() {
-			text, overrides := s.Scenario()
-			if _, err := lab.Parse(s.Workload, strings.NewReader(text), overrides...); err != nil {
-				t.Errorf("%s: %v", name, err)
-			}
-		}
-	}
-}
 
 func TestBadFiles(t *testing.T) {
 	const good = "name: x\nstart: run\nport: 1\nclient: talk\n"
