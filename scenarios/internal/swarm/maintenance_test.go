@@ -14,7 +14,7 @@ func TestRandomEditsKeepANodesOwnParameters(t *testing.T) {
 	node, edits := spec.Target{Node: 2}, 0
 	for seed := range uint64(40) {
 		run := consensusRun(sim.FaultEdit, sim.FaultPartition)
-		run.Program = nil
+		run.Subject = nil
 		run.Timeline = []spec.Entry{{Action: spec.Edit{Node: node, Parameters: map[string]string{"batch": "7"}}}}
 		run.Swarm.FixedTiming = true
 		for _, entry := range Draw(run, protocol, seed).Timeline {
@@ -43,7 +43,7 @@ func TestRandomEditsGiveUpNoGuarantee(t *testing.T) {
 	edits := 0
 	for seed := range uint64(40) {
 		run := consensusRun(sim.FaultEdit)
-		run.Program = nil
+		run.Subject = nil
 		drawn := Draw(run, protocol, seed)
 		for _, entry := range drawn.Timeline {
 			if edit, ok := entry.Action.(spec.Edit); ok && drawn.Parameters["backoff"] != "off" {

@@ -14,10 +14,16 @@ import (
 
 var withLeader = protocols.Protocol{Lab: protocols.Lab{OtherNotes: []protocols.NoteKind{protocols.Leading}}}
 
+type opaqueSubject struct{ spec.GoProtocol }
+
+func (opaqueSubject) Capabilities(*spec.Run) spec.Capabilities {
+	return spec.Capabilities{IsOpaque: true, IsSlow: true, HasFiles: true, NeedsQuietStart: true, NeedsSingleDelivery: true, HasOwnWorkload: true}
+}
+
 // consensusRun returns a run of an external program with four nodes, in which the given faults are allowed.
 func consensusRun(faults ...sim.FaultClass) spec.Run {
 	run := spec.Run{Until: 10 * time.Second}
-	run.Program = &spec.Program{Workload: "lin-kv", Disk: true, Streams: true, Consensus: true, Reconfigure: true}
+	run.Subject = opaqueSubject{}
 	run.Cluster.Nodes = []spec.Node{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}, {ID: 4, Name: "n4"}}
 	run.Swarm = spec.Swarm{
 		Faults: faults, From: time.Second, Until: 7 * time.Second, MaxDown: 2,
@@ -59,7 +65,7 @@ func TestPatternsUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
 	}
 }
 
-func TestOnlyProgramsWithALeaderGetBursts(t *testing.T) {
+func TestOnlySlowSubjectsWithALeaderGetBursts(t *testing.T) {
 	for protocol, hasLeader := range map[*protocols.Protocol]bool{&withLeader: true, {}: false} {
 		hasBurst := false
 		for seed := range uint64(20) {
