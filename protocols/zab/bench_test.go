@@ -25,7 +25,7 @@ type queuedEvent struct {
 func newEnsemble(b testing.TB) *ensemble {
 	b.Helper()
 	e := &ensemble{}
-	config := newTestCluster(1, 3, nil).config
+	config := testConfig(nil)
 	for id := protocols.NodeID(1); id <= 3; id++ {
 		config.Self, config.Machine = id, kv.NewKV()
 		node, err := Protocol().New(config)

@@ -15,23 +15,23 @@ func TestMostDisksMissing(t *testing.T) {
 	w.mustIncrement(t, 2, 1, 1)
 	w.crash(1, 0)
 	w.mustIncrement(t, 2, 2, 2)
-	w.runUntil(time.Second, func() bool { return len(w.nodes[2].writes)+len(w.nodes[3].writes) == 0 })
-	kept := w.nodes[2].disk
+	w.runUntil(time.Second, func() bool { return len(w.Machine(2).Disk.Pending)+len(w.Machine(3).Disk.Pending) == 0 })
+	kept := w.Machine(2).Disk.Copy()
 	for _, id := range []protocols.NodeID{2, 3} {
 		w.crash(id, 0)
-		w.nodes[id].disk = protocols.Disk{Serial: 1}
+		w.ReplaceDisk(id, protocols.Disk{})
 	}
-	w.bootAll()
+	w.Boot(w.IDs...)
 	if w.runUntil(20*time.Second, func() bool { return w.leader() != 0 }) {
 		t.Fatal("a node leads without what only the missing disks had")
 	}
 	missing := protocols.QuorumLostNote(nil)
-	if message := w.checker.notes[string(missing.Kind)+" "+missing.Text]; message != 3 {
+	if message := w.notes[string(missing.Kind)+" "+missing.Text]; message != 3 {
 		t.Errorf("three nodes said %d times that they wait", message)
 	}
 	w.crash(2, 0)
-	w.nodes[2].disk = kept
-	w.boot(2)
+	w.Machine(2).Disk.Durable = kept
+	w.Boot(2)
 	if !w.runUntil(10*time.Second, w.allServe) {
 		t.Fatal("no epoch with a majority of the disks")
 	}

@@ -24,7 +24,7 @@ type nodeDriver struct {
 // number is left in flight.
 func newNodeDriver(t *testing.T, self protocols.NodeID, disk protocols.Disk, set map[string]string) *nodeDriver {
 	t.Helper()
-	config := newTestCluster(1, 3, set).config
+	config := testConfig(set)
 	config.Self, config.Machine = self, &counterMachine{}
 	node, err := Protocol().New(config)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 // newServingCluster returns a cluster of size nodes that all serve in one epoch.
 func newServingCluster(t *testing.T, size int, set map[string]string) *testCluster {
 	t.Helper()
-	w := newTestCluster(1, size, set)
-	w.bootAll()
+	w := newTestCluster(t, 1, size, set)
+	w.Boot(w.IDs...)
 	if !w.runUntil(5*time.Second, w.allServe) {
 		t.Fatal("no epoch was established")
 	}
@@ -27,7 +27,7 @@ func (w *testCluster) request(at protocols.NodeID, client protocols.ClientID, re
 			found = &reply
 		}
 	}
-	w.step(at, protocols.Requested{Client: client, Request: request, Command: command})
+	w.Step(at, protocols.Requested{Client: client, Request: request, Command: command})
 	w.runUntil(3*time.Second, func() bool { return found != nil })
 	return found
 }
@@ -42,22 +42,12 @@ func (w *testCluster) mustIncrement(t *testing.T, at protocols.NodeID, request u
 	}
 }
 
-// stallLinks stalls or resumes all links of node a.
-func (w *testCluster) stallLinks(a protocols.NodeID, stalled bool) {
-	for _, b := range w.ids {
-		for _, pair := range [][2]protocols.NodeID{{a, b}, {b, a}} {
-			w.links[pair].stalled = stalled
-			w.scheduleDelivery(pair)
-		}
-	}
-}
-
 // otherNode returns the first node of w that differs from not.
 func otherNode(w *testCluster, not protocols.NodeID) protocols.NodeID {
-	if w.ids[0] == not {
-		return w.ids[1]
+	if w.IDs[0] == not {
+		return w.IDs[1]
 	}
-	return w.ids[0]
+	return w.IDs[0]
 }
 
 // TestOrphan checks that a leader that crashes with a transaction that no other node has must
@@ -67,14 +57,11 @@ func TestOrphan(t *testing.T) {
 		w := newServingCluster(t, 3, nil)
 		leader := w.leader()
 		w.mustIncrement(t, leader, 1, 1)
-		w.stallLinks(leader, true)
-		w.step(leader, protocols.Requested{Client: 2, Request: 1, Command: increment{}})
+		w.stall(w.linksOf(leader)...)
+		w.Step(leader, protocols.Requested{Client: 2, Request: 1, Command: increment{}})
 		w.run(50 * time.Millisecond)
-		for _, id := range w.ids { // A crash would lose only a random part of the messages in flight.
-			w.links[[2]protocols.NodeID{leader, id}].queue = nil
-		}
-		w.crash(leader, -1)
-		w.stallLinks(leader, false)
+		w.Crash(leader, 0)
+		w.resume(w.linksOf(leader)...)
 		if !w.runUntil(5*time.Second, func() bool { return w.leader() != 0 }) {
 			t.Fatal("no new leader")
 		}
@@ -83,18 +70,18 @@ func TestOrphan(t *testing.T) {
 			w.mustIncrement(t, w.leader(), 2, 2)
 			want = "synchronized TRUNC+DIFF"
 		}
-		before := w.checker.notes[want]
-		w.boot(leader)
+		before := w.notes[want]
+		w.Boot(leader)
 		if !w.runUntil(5*time.Second, w.allServe) {
 			t.Fatal("the old leader does not come back")
 		}
-		if w.checker.notes[want] == before {
-			t.Fatalf("no %s: %v", want, w.checker.notes)
+		if w.notes[want] == before {
+			t.Fatalf("no %s: %v", want, w.notes)
 		}
 		w.run(time.Second)
-		log := w.nodes[w.leader()].node.History.Entries
-		for _, id := range w.ids {
-			if got := w.nodes[id].node.History.Entries; len(got) != len(log) || len(w.nodes[id].disk.Log) != len(log) {
+		log := w.Node(w.leader()).History.Entries
+		for _, id := range w.IDs {
+			if got := w.Node(id).History.Entries; len(got) != len(log) || len(w.Machine(id).Disk.Durable.Log) != len(log) {
 				t.Fatalf("node %d has %v, the leader %v", id, got, log)
 			}
 		}
@@ -102,9 +89,9 @@ func TestOrphan(t *testing.T) {
 }
 
 func TestLateJoiner(t *testing.T) {
-	w := newTestCluster(1, 3, nil)
-	w.boot(1)
-	w.boot(2)
+	w := newTestCluster(t, 1, 3, nil)
+	w.Boot(1)
+	w.Boot(2)
 	if !w.runUntil(5*time.Second, func() bool { return w.leader() != 0 }) {
 		t.Fatal("no leader among two of three")
 	}
@@ -112,13 +99,13 @@ func TestLateJoiner(t *testing.T) {
 	for i := range 20 {
 		w.mustIncrement(t, 1, uint64(i+1), i+1)
 	}
-	epoch := w.nodes[1].node.CurrentEpoch
-	w.boot(3)
+	epoch := w.Node(1).CurrentEpoch
+	w.Boot(3)
 	if !w.runUntil(2*time.Second, w.allServe) {
 		t.Fatal("the late joiner does not serve")
 	}
-	if got := w.nodes[3].node.CurrentEpoch; got != epoch || w.checker.notes["synchronized DIFF"] == 0 {
-		t.Fatalf("it joined epoch %d of %d: %v", got, epoch, w.checker.notes)
+	if got := w.Node(3).CurrentEpoch; got != epoch || w.notes["synchronized DIFF"] == 0 {
+		t.Fatalf("it joined epoch %d of %d: %v", got, epoch, w.notes)
 	}
 	w.mustIncrement(t, 3, 21, 21)
 }
@@ -129,13 +116,13 @@ func TestQuorumLoss(t *testing.T) {
 	w := newServingCluster(t, 3, nil)
 	leader := w.leader()
 	w.mustIncrement(t, leader, 1, 1)
-	w.stallLinks(leader, true)
-	began := w.now
+	w.stall(w.linksOf(leader)...)
+	began := w.World.Now
 	if reply := w.request(leader, 2, 1, readCount{}); reply == nil || reply.Refusal != protocols.NoQuorum {
 		t.Fatalf("a leader without a quorum answers a read with %v", reply)
 	}
-	if limit := 7 * testTick; w.now-began > limit || w.nodes[leader].node.Role != Looking {
-		t.Fatalf("after %v the old leader is %v", w.now-began, w.nodes[leader].node.Role)
+	if limit := 7 * testTick; w.World.Now-began > limit || w.Node(leader).Role != Looking {
+		t.Fatalf("after %v the old leader is %v", w.World.Now-began, w.Node(leader).Role)
 	}
 	if reply := w.request(leader, 2, 2, increment{}); reply == nil || reply.Refusal != protocols.NoQuorum {
 		t.Fatalf("it answers a write with %v", reply)
@@ -152,7 +139,7 @@ func TestLocalReads(t *testing.T) {
 	w.mustIncrement(t, 1, 1, 1)
 	w.run(time.Second)
 	follower := otherNode(w, w.leader())
-	w.stallLinks(follower, true)
+	w.stall(w.linksOf(follower)...)
 	w.mustIncrement(t, w.leader(), 2, 2)
 	if reply := w.request(follower, 2, 1, readCount{}); reply == nil || reply.Result != 1 {
 		t.Fatalf("local read: %v", reply)
@@ -162,7 +149,7 @@ func TestLocalReads(t *testing.T) {
 func TestReadsAtEveryNode(t *testing.T) {
 	w := newServingCluster(t, 5, nil)
 	w.mustIncrement(t, 1, 1, 1)
-	for _, id := range w.ids {
+	for _, id := range w.IDs {
 		if reply := w.request(id, 2, uint64(id), readCount{}); reply == nil || reply.Result != 1 {
 			t.Fatalf("node %d reads %v", id, reply)
 		}
@@ -188,13 +175,13 @@ func TestAllCrash(t *testing.T) {
 	for i := range 5 {
 		w.mustIncrement(t, 2, uint64(i+1), i+1)
 	}
-	for _, id := range w.ids {
+	for _, id := range w.IDs {
 		w.crash(id, 0)
 	}
-	w.bootAll()
-	for _, id := range w.ids {
-		if got := w.checker.delivered[id]; got != 0 {
-			t.Fatalf("node %d delivers %d before any leader", id, got)
+	w.Boot(w.IDs...)
+	for _, id := range w.IDs {
+		if got := w.Node(id).History.Committed(); got != 0 {
+			t.Fatalf("node %d delivers %v before any leader", id, got)
 		}
 	}
 	if !w.runUntil(5*time.Second, w.allServe) {
@@ -211,18 +198,18 @@ func TestPlainData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := newTestCluster(3, 3, nil)
-	w.bootAll()
+	w := newTestCluster(t, 3, 3, nil)
+	w.Boot(w.IDs...)
 	c := newClientGroup(w, 3)
 	for range 200 {
 		w.run(20 * time.Millisecond)
-		id := w.ids[w.random.IntN(3)]
-		original := w.nodes[id].node
+		id := w.IDs[w.random.IntN(3)]
+		original := w.Node(id)
 		clone := codec.Clone(original).(*Node)
 		if string(codec.Canonical(clone)) != string(codec.Canonical(original)) {
 			t.Fatal("a clone has other bytes")
 		}
-		w.nodes[id].node = clone
+		w.Machine(id).Node = clone
 	}
 	if c.writes == 0 || c.reads == 0 {
 		t.Fatal("nothing happened")
@@ -231,7 +218,7 @@ func TestPlainData(t *testing.T) {
 
 func TestConfigErrors(t *testing.T) {
 	good := func() protocols.Config {
-		config := newTestCluster(1, 3, nil).config
+		config := testConfig(nil)
 		config.Self, config.Machine = 1, &counterMachine{}
 		return config
 	}

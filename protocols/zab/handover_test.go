@@ -29,7 +29,7 @@ func newLoadGenerator(w *testCluster, clients ...protocols.NodeID) *loadGenerato
 			l.refused++
 		}
 		l.answers++
-		l.longest = max(l.longest, w.now-l.since[reply.Client])
+		l.longest = max(l.longest, w.World.Now-l.since[reply.Client])
 		w.after(time.Millisecond, func() { l.next(protocols.NodeID(reply.Client)) })
 	}
 	for _, id := range clients {
@@ -44,12 +44,12 @@ func (l *loadGenerator) next(at protocols.NodeID) {
 	}
 	client := protocols.ClientID(at)
 	l.request[client]++
-	l.since[client] = l.w.now
+	l.since[client] = l.w.World.Now
 	command := protocols.Command(increment{})
 	if l.request[client]%4 == 0 {
 		command = readCount{}
 	}
-	l.w.step(at, protocols.Requested{Client: client, Request: l.request[client], Command: command})
+	l.w.Step(at, protocols.Requested{Client: client, Request: l.request[client], Command: command})
 }
 
 // TestEpochsEnd checks that epochs of 20 transactions follow one another without an election. No
@@ -57,16 +57,16 @@ func (l *loadGenerator) next(at protocols.NodeID) {
 func TestEpochsEnd(t *testing.T) {
 	w := newServingCluster(t, 3, map[string]string{"counterMax": "20"})
 	leader := w.leader()
-	l := newLoadGenerator(w, w.ids...)
+	l := newLoadGenerator(w, w.IDs...)
 	w.run(10 * time.Second)
 	l.stopped = true
 	w.run(time.Second)
-	n := w.nodes[leader].node
+	n := w.Node(leader)
 	if n.CurrentEpoch < 10 || w.leader() != leader {
 		t.Fatalf("node %d leads epoch %d", w.leader(), n.CurrentEpoch)
 	}
-	if w.checker.notes["role looking"] != 3 {
-		t.Fatalf("%d elections", w.checker.notes["role looking"])
+	if w.notes["role looking"] != 3 {
+		t.Fatalf("%d elections", w.notes["role looking"])
 	}
 	asked := uint64(0)
 	for _, request := range l.request {
@@ -78,8 +78,8 @@ func TestEpochsEnd(t *testing.T) {
 	if l.longest > 150*time.Millisecond {
 		t.Fatalf("an operation takes %v, in spite of links of 8 ms and disks of 10 ms", l.longest)
 	}
-	if count := n.Sessions.Machine.(*counterMachine).Count; count != len(w.checker.history) {
-		t.Fatalf("%d transactions, %d executed: some were proposed twice", len(w.checker.history), count)
+	if count := n.Sessions.Machine.(*counterMachine).Count; count != len(w.delivered) {
+		t.Fatalf("%d transactions, %d executed: some were proposed twice", len(w.delivered), count)
 	}
 	t.Logf("%d epochs, %d operations, the longest takes %v", n.CurrentEpoch, l.answers, l.longest)
 }
@@ -90,10 +90,10 @@ func TestHandOverFails(t *testing.T) {
 	for _, at := range []int{1, 2, 3, 4} {
 		w := newServingCluster(t, 3, map[string]string{"counterMax": "5"})
 		leader := w.leader()
-		l := newLoadGenerator(w, w.ids...)
+		l := newLoadGenerator(w, w.IDs...)
 		stage := 0
-		w.onSend = func(from protocols.NodeID, send protocols.Send) bool {
-			handedOver := w.checker.notes["handing-over the epoch's zxids are used up"] > 0
+		w.onSend = func(_ protocols.NodeID, send protocols.Send) {
+			handedOver := w.notes["handing-over the epoch's zxids are used up"] > 0
 			switch send.Message.(type) {
 			case HandOver:
 				stage = max(stage, 1)
@@ -110,17 +110,15 @@ func TestHandOverFails(t *testing.T) {
 					stage = max(stage, 4)
 				}
 			}
-			return from == leader && stage >= at // lost, with all that follows
 		}
 		if !w.runUntil(10*time.Second, func() bool { return stage >= at }) {
 			t.Fatalf("no hand-over comes to stage %d", at)
 		}
-		w.crash(leader, -1)
-		w.onSend = nil
+		w.Crash(leader, 0) // The message is lost.
 		if !w.runUntil(10*time.Second, func() bool { return w.leader() != 0 && w.leader() != leader }) {
 			t.Fatalf("stage %d: nobody takes over", at)
 		}
-		w.bootAll()
+		w.Boot(w.IDs...)
 		if !w.runUntil(10*time.Second, w.allServe) {
 			t.Fatalf("stage %d: the old leader does not come back", at)
 		}
@@ -198,19 +196,19 @@ func TestSuccessorHearsLast(t *testing.T) {
 // election, no operation is refused, and the pause is short.
 func TestTransfer(t *testing.T) {
 	w := newServingCluster(t, 3, nil)
-	l := newLoadGenerator(w, w.ids...)
+	l := newLoadGenerator(w, w.IDs...)
 	for request := range uint64(6) {
 		leader := w.leader()
 		to := otherNode(w, leader)
-		w.step(to, protocols.Requested{Client: 9, Request: 2*request + 1, Command: protocols.TransferLeadership{To: to}}) // A follower refuses the request.
-		w.step(leader, protocols.Requested{Client: 9, Request: 2*request + 2, Command: protocols.TransferLeadership{To: to}})
+		w.Step(to, protocols.Requested{Client: 9, Request: 2*request + 1, Command: protocols.TransferLeadership{To: to}}) // A follower refuses the request.
+		w.Step(leader, protocols.Requested{Client: 9, Request: 2*request + 2, Command: protocols.TransferLeadership{To: to}})
 		if !w.runUntil(time.Second, func() bool { return w.leader() == to }) {
 			t.Fatalf("node %d leads, and not node %d", w.leader(), to)
 		}
 		w.run(time.Second)
 	}
-	if handed := w.checker.notes["handing-over an operator requested it"]; handed != 6 || w.checker.notes["role looking"] != 3 {
-		t.Errorf("%d hand-overs and %d elections", handed, w.checker.notes["role looking"])
+	if handed := w.notes["handing-over an operator requested it"]; handed != 6 || w.notes["role looking"] != 3 {
+		t.Errorf("%d hand-overs and %d elections", handed, w.notes["role looking"])
 	}
 	if l.refused != 0 || l.longest > 150*time.Millisecond {
 		t.Errorf("%d operations are refused, the longest takes %v", l.refused, l.longest)

@@ -10,9 +10,8 @@ import (
 // newClusterWithObservers returns a cluster of three voters and two observers that all serve.
 func newClusterWithObservers(t *testing.T, set map[string]string) *testCluster {
 	t.Helper()
-	w := newTestCluster(1, 5, set)
-	w.config.Members = []protocols.NodeID{1, 2, 3}
-	w.bootAll()
+	w := newTestCluster(t, 1, 5, set, 1, 2, 3)
+	w.Boot(w.IDs...)
 	if !w.runUntil(5*time.Second, w.allServe) {
 		t.Fatal("no epoch was established")
 	}
@@ -24,11 +23,11 @@ func newClusterWithObservers(t *testing.T, set map[string]string) *testCluster {
 func TestObservers(t *testing.T) {
 	w := newClusterWithObservers(t, nil)
 	informed := 0
-	w.onSend = func(_ protocols.NodeID, send protocols.Send) bool {
+	w.onSend = func(_ protocols.NodeID, send protocols.Send) {
 		switch m := send.Message.(type) {
 		case Inform:
 			informed++
-			if zxid := m.Transaction.(Transaction).Zxid; zxid > w.nodes[w.leader()].node.Leading.Committed {
+			if zxid := m.Transaction.(Transaction).Zxid; zxid > w.Node(w.leader()).Leading.Committed {
 				t.Errorf("observer %d is informed of %v before it is committed", send.To, zxid)
 			}
 		case Propose:
@@ -36,11 +35,10 @@ func TestObservers(t *testing.T) {
 				t.Errorf("observer %d gets a proposal", send.To)
 			}
 		case Ack:
-			if w.nodes[4].node.Role != ObservingLeader || w.nodes[5].node.Role != ObservingLeader {
-				t.Errorf("the observers are %v and %v", w.nodes[4].node.Role, w.nodes[5].node.Role)
+			if w.Node(4).Role != ObservingLeader || w.Node(5).Role != ObservingLeader {
+				t.Errorf("the observers are %v and %v", w.Node(4).Role, w.Node(5).Role)
 			}
 		}
-		return false
 	}
 	for i := range 5 {
 		w.mustIncrement(t, 4, uint64(i+1), i+1)
@@ -60,14 +58,14 @@ func TestObserversAreNotCounted(t *testing.T) {
 	w.crash(4, -1)
 	w.crash(5, -1)
 	w.mustIncrement(t, 1, 1, 1)
-	w.boot(4)
-	w.boot(5)
+	w.Boot(4)
+	w.Boot(5)
 	if !w.runUntil(2*time.Second, w.allServe) {
 		t.Fatal("the observers do not come back")
 	}
-	epoch := w.nodes[1].node.CurrentEpoch
+	epoch := w.Node(1).CurrentEpoch
 	leader := w.leader()
-	for _, id := range w.ids[:3] {
+	for _, id := range w.IDs[:3] {
 		if id != leader {
 			w.crash(id, -1)
 		}
@@ -79,8 +77,8 @@ func TestObserversAreNotCounted(t *testing.T) {
 	if got := w.leader(); got != 0 {
 		t.Fatalf("node %d leads with one voter", got)
 	}
-	w.bootAll()
-	if !w.runUntil(5*time.Second, w.allServe) || w.nodes[1].node.CurrentEpoch == epoch {
+	w.Boot(w.IDs...)
+	if !w.runUntil(5*time.Second, w.allServe) || w.Node(1).CurrentEpoch == epoch {
 		t.Fatal("no new epoch")
 	}
 	// A retry of the write counts once.
@@ -88,17 +86,16 @@ func TestObserversAreNotCounted(t *testing.T) {
 }
 
 func TestObserverHasNoVote(t *testing.T) {
-	w := newTestCluster(1, 3, nil)
-	w.config.Members = []protocols.NodeID{1}
-	w.boot(2)
-	w.boot(3)
+	w := newTestCluster(t, 1, 3, nil, 1)
+	w.Boot(2)
+	w.Boot(3)
 	w.run(5 * time.Second)
 	for _, id := range []protocols.NodeID{2, 3} {
-		if got := w.nodes[id].node.Role; got != Looking {
+		if got := w.Node(id).Role; got != Looking {
 			t.Fatalf("observer %d without voters is %v", id, got)
 		}
 	}
-	w.boot(1)
+	w.Boot(1)
 	if !w.runUntil(2*time.Second, w.allServe) {
 		t.Fatal("the observers do not find the only voter")
 	}

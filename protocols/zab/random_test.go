@@ -1,12 +1,15 @@
 package zab
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"testing"
 	"time"
 
+	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/sim"
 )
 
 var seeds = flag.Int("seeds", 400, "random schedules of 3 and of 5 nodes each; other sizes get fewer")
@@ -71,8 +74,8 @@ func (c *clientGroup) try(p *testClient, request uint64) {
 		c.next(p)
 		return
 	}
-	at := p.w.ids[p.w.random.IntN(len(p.w.ids))]
-	p.w.step(at, protocols.Requested{Client: p.id, Request: request, Command: p.command})
+	at := p.w.IDs[p.w.random.IntN(len(p.w.IDs))]
+	p.w.Step(at, protocols.Requested{Client: p.id, Request: request, Command: p.command})
 	p.w.after(p.w.randomDuration(100*time.Millisecond, 600*time.Millisecond), func() { c.try(p, request) })
 }
 
@@ -110,18 +113,19 @@ func (c *clientGroup) reply(w *testCluster, reply protocols.Reply) {
 
 // injectFaults injects a random fault, and schedules more until the time end.
 func injectFaults(w *testCluster, end time.Duration) {
-	if w.now >= end {
+	if w.World.Now >= end {
 		return
 	}
-	a := w.ids[w.random.IntN(len(w.ids))]
-	b := w.ids[w.random.IntN(len(w.ids))]
+	a := w.IDs[w.random.IntN(len(w.IDs))]
+	b := w.IDs[w.random.IntN(len(w.IDs))]
 	if l := w.leader(); l != 0 && w.random.IntN(2) == 0 {
 		a = l // Faults hit the leader more often.
 	}
 	pause := w.randomDuration(20*time.Millisecond, 2*time.Second)
 	switch w.random.IntN(7) {
 	case 0, 1:
-		if w.nodes[a].alive {
+		if w.Machine(a).Up {
+			w.crashed[a] = w.Node(a)
 			w.crash(a, -1)
 			switch {
 			case !w.corruptsDisks || w.random.IntN(8) > 0:
@@ -130,37 +134,21 @@ func injectFaults(w *testCluster, end time.Duration) {
 			default:
 				w.corruptDisk(a)
 			}
-			w.after(pause, func() {
-				if !w.nodes[a].alive {
-					w.boot(a)
-				}
-			})
+			w.after(pause, func() { w.Boot(a) })
 		}
 	case 2:
-		if a != b {
-			w.breakLink(a, b)
-		}
+		w.breakLink(a, b)
 	case 3:
 		w.isolate(a, pause)
 	case 4:
-		if a != b { // one direction stalls
-			l := w.links[[2]protocols.NodeID{a, b}]
-			l.stalled = true
-			w.after(pause, func() {
-				l.stalled = false
-				w.scheduleDelivery([2]protocols.NodeID{a, b})
-			})
+		if a != b {
+			w.stallFor(pause, network.Pair{From: a, To: b})
 		}
 	case 5:
 		w.breakLinksSilently(a, pause)
 	case 6:
-		h := w.nodes[a]
-		h.diskStalled = true
-		w.after(pause, func() {
-			if h.diskStalled {
-				w.resumeDisk(a)
-			}
-		})
+		w.hangDisk(a, true)
+		w.after(pause, func() { w.hangDisk(a, false) })
 	}
 	w.after(w.randomDuration(0, 600*time.Millisecond), func() { injectFaults(w, end) })
 }
@@ -169,8 +157,8 @@ func injectFaults(w *testCluster, end time.Duration) {
 // Losing another disk could then destroy the quorum.
 func (w *testCluster) hasDamage() bool {
 	var latest QuorumVerifier
-	for _, id := range w.ids {
-		n := w.nodes[id].node
+	for _, id := range w.IDs {
+		n := cmp.Or(w.Node(id), w.crashed[id])
 		if n.PendingConfig.Quorum > 0 {
 			return true // The set of voters is in doubt.
 		}
@@ -178,34 +166,34 @@ func (w *testCluster) hasDamage() bool {
 			latest = n.ActiveConfig
 		}
 	}
-	for p, id := range w.ids {
-		h := w.nodes[id]
-		meta, _ := h.disk.Meta.(Meta)
-		if len(h.disk.Damaged) > 0 || h.disk.SnapshotDamaged || meta.LastZxidBeforeDamage != 0 || h.alive && h.node.LastZxidBeforeDamage != 0 ||
-			latest.Voters[p] != noDisk && latest.Voters[p] != DiskID(h.disk.Serial) {
+	for p, id := range w.IDs {
+		n, disk := w.Node(id), &w.Machine(id).Disk.Durable
+		meta, _ := disk.Meta.(Meta)
+		if len(disk.Damaged) > 0 || disk.SnapshotDamaged || meta.LastZxidBeforeDamage != 0 || n != nil && n.LastZxidBeforeDamage != 0 ||
+			latest.Voters[p] != noDisk && latest.Voters[p] != DiskID(disk.Serial) {
 			return true
 		}
 	}
 	return len(latest.Configuration.Members) < 3
 }
 
-// isolate breaks or stalls most links of node a for the duration pause.
+func (w *testCluster) stallFor(pause time.Duration, links ...network.Pair) {
+	w.stall(links...)
+	w.after(pause, func() { w.resume(links...) })
+}
+
+// isolate cuts or stalls most links of node a for the duration pause.
 func (w *testCluster) isolate(a protocols.NodeID, pause time.Duration) {
 	stall := w.random.IntN(2) == 0
-	for _, b := range w.ids {
-		if a == b || w.random.IntN(4) == 0 {
-			continue
-		}
-		if !stall {
+	for _, b := range w.IDs {
+		switch links := []network.Pair{{From: a, To: b}, {From: b, To: a}}; {
+		case a == b || w.random.IntN(4) == 0:
+		case stall:
+			w.stallFor(pause, links...)
+		default:
 			w.breakLink(a, b)
-		}
-		for _, pair := range [][2]protocols.NodeID{{a, b}, {b, a}} {
-			l := w.links[pair]
-			l.cut, l.stalled = !stall, stall
-			w.after(pause, func() {
-				l.cut, l.stalled = false, false
-				w.scheduleDelivery(pair)
-			})
+			w.Inject(sim.Fault{Kind: sim.CutLinks, Cut: fmt.Sprint(links), Pairs: links})
+			w.after(pause, func() { w.Inject(sim.Fault{Kind: sim.HealLinks, Pairs: links}) })
 		}
 	}
 }
@@ -213,17 +201,11 @@ func (w *testCluster) isolate(a protocols.NodeID, pause time.Duration) {
 // breakLinksSilently breaks all links of node a, which learns of it only after pause. Meanwhile a
 // leader believes that it still leads.
 func (w *testCluster) breakLinksSilently(a protocols.NodeID, pause time.Duration) {
-	for _, b := range w.ids {
-		if a == b {
-			continue
+	for _, b := range w.IDs {
+		if a != b {
+			w.stallFor(pause, network.Pair{From: b, To: a})
+			w.breakLink(a, b)
 		}
-		l := w.links[[2]protocols.NodeID{b, a}]
-		l.stalled = true
-		w.breakLink(a, b)
-		w.after(pause, func() {
-			l.stalled = false
-			w.scheduleDelivery([2]protocols.NodeID{b, a})
-		})
 	}
 }
 
@@ -233,17 +215,17 @@ const operator = 50
 // reconfigureRandomly requests a random set of members at a random node, and schedules more such
 // requests until the time end.
 func reconfigureRandomly(w *testCluster, request uint64, end time.Duration) {
-	if w.now >= end {
+	if w.World.Now >= end {
 		return
 	}
 	var members []protocols.NodeID
-	for _, id := range w.ids {
-		if w.random.IntN(3) > 0 || w.corruptsDisks && len(w.ids)-int(id) < 3-len(members) {
+	for _, id := range w.IDs {
+		if w.random.IntN(3) > 0 || w.corruptsDisks && len(w.IDs)-int(id) < 3-len(members) {
 			members = append(members, id)
 		}
 	}
-	at := w.ids[w.random.IntN(len(w.ids))]
-	w.step(at, protocols.Requested{
+	at := w.IDs[w.random.IntN(len(w.IDs))]
+	w.Step(at, protocols.Requested{
 		Client: operator, Request: request, Command: protocols.Reconfigure{Members: members},
 	})
 	w.after(w.randomDuration(0, 800*time.Millisecond), func() { reconfigureRandomly(w, request+1, end) })
@@ -252,21 +234,21 @@ func reconfigureRandomly(w *testCluster, request uint64, end time.Duration) {
 // forgeVotes makes random looking nodes believe that the others have elected a random leader, until
 // the time end. Safety must not depend on the result of an election.
 func forgeVotes(w *testCluster, end time.Duration) {
-	if w.now >= end {
+	if w.World.Now >= end {
 		return
 	}
-	victim := w.ids[w.random.IntN(len(w.ids))]
-	leader := w.ids[w.random.IntN(len(w.ids))]
-	for _, id := range w.ids {
-		if id == victim || !w.nodes[victim].alive {
+	victim := w.IDs[w.random.IntN(len(w.IDs))]
+	leader := w.IDs[w.random.IntN(len(w.IDs))]
+	for _, id := range w.IDs {
+		if id == victim || !w.Machine(victim).Up {
 			continue
 		}
 		state := FollowingLeader
 		if id == leader {
 			state = LeadingFollowers
 		}
-		w.step(victim, protocols.Received{From: id, Message: Notification{
-			State: state, Vote: Vote{Leader: leader, Round: w.nodes[victim].node.Election.Round},
+		w.Step(victim, protocols.Received{From: id, Message: Notification{
+			State: state, Vote: Vote{Leader: leader, Round: w.Node(victim).Election.Round},
 		}})
 	}
 	w.after(w.randomDuration(0, 30*time.Millisecond), func() { forgeVotes(w, end) })
@@ -275,26 +257,28 @@ func forgeVotes(w *testCluster, end time.Duration) {
 // runSchedule runs one random schedule: faults under load, and then a period without faults in
 // which the ensemble must recover, agree and serve.
 func runSchedule(t *testing.T, seed uint64, size int) *testCluster {
-	t.Helper()
 	defer func() {
 		if r := recover(); r != nil {
-			t.Fatalf("seed %d, %d nodes: %v", seed, size, r)
+			t.Fatal(r)
 		}
 	}()
-	w := newTestCluster(seed, size, map[string]string{
+	var members []protocols.NodeID
+	if size > 3 && seed%2 == 0 {
+		members = []protocols.NodeID{1, 3, 4} // the others observe
+	}
+	w := newTestCluster(t, seed, size, map[string]string{
 		"finalizeWait": "20ms", "initLimit": "5", "syncLimit": "3",
 		"snapCount": []string{"0", "4", "20"}[seed%3], "commitLogCount": []string{"0", "3", "9"}[seed/3%3],
 		"snapChunk": "128", "counterMax": []string{"4294967295", "4294967295", "3", "25"}[seed/5%4],
 		"sessionTimeout": []string{"0", "6"}[seed/9%2],
-	})
-	if size > 3 && seed%2 == 0 {
-		w.config.Members = []protocols.NodeID{1, 3, 4} // the others observe
-	}
+	}, members...)
 	if w.random.IntN(3) == 0 {
-		w.diskMax = 200 * time.Millisecond
+		for _, id := range w.IDs {
+			w.Inject(sim.Fault{Kind: sim.SlowDisk, Node: id, By: w.randomDuration(0, 100*time.Millisecond)})
+		}
 	}
 	w.corruptsDisks = size >= 3
-	w.bootAll()
+	w.Boot(w.IDs...)
 	c := newClientGroup(w, 4)
 	end := 6 * time.Second
 	w.after(w.randomDuration(0, time.Second), func() { injectFaults(w, end) })
@@ -329,7 +313,7 @@ func checkRecovered(t *testing.T, w *testCluster, seed uint64, writes int) {
 	w.onReply = func(_ protocols.NodeID, reply protocols.Reply) {
 		answered = answered || reply.Client == 99 && reply.Refusal == ""
 	}
-	w.step(w.ids[len(w.ids)-1], protocols.Requested{Client: 99, Request: 1, Command: increment{}})
+	w.Step(w.IDs[len(w.IDs)-1], protocols.Requested{Client: 99, Request: 1, Command: increment{}})
 	if !w.runUntil(time.Second, func() bool { return answered }) {
 		t.Fatalf("seed %d: a write after the faults is not answered", seed)
 	}
@@ -339,17 +323,19 @@ func checkRecovered(t *testing.T, w *testCluster, seed uint64, writes int) {
 		request uint64
 	}
 	distinct := map[asked]bool{}
-	for _, transaction := range w.checker.history {
+	var last Zxid
+	for zxid, transaction := range w.delivered {
+		last = max(last, zxid)
 		distinct[asked{transaction.Client, transaction.Request}] = true
 	}
-	for _, id := range w.ids {
-		if got := w.checker.delivered[id]; got != len(w.checker.history) {
-			t.Fatalf("seed %d: node %d delivered %d of %d after the faults", seed, id, got, len(w.checker.history))
+	for _, id := range w.IDs {
+		if got := w.Node(id).History.Committed(); got != last {
+			t.Fatalf("seed %d: node %d delivered up to %v, and another %v", seed, id, got, last)
 		}
-		if count := w.nodes[id].node.Sessions.Machine.(*counterMachine).Count; count > len(distinct) || count <= writes {
+		if count := w.Node(id).Sessions.Machine.(*counterMachine).Count; count > len(distinct) || count <= writes {
 			t.Fatalf("seed %d: node %d counts %d of %d requests, %d answered", seed, id, count, len(distinct), writes)
 		}
-		if n := w.nodes[id].node; n.Writes.Len()+len(n.Reads.List)+len(n.Leading.Reads) != 0 {
+		if n := w.Node(id); n.Writes.Len()+len(n.Reads.List)+len(n.Leading.Reads) != 0 {
 			t.Fatalf("seed %d: node %d still waits for %v %v", seed, id, n.Writes, n.Reads)
 		}
 	}
@@ -363,9 +349,11 @@ func TestRandomSchedules(t *testing.T) {
 	}
 	for _, run := range []struct{ size, share int }{{1, 20}, {2, 10}, {3, 1}, {4, 10}, {5, 1}} {
 		for seed := range uint64(count / run.share) {
-			for note, times := range runSchedule(t, seed, run.size).checker.notes {
-				reached[note] += times
-			}
+			t.Run(fmt.Sprintf("%d nodes, seed %d", run.size, seed), func(t *testing.T) {
+				for note, times := range runSchedule(t, seed, run.size).notes {
+					reached[note] += times
+				}
+			})
 		}
 	}
 	for _, note := range []string{

@@ -17,7 +17,7 @@ func members(ids ...protocols.NodeID) protocols.Reconfigure {
 func (w *testCluster) mustReconfigure(t *testing.T, request uint64, ids ...protocols.NodeID) {
 	t.Helper()
 	for tries := range 20 {
-		reply := w.request(w.ids[tries%len(w.ids)], operator, request, members(ids...))
+		reply := w.request(w.IDs[tries%len(w.IDs)], operator, request, members(ids...))
 		if reply != nil && reply.Refusal == "" {
 			return
 		}
@@ -30,8 +30,8 @@ func (w *testCluster) mustReconfigure(t *testing.T, request uint64, ids ...proto
 // running nodes.
 func (w *testCluster) haveMembers(ids ...protocols.NodeID) func() bool {
 	return func() bool {
-		for _, h := range w.nodes {
-			if h.alive && (!slices.Equal(h.node.ActiveConfig.Configuration.Members, ids) || h.node.PendingConfig.Quorum > 0) {
+		for _, id := range w.IDs {
+			if n := w.Node(id); n != nil && (!slices.Equal(n.ActiveConfig.Configuration.Members, ids) || n.PendingConfig.Quorum > 0) {
 				return false
 			}
 		}
@@ -41,9 +41,8 @@ func (w *testCluster) haveMembers(ids ...protocols.NodeID) func() bool {
 
 // TestReconfigure adds, removes and replaces members between writes, and then restarts all nodes.
 func TestReconfigure(t *testing.T) {
-	w := newTestCluster(1, 5, map[string]string{"snapCount": "100"})
-	w.config.Members = []protocols.NodeID{1, 2, 3}
-	w.bootAll()
+	w := newTestCluster(t, 1, 5, map[string]string{"snapCount": "100"}, 1, 2, 3)
+	w.Boot(w.IDs...)
 	if !w.runUntil(5*time.Second, w.allServe) {
 		t.Fatal("no epoch was established")
 	}
@@ -56,18 +55,18 @@ func TestReconfigure(t *testing.T) {
 		if leader := w.leader(); !slices.Contains(ids, leader) {
 			t.Fatalf("of the members %v node %d leads", ids, leader)
 		}
-		for _, id := range w.ids {
-			observes := w.nodes[id].node.Role == ObservingLeader
+		for _, id := range w.IDs {
+			observes := w.Node(id).Role == ObservingLeader
 			if observes == slices.Contains(ids, id) {
-				t.Fatalf("of the members %v node %d is %v", ids, id, w.nodes[id].node.Role)
+				t.Fatalf("of the members %v node %d is %v", ids, id, w.Node(id).Role)
 			}
 		}
 		w.mustIncrement(t, 1, uint64(2*i+2), 2*i+2)
 	}
-	for _, id := range w.ids {
+	for _, id := range w.IDs {
 		w.crash(id, -1)
 	}
-	w.bootAll()
+	w.Boot(w.IDs...)
 	if !w.haveMembers(1, 2, 3)() {
 		t.Fatal("the members are in doubt after a restart")
 	}
@@ -82,10 +81,10 @@ func TestReconfigure(t *testing.T) {
 func TestReconfigurationLosesNothing(t *testing.T) {
 	w := newServingCluster(t, 5, nil)
 	leader := w.leader()
-	l := newLoadGenerator(w, w.ids...)
+	l := newLoadGenerator(w, w.IDs...)
 	w.run(time.Second)
-	rest := slices.DeleteFunc(slices.Clone(w.ids), func(id protocols.NodeID) bool { return id == leader })
-	w.step(1, protocols.Requested{Client: operator, Request: 1, Command: protocols.Reconfigure{Members: rest}})
+	rest := slices.DeleteFunc(slices.Clone(w.IDs), func(id protocols.NodeID) bool { return id == leader })
+	w.Step(1, protocols.Requested{Client: operator, Request: 1, Command: protocols.Reconfigure{Members: rest}})
 	if !w.runUntil(time.Second, func() bool { return w.leader() != 0 && w.leader() != leader }) {
 		t.Fatal("the leader that left is not replaced")
 	}
@@ -99,8 +98,8 @@ func TestReconfigurationLosesNothing(t *testing.T) {
 	if l.refused != 0 || uint64(l.answers) < asked || l.longest > 200*time.Millisecond {
 		t.Fatalf("%d of %d operations answered, %d refused, the longest takes %v", l.answers, asked, l.refused, l.longest)
 	}
-	if w.checker.notes["role looking"] != 5 || w.checker.notes["handing-over the leader is no longer a member"] != 1 {
-		t.Fatalf("there was an election: %v", w.checker.notes)
+	if w.notes["role looking"] != 5 || w.notes["handing-over the leader is no longer a member"] != 1 {
+		t.Fatalf("there was an election: %v", w.notes)
 	}
 	t.Logf("the longest operation takes %v", l.longest)
 }
@@ -135,16 +134,13 @@ func TestReconfigurationIsRefused(t *testing.T) {
 // TestUnheardMemberIsRefused checks that a node that has never connected cannot become a member,
 // because its disk is unknown.
 func TestUnheardMemberIsRefused(t *testing.T) {
-	w := newTestCluster(1, 4, nil)
-	w.config.Members = []protocols.NodeID{1, 2, 3}
-	for _, id := range w.config.Members {
-		w.boot(id)
-	}
+	w := newTestCluster(t, 1, 4, nil, 1, 2, 3)
+	w.Boot(1, 2, 3)
 	w.run(5 * time.Second)
 	if reply := w.request(w.leader(), operator, 1, members(1, 2, 3, 4)); reply == nil || reply.Refusal != protocols.NotCaughtUp {
 		t.Errorf("it joins before it was ever there: %+v", reply)
 	}
-	w.boot(4)
+	w.Boot(4)
 	w.mustReconfigure(t, 2, 1, 2, 3, 4)
 }
 
@@ -290,32 +286,30 @@ func TestElectionDuringReconfiguration(t *testing.T) {
 		"an observer is ahead": {[]protocols.NodeID{2, 3}, []protocols.NodeID{1, 2}, []protocols.NodeID{2, 3}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newTestCluster(1, 3, map[string]string{"finalizeWait": "20ms"})
-			w.config.Members = c.start
-			w.checker.leaders[1] = 1
-			for _, transaction := range []Transaction{txn(1, 1), change(c.pend...)} {
-				w.checker.broadcast[uint64(transaction.Zxid)] = transaction
-			}
-			for _, id := range w.ids {
+			protocol := Protocol()
+			// The logs have transactions that nobody has broadcast in this run.
+			protocol.Lab.Invariants = slices.DeleteFunc(protocol.Lab.Invariants, func(i protocols.Invariant) bool { return i.Name == "zab-integrity" })
+			w := newClusterOf(t, protocol, 1, 3, map[string]string{"finalizeWait": "20ms"}, c.start...)
+			for _, id := range w.IDs {
 				log := []Transaction{txn(1, 1)}
 				epoch := c.epoch
 				if slices.Contains(c.know, id) {
 					log = append(log, change(c.pend...))
 					epoch = 1
 				}
-				w.nodes[id].disk = diskOf(epoch, epoch, log...)
+				w.Machine(id).Disk.Durable = diskOf(epoch, epoch, log...)
 			}
-			w.boot(1)
+			w.Boot(1)
 			w.run(50 * time.Millisecond)
-			if e := &w.nodes[1].node.Election; w.nodes[1].node.Role == Looking {
+			if e := &w.Node(1).Election; w.Node(1).Role == Looking {
 				e.Round, e.Vote.Round, e.Votes[0].Vote.Round = 4, 4, 4
 			}
-			w.boot(2)
-			w.boot(3)
+			w.Boot(2)
+			w.Boot(3)
 			if !w.runUntil(5*time.Second, w.allServe) {
 				t.Fatal("no epoch was established")
 			}
-			w.mustIncrement(t, 1, 1, w.nodes[1].node.Sessions.Machine.(*counterMachine).Count+1)
+			w.mustIncrement(t, 1, 1, w.Node(1).Sessions.Machine.(*counterMachine).Count+1)
 		})
 	}
 }
@@ -338,12 +332,16 @@ func TestUnknownMember(t *testing.T) {
 // TestMemberIsAddedBeforeItStarts adds a node that no other is configured with, and that has never run.
 // It needs an address for that, and gets its vote once it has synchronized.
 func TestMemberIsAddedBeforeItStarts(t *testing.T) {
-	w := newTestCluster(1, 4, nil)
-	all := w.config.Nodes
-	w.config.Nodes, w.config.Members = all[:3], all[:3]
-	for _, id := range all[:3] {
-		w.boot(id)
+	all := []protocols.NodeID{1, 2, 3, 4}
+	protocol := Protocol()
+	protocol.New = func(config protocols.Config) (protocols.Node, error) {
+		if config.Self != 4 {
+			config.Nodes = all[:3]
+		}
+		return newNode(config)
 	}
+	w := newClusterOf(t, protocol, 1, 4, nil, all[:3]...)
+	w.Boot(all[:3]...)
 	if !w.runUntil(5*time.Second, func() bool { return w.leader() != 0 }) {
 		t.Fatal("no epoch was established")
 	}
@@ -355,9 +353,8 @@ func TestMemberIsAddedBeforeItStarts(t *testing.T) {
 	if reply := w.request(w.leader(), operator, 2, change); reply == nil || reply.Refusal != "" {
 		t.Fatalf("with an address the reply is %+v", reply)
 	}
-	w.config.Nodes = all
-	w.boot(4)
-	if !w.runUntil(5*time.Second, func() bool { return w.nodes[4].node.isEligible() && w.haveMembers(all...)() }) {
+	w.Boot(4)
+	if !w.runUntil(5*time.Second, func() bool { return w.Node(4).isEligible() && w.haveMembers(all...)() }) {
 		t.Fatal("the new member gets no vote")
 	}
 	w.mustReconfigure(t, 3, 2, 3, 4)
@@ -365,7 +362,7 @@ func TestMemberIsAddedBeforeItStarts(t *testing.T) {
 	w.crash(2, 0)
 	w.run(5 * time.Second)
 	w.mustIncrement(t, 4, 1, 1) // A quorum now needs the new member.
-	if got := w.nodes[3].node.ActiveConfig.Configuration.Addresses; !slices.Equal(got, []string{"", "", "d"}) {
+	if got := w.Node(3).ActiveConfig.Configuration.Addresses; !slices.Equal(got, []string{"", "", "d"}) {
 		t.Errorf("after further changes the addresses are %q", got)
 	}
 }
@@ -374,25 +371,23 @@ func TestMemberIsAddedBeforeItStarts(t *testing.T) {
 // three former voters the others go on. With two, the new node must not stand in for the leader.
 func TestAbsentMemberDoesNotEnlargeTheQuorum(t *testing.T) {
 	for voters, wantsLeader := range map[int]bool{2: false, 3: true} {
-		w := newTestCluster(1, voters+1, nil)
-		w.config.Members = w.ids[:voters]
-		for _, id := range w.config.Members {
-			w.boot(id)
-		}
+		first := []protocols.NodeID{1, 2, 3}[:voters]
+		w := newTestCluster(t, 1, voters+1, nil, first...)
+		w.Boot(first...)
 		w.run(2 * time.Second)
-		change := protocols.Reconfigure{Members: w.ids[voters-1:], Addresses: []string{"a", "b"}}
+		change := protocols.Reconfigure{Members: w.IDs[voters-1:], Addresses: []string{"a", "b"}}
 		if reply := w.request(1, operator, 1, change); reply == nil || reply.Refusal != protocols.NotCaughtUp {
 			t.Fatalf("half of the new members are absent, and the reply is %+v", reply)
 		}
-		change = protocols.Reconfigure{Members: w.ids, Addresses: slices.Repeat([]string{"a"}, voters+1)}
+		change = protocols.Reconfigure{Members: w.IDs, Addresses: slices.Repeat([]string{"a"}, voters+1)}
 		if reply := w.request(1, operator, 2, change); reply == nil || reply.Refusal != "" {
 			t.Fatalf("the reply is %+v", reply)
 		}
 		w.crash(w.leader(), 0)
-		added := w.ids[voters]
-		w.boot(added)
+		added := w.IDs[voters]
+		w.Boot(added)
 		w.run(5 * time.Second)
-		if hasVote := w.nodes[added].node.isEligible(); hasVote != wantsLeader || (w.leader() != 0) != wantsLeader {
+		if hasVote := w.Node(added).isEligible(); hasVote != wantsLeader || (w.leader() != 0) != wantsLeader {
 			t.Errorf("with %d voters the leader is %d, and the new member has a vote: %v", voters, w.leader(), hasVote)
 		}
 	}

@@ -89,10 +89,25 @@ func TestRepairRefusesAStateOfAnotherHistory(t *testing.T) {
 	}
 }
 
+func TestRepairRefusesAMalformedSnapshot(t *testing.T) {
+	disk := compactedDisk(0, 6)
+	disk.Damaged = []uint64{2}
+	p, q := newNodeDriver(t, 1, copyDisk(disk), nil), newNodeDriver(t, 2, compactedDisk(5, 6), nil)
+	q.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerNotification}})
+	q.receive(1, sent[RepairRequest](p)[0])
+	reply := sent[RepairReply](q)[0]
+	reply.Chunks[0].Part = "no state"
+	p.finishWrite()
+	p.receive(2, reply)
+	if n := p.node; n.Repaired() || n.History.Committed() != 0 {
+		t.Errorf("the node has delivered up to %v", n.History.Committed())
+	}
+}
+
 func TestLargeRepairComesInSeveralReplies(t *testing.T) {
 	const keys = 8
 	start := func(self protocols.NodeID, disk protocols.Disk) *nodeDriver {
-		config := newTestCluster(1, 3, nil).config
+		config := testConfig(nil)
 		config.Self, config.Machine = self, kv.NewKV()
 		node, _ := newNode(config)
 		p := &nodeDriver{t: t, node: node.(*Node), disk: copyDisk(disk)}

@@ -82,20 +82,22 @@ func TestLeaderBreaksItsSealBeforeItCommits(t *testing.T) {
 	leader := w.leader()
 	w.mustIncrement(t, leader, 1, 1)
 	w.run(time.Second)
-	h := w.nodes[leader]
+	n, disk := w.Node(leader), &w.Machine(leader).Disk
 	var out protocols.Effects
-	h.node.SealLog(&out)
-	w.applyEffect(leader, out[0])
+	n.SealLog(&out)
+	disk.Pending = append(disk.Pending, out[0].(protocols.Persist))
+	disk.StartSync()
+	w.Sync(leader)
 	w.run(time.Second)
-	h.diskStalled = true
-	w.step(leader, protocols.Requested{Client: 1, Request: 2, Command: increment{}})
+	w.hangDisk(leader, true)
+	w.Step(leader, protocols.Requested{Client: 1, Request: 2, Command: increment{}})
 	w.run(100 * time.Millisecond)
-	if committed := h.node.Leading.Committed; committed != h.node.Seal.Zxid {
+	if committed := n.Leading.Committed; committed != n.Seal.Zxid {
 		t.Fatalf("%v is committed while the disk has a seal", committed)
 	}
-	w.resumeDisk(leader)
+	w.hangDisk(leader, false)
 	w.run(100 * time.Millisecond)
-	if count := h.node.Sessions.Machine.(*counterMachine).Count; count != 2 {
+	if count := n.Sessions.Machine.(*counterMachine).Count; count != 2 {
 		t.Errorf("after the write, the count is %d", count)
 	}
 }

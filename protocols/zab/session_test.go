@@ -42,8 +42,8 @@ func TestSessionsExpire(t *testing.T) {
 	w := newServingCluster(t, 3, map[string]string{"sessionTimeout": "20"})
 	w.mustIncrement(t, 1, 1, 1)
 	sessions := func() (open int) {
-		for _, id := range w.ids {
-			open += len(w.nodes[id].node.Sessions.Open)
+		for _, id := range w.IDs {
+			open += len(w.Node(id).Sessions.Open)
 		}
 		return open
 	}
@@ -55,12 +55,12 @@ func TestSessionsExpire(t *testing.T) {
 	if !w.runUntil(3*time.Second, func() bool { return w.leader() != 0 }) {
 		t.Fatal("no new leader")
 	}
-	w.bootAll()
-	began := w.now
+	w.Boot(w.IDs...)
+	began := w.World.Now
 	if !w.runUntil(5*time.Second, func() bool { return sessions() == 0 }) {
 		t.Fatalf("%d sessions never end", sessions())
 	}
-	if silent := w.now - began; silent < 18*testTick || silent > 26*testTick {
+	if silent := w.World.Now - began; silent < 18*testTick || silent > 26*testTick {
 		t.Fatalf("a session of 20 ticks ends %v after the new leader began", silent)
 	}
 	if reply := w.request(2, 1, 1, increment{}); reply == nil || reply.Refusal != protocols.SessionExpired {
@@ -76,7 +76,7 @@ func TestReadsKeepSessions(t *testing.T) {
 		w := newServingCluster(t, 3, map[string]string{"sessionTimeout": "5", "reads": reads})
 		w.mustIncrement(t, 1, 1, 1)
 		for i := range 30 {
-			w.request(w.ids[i/10], 1, uint64(i+2), readCount{})
+			w.request(w.IDs[i/10], 1, uint64(i+2), readCount{})
 			w.run(2 * testTick)
 		}
 		w.mustIncrement(t, 1, 1, 1)
@@ -93,7 +93,7 @@ func TestReadsThatShareAReadIndexKeepTheirSessions(t *testing.T) {
 	w.mustIncrement(t, follower, 1, 1)
 	for i := range uint64(10) {
 		for _, client := range []protocols.ClientID{2, 1, 3} {
-			w.step(follower, protocols.Requested{Client: client, Request: i + 2, Command: readCount{}})
+			w.Step(follower, protocols.Requested{Client: client, Request: i + 2, Command: readCount{}})
 		}
 		w.run(2 * testTick)
 	}

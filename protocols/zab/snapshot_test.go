@@ -16,19 +16,19 @@ func TestSnapshotBoundsLog(t *testing.T) {
 	w := newServingCluster(t, 3, map[string]string{"snapCount": "10", "commitLogCount": "4"})
 	for i := range 100 {
 		w.mustIncrement(t, 2, uint64(i+1), i+1)
-		for _, id := range w.ids {
-			if h := w.nodes[id]; len(h.node.History.Entries) > 16 || len(h.disk.Log) > 16 {
-				t.Fatalf("node %d keeps %d transactions, %d on disk", id, len(h.node.History.Entries), len(h.disk.Log))
+		for _, id := range w.IDs {
+			if n, disk := w.Node(id), w.Machine(id).Disk.AfterCrash(true); len(n.History.Entries) > 16 || len(disk.Log) > 16 {
+				t.Fatalf("node %d keeps %d transactions, %d on disk", id, len(n.History.Entries), len(disk.Log))
 			}
 		}
 	}
 	w.run(time.Second)
-	for _, id := range w.ids {
+	for _, id := range w.IDs {
 		w.crash(id, 0)
 	}
-	w.bootAll()
-	for _, id := range w.ids {
-		n := w.nodes[id].node
+	w.Boot(w.IDs...)
+	for _, id := range w.IDs {
+		n := w.Node(id)
 		if want := int(n.SavedSnapshot.Zxid.Counter()); n.Sessions.Machine.(*counterMachine).Count != want || want < 80 {
 			t.Fatalf("node %d restores %d transactions of the snapshot's %d", id, n.Sessions.Machine.(*counterMachine).Count, want)
 		}

@@ -217,19 +217,18 @@ func TestSilentLearnerIsDroppedDuringItsSnapshot(t *testing.T) {
 func TestLargeSnapshotInCluster(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			w := newTestCluster(seed, 3, map[string]string{"snapChunk": "128", "snapCount": "20", "commitLogCount": "2"})
+			w := newTestCluster(t, seed, 3, map[string]string{"snapChunk": "128", "snapCount": "20", "commitLogCount": "2"})
 			maxSeen := 0
 			asked := 0
-			w.onSend = func(_ protocols.NodeID, send protocols.Send) bool {
+			w.onSend = func(_ protocols.NodeID, send protocols.Send) {
 				switch m := send.Message.(type) {
 				case SnapPart:
 					maxSeen = max(maxSeen, int(m.Chunk.Total))
 				case SnapNext:
 					asked++
 				}
-				return false
 			}
-			w.bootAll()
+			w.Boot(w.IDs...)
 			if !w.runUntil(5*time.Second, w.allServe) {
 				t.Fatal("no epoch was established")
 			}
@@ -238,8 +237,8 @@ func TestLargeSnapshotInCluster(t *testing.T) {
 			w.run(3 * time.Second)
 			c.stopped = true
 			w.crash(2, 0)
-			w.boot(1) // with node 3 alone, it has to get the snapshot before there is an epoch
-			if !w.runUntil(20*time.Second, func() bool { return w.nodes[1].node.isServing() && w.nodes[3].node.isServing() }) {
+			w.Boot(1) // with node 3 alone, it has to get the snapshot before there is an epoch
+			if !w.runUntil(20*time.Second, func() bool { return w.Node(1).isServing() && w.Node(3).isServing() }) {
 				t.Fatal("no epoch with a node that was away")
 			}
 			if maxSeen < 5 || asked == 0 {
