@@ -306,7 +306,6 @@ func tellerRecipe() Recipe {
 		Types: protocols.Types{
 			"recipes.Teller":       (*Teller)(nil),
 			"recipes.TellerRecord": TellerRecord{},
-			"notes.TxnInfo":        protocols.TxnInfo{},
 		}, Notes: []protocols.NoteKind{protocols.TxnStarted},
 		New: func(p *Environment) protocols.Node {
 			banks, _ := p.accounts()

@@ -21,7 +21,6 @@ import (
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/protocols/zab"
-	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
@@ -101,10 +100,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 			}
 		}
 	}
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, zab.Protocol())
 	scenario, err := lab.Parse("smallest.yaml", bytes.NewReader(text))
 	if err != nil {
 		t.Fatal(err)

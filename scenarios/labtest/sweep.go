@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +18,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 	"quorumlab/sim/watchdog"
 )
@@ -90,9 +88,6 @@ func (o *SweepOptions) run(lab *scenarios.Lab, protocol string) (*scenarios.Swee
 		scenario, err := lab.Load(o.Scenario, o.Overrides...)
 		if err != nil {
 			return nil, err
-		}
-		if !slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool { return run.Protocol == protocol }) {
-			return nil, fmt.Errorf("no run of the scenario %s uses the protocol %s: add %q to SweepOptions.Overrides", o.Scenario, protocol, "protocol="+protocol)
 		}
 		sweep.Scenarios = append(sweep.Scenarios, scenario)
 	}

@@ -294,8 +294,11 @@ func (d *decoder) resolveProtocol() {
 		d.decodeInto(applications, &d.run.Applications)
 	}
 	if d.protocol, found = d.vocabulary.Protocol(d.run); !found {
-		d.fail(name.position, "the unknown protocol "+quote(name.text), "one of "+joinNames(known),
-			cmp.Or(didYouMean(name.text, known), "a protocol of your own needs a main.go that passes it to command.Main"))
+		advice := "a protocol of your own needs a main.go that passes it to command.Main"
+		if only := d.vocabulary.OnlyProtocol; only != "" {
+			advice = "this test has no other protocol; add " + quote("protocol="+only) + " to its overrides"
+		}
+		d.fail(name.position, "the unknown protocol "+quote(name.text), "one of "+joinNames(known), cmp.Or(didYouMean(name.text, known), advice))
 		return
 	}
 	d.validateParameters(child(d.document, "parameters"))

@@ -17,6 +17,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/support/registry"
 	"quorumlab/protocols/zab"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -333,7 +334,7 @@ func runnerWithZab(t testing.TB, change func(*protocols.Protocol)) *runner.Runne
 	t.Helper()
 	protocol := zab.Protocol()
 	change(&protocol)
-	r, err := runner.New(runner.Kit{Catalog: registry.Of(protocol), IsBuiltin: true})
+	r, err := runner.New(runner.Kit{Catalog: registry.Of(protocol), IsBuiltin: true, Scenarios: library.Files})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -306,7 +306,5 @@ func Types() protocols.Types {
 		"resource.Snapshot":          Snapshot{},
 		"resource.GuardedCheckpoint": GuardedCheckpoint{},
 		"resource.DamageForgotten":   DamageForgotten{},
-		"notes.TxnInfo":              protocols.TxnInfo{},
-		"notes.BlockedRequest":       protocols.BlockedRequest{},
 	})
 }

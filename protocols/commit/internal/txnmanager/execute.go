@@ -60,8 +60,6 @@ func Types() protocols.Types {
 		"txnmanager.ProbeReply":      ProbeReply{},
 		"txnmanager.AskOutcome":      AskOutcome{},
 		"txnmanager.AskOutcomeReply": AskOutcomeReply{},
-		"protocols.Resolve":          protocols.Resolve{},
-		"protocols.Resolution":       protocols.Resolution{},
 	})
 }
 
