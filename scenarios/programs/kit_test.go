@@ -27,6 +27,19 @@ func TestCrashesOfAProgramWithADiskCanBeReadAgain(t *testing.T) {
 	}
 }
 
+func TestOnlyAPowerFailureLosesWrites(t *testing.T) {
+	for event, want := range map[string]string{
+		"crash: n1, keep: none":                            "2:38: `keep` has no effect without `power`",
+		"crash: n1, torn: true":                            "2:38: `torn` has no effect without `power`",
+		"core: [n1, n2, n3], outside: crash, keep: random": "2:63: `keep` has no effect without `power`",
+	} {
+		text := "{name: x, protocol: {program: node.wasm, disk: true},\ntimeline: [{at: 1s, " + event + "}]}"
+		if _, err := newTestLab(t, nil).Parse("x.yaml", strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", event, err)
+		}
+	}
+}
+
 // A Maelstrom program's partitions only drop messages. A program with streams also gets held ones.
 func TestOnlyProgramsWithStreamsGetHeldMessages(t *testing.T) {
 	isHold := func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultHold }

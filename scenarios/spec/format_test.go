@@ -9,7 +9,7 @@ import (
 // fieldsWithoutKey lists, by struct, the fields that have no YAML key of their own. They are
 // either written by a hand-written encode method or are not part of a document.
 var fieldsWithoutKey = map[string][]string{
-	"Run":       {"Name", "Scenario", "Design", "Failure", "FailureAt", "Program", "Service", "Expect", "Sometimes", "Required", "Unchecked", "IsTimelineWaived", "Described", "Episodic", "Foreign"},
+	"Run":       {"Name", "Scenario", "Design", "Failure", "FailureAt", "Program", "Service", "Expect", "Sometimes", "Required", "Unchecked", "IsTimelineWaived", "Described", "Episodic", "Subject"},
 	"Links":     {"Default"},
 	"Client":    {"ID", "Nodes", "Outside", "Region"},
 	"Entry":     {"FollowsPrevious", "Claims", "Action"},
