@@ -206,7 +206,7 @@ func TestFileInALink(t *testing.T) {
 	if _, problem := open("{name: x, protocol: raft, cluster: {nodes: 2, tick: 1ns}}"); problem != stepper.ErrTooLong.Error() {
 		t.Errorf("an endless run gives %q", problem)
 	}
-	if _, problem := open("{name: x, protocol: {program: ./x, workload: lin-kv}}"); !rendertest.Says(problem, "<page.link.program>") {
+	if _, problem := open("{name: x, protocol: {program: ./x, workload: lin-kv}}"); !strings.Contains(problem, "cannot run a program") { // The site's lab has no kit for programs.
 		t.Errorf("a program gives %q", problem)
 	}
 }

@@ -1,4 +1,4 @@
-// This file draws the panel in which the reader plays a challenge (challenge.go), and lists the challenges
+// This file draws the panel in which the reader plays a challenge (package coursesite), and lists the challenges
 // on the home page.
 
 // progressName returns the name under which a solved challenge is stored among the completed lessons.

@@ -1,4 +1,4 @@
-// This file draws the page on which the reader asks a question (question.go). The text of the question is its only
+// This file draws the page on which the reader asks a question (package coursesite). The text of the question is its only
 // state: the menus and the grid show that text, and change it.
 
 // These are the limits of the grid. The text allows longer logs and higher terms.

@@ -83,3 +83,22 @@ func TestCarriedCourse(t *testing.T) {
 		}
 	}
 }
+
+func TestFilesOfACourse(t *testing.T) {
+	lab, err := builtin.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	own := &course.Course{Outline: course.Outline{
+		Title: "One week", Chapters: []course.ChapterOutline{{Title: "CAP", Lessons: []string{"cap-partition"}}}, Challenges: []string{"async-failover"},
+	}}
+	files, err := site.Files(lab, coursesite.New(lab, own), 0)
+	if err != nil || files["lessons/zh/cap-partition.js"] == nil {
+		t.Fatalf("the lesson is not recorded: %v", err)
+	}
+	for _, want := range []string{`"Course":{"title":"One week"`, `"Title":"One week"`, `"Chapters":[{"title":"CAP"`, `"Challenges":[{"Name":"async-failover"`, `"Blackboards":[{`} {
+		if !strings.Contains(string(files["index.html"]), want) {
+			t.Errorf("the home page lacks %s", want)
+		}
+	}
+}
