@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/registry"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/applications"
 	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
@@ -92,7 +93,7 @@ func chordLab(t *testing.T, overlooked int, change func(*protocols.Lab)) *scenar
 	if change != nil {
 		change(&p.Lab)
 	}
-	r, err := runner.New(runner.Kit{Catalog: registry.Of(watchdog.Watched(p))})
+	r, err := runner.New(runner.Kit{Catalog: registry.Of(watchdog.Watched(p))}, applications.Kit())
 	if err != nil {
 		t.Fatal(err)
 	}
