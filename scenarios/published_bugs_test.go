@@ -117,7 +117,8 @@ func TestOwnStepRulesDoNotWeakenTheSearch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if lab.ReliesOnStepRules(own) || !lab.ReliesOnStepRules(protocols.Protocol{Name: "bootstrap-zab"}) {
+	combination, _ := lab.Catalog.Lookup("bootstrap-zab")
+	if lab.ReliesOnStepRules(own) || !lab.ReliesOnStepRules(combination) {
 		t.Error("only a built-in protocol may rely on its step rules")
 	}
 }

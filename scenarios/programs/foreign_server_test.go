@@ -14,7 +14,7 @@ import (
 
 // Each workload of each built-in server is a valid scenario.
 func TestWorkloadsOfForeignServersParse(t *testing.T) {
-	lab, err := scenarios.New(builtin.Kit(), Kit(nil))
+	lab, err := scenarios.New(append(builtin.Kits(), Kit(nil))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestWorkloadsOfForeignServersParse(t *testing.T) {
 
 func planForEtcd(t *testing.T, seed uint64, overrides ...string) *spec.Run {
 	t.Helper()
-	lab, err := scenarios.New(builtin.Kit(), Kit(nil))
+	lab, err := scenarios.New(append(builtin.Kits(), Kit(nil))...)
 	if err != nil {
 		t.Fatal(err)
 	}
