@@ -49,7 +49,7 @@ type Codec struct {
 func NewCodec(types ...protocols.Types) (_ *Codec, err error) {
 	defer recoverFailure(&err)
 	c := newCodec()
-	for _, set := range append([]protocols.Types{contractTypes()}, types...) {
+	for _, set := range append([]protocols.Types{ContractTypes()}, types...) {
 		for _, name := range slices.Sorted(maps.Keys(set)) {
 			if set[name] == nil {
 				return nil, fmt.Errorf("codec: the value for type %q is nil; use a zero value of the type", name)
@@ -87,9 +87,9 @@ func ByGoName(values ...any) protocols.Types {
 	return types
 }
 
-// contractTypes returns the events, effects, disk writes and other types of package protocols that
+// ContractTypes returns the events, effects, disk writes and other types of package protocols that
 // every codec knows, by their stable names.
-func contractTypes() protocols.Types {
+func ContractTypes() protocols.Types {
 	return protocols.Types{
 		"protocols.Disk":               protocols.Disk{},
 		"protocols.Effects":            protocols.Effects{},

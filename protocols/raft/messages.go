@@ -219,9 +219,13 @@ type RepairChunk struct {
 
 // RepairReply answers a RepairRequest. A node that lacks the entry sends no reply.
 type RepairReply struct {
-	// Entries holds the last of the requested entries, from the one at RepairRequest.At backwards.
-	Entries []Entry
+	// Entry is the one at RepairRequest.At.
+	Entry Entry
+	// Earlier holds some of the requested entries before it, backwards.
+	Earlier []Entry
 }
+
+func (m RepairReply) entries() []Entry { return append([]Entry{m.Entry}, m.Earlier...) }
 
 // termMessage is a message that is valid only in its sender's term. The method term returns that
 // term.

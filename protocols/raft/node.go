@@ -128,7 +128,7 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 	case RepairChunk:
 		n.onRepairChunk(from, m, out)
 	case RepairReply:
-		n.onRepairReply(m.Entries, out)
+		n.onRepairReply(m.entries(), out)
 	}
 }
 

@@ -225,7 +225,7 @@ func (n *Node) onRepairRequest(now time.Duration, from protocols.NodeID, m Repai
 // newRepairReply returns the answer to m and its size, or nil. The state is offered only if no other node leads, which would send it anyway.
 func (n *Node) newRepairReply(from protocols.NodeID, m RepairRequest) (reply protocols.Message, bytes int) {
 	if entries, bytes := n.entriesForRepair(m); entries != nil {
-		return RepairReply{Entries: entries}, bytes
+		return RepairReply{Entry: entries[0], Earlier: entries[1:]}, bytes
 	}
 	if m.At.Index > n.Log.Base.Index || m.At.Index == 0 || n.Leader != 0 && n.Leader != from {
 		return nil, 0
@@ -242,7 +242,7 @@ func (n *Node) newRepairReply(from protocols.NodeID, m RepairRequest) (reply pro
 	return RepairChunk{Last: offer.Last, Configuration: offer.Configuration, Chunk: chunk}, chunk.EncodedSize()
 }
 
-// entriesForRepair returns the value of RepairReply.Entries, and its size. It takes no more once it is as large as a chunk.
+// entriesForRepair returns the entries of a RepairReply, and their size. It takes no more once it is as large as a chunk.
 func (n *Node) entriesForRepair(m RepairRequest) (entries []Entry, bytes int) {
 	for at := m.At; uint64(len(entries)) < m.Count && bytes < n.Options.ChunkBytes; {
 		e, isSalvaged := n.Storage.Salvaged[at]

@@ -25,7 +25,7 @@ func isWellFormed(message protocols.Message) bool {
 	case RepairChunk:
 		return m.Configuration.Index <= m.Last.Index
 	case RepairReply:
-		return len(m.Entries) > 0 && !slices.ContainsFunc(m.Entries, func(e Entry) bool { return !e.isWellFormed() })
+		return !slices.ContainsFunc(m.entries(), func(e Entry) bool { return !e.isWellFormed() })
 	}
 	return true
 }

@@ -185,6 +185,8 @@ type NewLeader struct {
 // AckNewLeader (ACK of NEWLEADER) reports that the sender has written the leader's history to disk,
 // and after that has stored the leader's epoch as its current epoch.
 type AckNewLeader struct {
+	// Disk is unused. It is a part of the events in stored traces.
+	Disk DiskID
 	// Attempt is the sequence number of the sender's attempt to join the leader. Messages of
 	// earlier attempts are dropped.
 	Attempt uint64

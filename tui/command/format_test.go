@@ -12,6 +12,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/codec"
 )
 
 // TestFormats compares the layout of everything that nodes send and store with a golden file. Two
@@ -24,7 +25,7 @@ func TestFormats(t *testing.T) {
 	const name = "testdata/formats.golden"
 	layouts := map[string]string{}
 	for _, p := range catalog.All().Protocols {
-		for typeName, value := range p.Types {
+		for typeName, value := range p.Types.With(codec.ContractTypes()) {
 			if typ := reflect.TypeOf(value); typ.Kind() != reflect.Pointer { // Pointers are nodes, which are never stored.
 				if layout := recordLayout(layouts, typeName, typ, nil); layout != "struct" {
 					layouts[typeName] = " " + layout
