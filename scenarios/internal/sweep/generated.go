@@ -79,9 +79,9 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 		}
 	}
 	report.addCoverage(result, drawn.FaultKinds)
-	if protocol, err := s.runner.Catalog.Lookup(result.Run.Protocol); err == nil && !s.runner.ReliesOnStepRules(protocol) { // The real server is in no catalog.
+	if protocol, err := s.runner.Catalog.Lookup(result.Run.Protocol); err == nil { // The real server is in no catalog.
 		report.addDeclared(protocol, result.World.Setup().Parameters, &seen)
-		if len(result.Run.Applications) == 0 { // Those emit notes of their own.
+		if !s.runner.ReliesOnStepRules(protocol) && len(result.Run.Applications) == 0 { // Those emit notes of their own.
 			report.addHints(protocol, seen.notes, result.Verdicts)
 		}
 	}

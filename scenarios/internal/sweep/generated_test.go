@@ -61,6 +61,15 @@ func TestGeneratedRunsOfEveryProtocolPass(t *testing.T) {
 	}
 }
 
+func TestSweepCountsWhatABuiltinProtocolDeclares(t *testing.T) {
+	report := mustSweep(t, catalogRunner(t), Options{Protocols: []string{"raft"}, From: 1, To: 2, Jobs: 1})
+	for _, key := range []string{"raft: message RepairReply", "raft: parameter reads=lease"} {
+		if _, isCounted := report.Reached[key]; !isCounted {
+			t.Errorf("%q is not among %v", key, report.Reached)
+		}
+	}
+}
+
 // A trace embeds its scenario, so a generated run must survive being written and read.
 func TestGeneratedRunsAreRepeatableScenarios(t *testing.T) {
 	r := catalogRunner(t)
