@@ -148,7 +148,7 @@ func (r *run) owedByDisks(d disaster, attempt result, name, value string) moment
 	if !r.kind.isSharded && len(d.survivors) == 1 && (d.lagging == 0 || d.lagging == d.survivors[0]) || r.inDoubt.names(name) {
 		owed = d.calm
 	}
-	isAtRisk := d.damaged != 0 && !d.hasIntactCopy && (r.kind.hasZnodes || r.isDamaged(name, d)) // A write to a znode may depend on any other.
+	isAtRisk := d.damaged != 0 && !d.hasIntactCopy && (r.kind.hasZnodes || r.isDamaged(name, d, owed)) // A write to a znode may depend on any other.
 	if r.kind.isSharded {
 		if isAtRisk = isAtRisk && shardOf(name) == d.damaged; !slices.Contains(d.survivors, shardOf(name)) {
 			isAtRisk = true
@@ -163,11 +163,11 @@ func (r *run) owedByDisks(d disaster, attempt result, name, value string) moment
 	return owed
 }
 
-// isDamaged reports whether the damaged record may have been the last write to a name. A restore writes many names in one
-// record, and a shard also logs the value that a write replaces.
-func (r *run) isDamaged(name string, d disaster) bool {
+// isDamaged reports whether the damaged record may have been the last write to a name before the moment owed. A restore
+// writes many names in one record, and a shard also logs the value that a write replaces.
+func (r *run) isDamaged(name string, d disaster, owed moment) bool {
 	isLost := func(value string) bool { return strings.HasPrefix(value, d.damagedValue) }
-	isAsRestored := slices.Contains(r.ledger.possible(name, r.ledger.now()), r.restored[name])
+	isAsRestored := slices.Contains(r.ledger.possible(name, owed), r.restored[name])
 	return d.isInSnapshot || slices.ContainsFunc(r.ledger.possible(name, 0), isLost) || isAsRestored && slices.ContainsFunc(slices.Collect(maps.Values(r.restored)), isLost)
 }
 
