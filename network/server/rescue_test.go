@@ -344,6 +344,32 @@ func TestRescueTakesAnAncestorIfTheRecordOfTheRestoreIsDamaged(t *testing.T) {
 	}
 }
 
+// The clients of a restored cluster refuse a successor with lower zxids.
+func TestRescueKeepsTheZxidsOfADamagedRestore(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		l := &ledger{testCluster: c, random: rand.New(rand.NewPCG(1, 0)), backups: map[int]string{}}
+		l.startCluster("zookeeper", "")
+		l.putAll("a", "first-value")
+		backup := l.backUp()
+		l.stopCluster()
+		l.startCluster("zookeeper", "")
+		l.wantText(l.servers[0].call("PUT /backup", backup), "200 OK")
+		virtualtime.Sleep(time.Second)
+		l.putAll("b", "later-value")
+		l.stopCluster()
+		_, intact, err := rescue(l.servers[:1], backup)
+		l.must(err)
+		name := l.servers[0].data + "/log-0000000000000001"
+		content, err := os.ReadFile(name)
+		l.must(err)
+		l.must(os.WriteFile(name, bytes.Replace(content, []byte("first-value"), []byte("firsT-value"), 1), 0o600))
+		_, damaged, err := rescue(l.servers[:1], backup)
+		if err != nil || damaged.Header.Missing == 0 || damaged.Header.Revision < intact.Header.Revision {
+			t.Errorf("the rescue has %+v, and the cluster was at %d; %v", damaged.Header, intact.Header.Revision, err)
+		}
+	})
+}
+
 // putAll writes the value to keys that no earlier call has written, one for each of the letters.
 func (l *ledger) putAll(letters, value string) {
 	for _, letter := range letters {

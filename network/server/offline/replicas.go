@@ -105,7 +105,11 @@ func (s State) rebased(c realnode.Copy, backup State) State {
 	} else if h.Revision = max(h.Revision, s.Header.Revision); len(h.Ancestors) == 0 {
 		h.Ancestors = lineOf(&backup.Header)
 	}
-	if result.Tree != nil {
+	if from := &backup.Header; result.Tree != nil {
+		if isOfAncestor(h, from) && from.Time.Unix() > 0 && h.Time.Unix() > 0 { // The unreadable restore has raised the zxid.
+			floor := tree.RestoreFloor(int64(min(from.Revision, math.MaxInt64)), from.Time.UnixNano(), h.Time.UnixNano())
+			h.Revision = max(h.Revision, uint64(min(floor, tree.MaxLoadedZxid)))
+		}
 		result.Tree.Zxid = int64(min(h.Revision, math.MaxInt64))
 	}
 	h.Damaged = h.Damaged || isIncomplete(&backup.Header)
