@@ -102,7 +102,7 @@ func (l *libraryClient) receive(message protocols.Message) {
 	case zookeeper.WatchEvent:
 		l.lastZxid = max(l.lastZxid, m.Zxid)
 		fires := func(kind watchType) func(string) bool {
-			return func(path string) bool { return watch{path, kind}.firesFor(&m.Change) }
+			return func(path string) bool { return watch{path: path, kind: kind}.firesFor(&m.Change) }
 		}
 		l.data, l.exist = slices.DeleteFunc(l.data, fires(dataWatch)), slices.DeleteFunc(l.exist, fires(dataWatch))
 		l.children = slices.DeleteFunc(l.children, fires(childWatch))

@@ -25,6 +25,8 @@ const (
 type watch struct {
 	path string
 	kind watchType
+	// isSpent is true for a one-time watch that has fired without an event, which its client must not be able to find out.
+	isSpent bool
 }
 
 // watchSet holds the watches of a connection, and the events that they have caused.
@@ -56,10 +58,17 @@ func (w watch) firesFor(change *tree.Change) bool {
 	return w.path == change.Path
 }
 
+// isNamedBy reports whether a request to check or remove watches is about this one.
+func (w watch) isNamedBy(r *zookeeper.WatchRequest) bool {
+	return w.path == r.Path && (w.kind == watchType(r.Kind) || watchType(r.Kind) == anyWatch)
+}
+
 // addWatch sets a watch, unless the connection has it already.
-func (w *watchSet) addWatch(path string, kind watchType) {
-	if !slices.Contains(w.watches, watch{path, kind}) {
-		w.watches = append(w.watches, watch{path, kind})
+func (w *watchSet) addWatch(path string, kind watchType) { w.add(watch{path: path, kind: kind}) }
+
+func (w *watchSet) add(set watch) {
+	if !slices.Contains(w.watches, set) {
+		w.watches = append(w.watches, set)
 	}
 }
 
@@ -74,14 +83,29 @@ func (w *watchSet) watchAfterRead(r *zookeeper.Request, code tree.Code) {
 	}
 }
 
-// trigger reports whether a change fires any of the watches, and removes the one-time watches that it fires from a copy of the list.
-func (w *watchSet) trigger(change *tree.Change) bool {
-	fires := func(set watch) bool { return set.firesFor(change) }
-	if !slices.ContainsFunc(w.watches, fires) {
+// trigger reports whether a change causes an event for a client with the given identities. It ends the one-time watches that the
+// change fires, in a copy of the list.
+func (w *watchSet) trigger(change *tree.Change, identities []tree.Identity) bool {
+	var fired []watch
+	for _, set := range w.watches {
+		if !set.isSpent && set.firesFor(change) {
+			fired = append(fired, set)
+		}
+	}
+	if len(fired) == 0 {
 		return false
 	}
-	w.watches = slices.DeleteFunc(slices.Clone(w.watches), func(set watch) bool { return set.kind <= dataWatch && fires(set) })
-	return true
+	isVisible := permits(change.ACL, tree.Read, identities)
+	w.watches = slices.Clone(w.watches)
+	for _, ended := range fired {
+		if ended.kind <= dataWatch {
+			w.watches = slices.DeleteFunc(w.watches, func(set watch) bool { return set.path == ended.path && set.kind == ended.kind })
+			if ended.isSpent = true; !isVisible {
+				w.add(ended)
+			}
+		}
+	}
+	return isVisible
 }
 
 // advance triggers a connection's watches for all changes up to the given zxid. A client gets one
@@ -89,11 +113,9 @@ func (w *watchSet) trigger(change *tree.Change) bool {
 // the identities that it has at that point of the log.
 func (c *Checker) advance(s *server, conn *connection, zxid int64) {
 	for ; conn.zxid < zxid && len(conn.watches) > 0; conn.zxid++ {
+		client := c.clientAt(conn, conn.zxid)
 		for _, change := range c.history[conn.zxid+1].changes {
-			if !conn.trigger(&change) {
-				continue
-			}
-			if client := c.clientAt(conn, conn.zxid); client != nil && permits(change.ACL, tree.Read, client.identities) {
+			if client != nil && conn.trigger(&change, client.identities) {
 				conn.dueEvents = append(conn.dueEvents, zookeeper.WatchEvent{Zxid: conn.zxid + 1, Change: tree.Change{Kind: change.Kind, Path: change.Path}})
 			}
 		}
@@ -145,14 +167,10 @@ func (c *Checker) violateMissingEvent(s *server, conn *connection, event zookeep
 }
 
 // executeWatchRequest executes a request that adds, checks, removes or restores watches in the state
-// at the given zxid, and returns its error code. The server must have sent the events that it fires,
-// except for existing znodes that the client may not read.
+// at the given zxid, and returns its error code. The server must have sent the events that it fires.
 func (c *Checker) executeWatchRequest(s *server, conn *connection, r *zookeeper.Request, zxid int64) tree.Code {
-	code, fired := conn.execute(r, c.stateAt(zxid))
+	code, fired := conn.execute(r, c.stateAt(zxid), c.clientAt(conn, zxid).identities)
 	for _, change := range fired {
-		if n := c.stateAt(zxid).get(change.Path); n != nil && !permits(n.acl, tree.Read, c.clientAt(conn, zxid).identities) {
-			continue
-		}
 		event := zookeeper.WatchEvent{Zxid: -1, Change: change}
 		if at := slices.IndexFunc(conn.restoreEvents, func(sent zookeeper.WatchEvent) bool { return isSameEvent(sent, event) }); at >= 0 {
 			conn.restoreEvents = slices.Delete(conn.restoreEvents, at, at+1)
@@ -164,14 +182,12 @@ func (c *Checker) executeWatchRequest(s *server, conn *connection, r *zookeeper.
 }
 
 // execute executes a request that adds, checks, removes or restores watches. It returns its error code, and the events that it fires at once.
-func (w *watchSet) execute(request *zookeeper.Request, now *state) (tree.Code, []tree.Change) {
+func (w *watchSet) execute(request *zookeeper.Request, now *state, identities []tree.Identity) (tree.Code, []tree.Change) {
 	r := &request.WatchRequest
-	matches := func(set watch) bool {
-		return set.path == r.Path && (set.kind == watchType(r.Kind) || watchType(r.Kind) == anyWatch)
-	}
+	matches := func(set watch) bool { return set.isNamedBy(r) }
 	switch op := request.Operation.Op; {
 	case op == zookeeper.SetWatches || op == zookeeper.SetWatches2:
-		return tree.OK, w.restore(r, now)
+		return tree.OK, w.restore(r, now, identities)
 	case op == zookeeper.AddWatch && (r.Kind == 0 || r.Kind == 1):
 		w.addWatch(r.Path, persistentWatch+watchType(r.Kind))
 	case op == zookeeper.AddWatch, watchType(r.Kind) < childWatch, watchType(r.Kind) > recursiveWatch:
@@ -185,29 +201,35 @@ func (w *watchSet) execute(request *zookeeper.Request, now *state) (tree.Code, [
 }
 
 // restore executes a request that restores watches. A one-time watch fires at once if its znode has changed since the zxid in the request.
-func (w *watchSet) restore(r *zookeeper.WatchRequest, now *state) (fired []tree.Change) {
-	fire := func(kind tree.ChangeKind, path string) { fired = append(fired, tree.Change{Kind: kind, Path: path}) }
+func (w *watchSet) restore(r *zookeeper.WatchRequest, now *state, identities []tree.Identity) (fired []tree.Change) {
+	fire := func(kind tree.ChangeKind, path string, set watchType) {
+		if n := now.get(path); n == nil || permits(n.acl, tree.Read, identities) {
+			fired = append(fired, tree.Change{Kind: kind, Path: path})
+		} else {
+			w.add(watch{path: path, kind: set, isSpent: true})
+		}
+	}
 	for _, path := range r.Data {
 		if n := now.get(path); n == nil {
-			fire(tree.Deleted, path)
+			fire(tree.Deleted, path, dataWatch)
 		} else if n.stat.Mzxid > r.RelativeZxid {
-			fire(tree.DataChanged, path)
+			fire(tree.DataChanged, path, dataWatch)
 		} else {
 			w.addWatch(path, dataWatch)
 		}
 	}
 	for _, path := range r.Exist {
 		if now.get(path) != nil {
-			fire(tree.Created, path)
+			fire(tree.Created, path, dataWatch)
 		} else {
 			w.addWatch(path, dataWatch)
 		}
 	}
 	for _, path := range r.Children {
 		if n := now.get(path); n == nil {
-			fire(tree.Deleted, path)
+			fire(tree.Deleted, path, childWatch)
 		} else if n.stat.Pzxid > r.RelativeZxid {
-			fire(tree.ChildrenChanged, path)
+			fire(tree.ChildrenChanged, path, childWatch)
 		} else {
 			w.addWatch(path, childWatch)
 		}

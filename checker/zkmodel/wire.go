@@ -53,7 +53,11 @@ func (w *world) compareRead(x *exchange) i18n.Message {
 	}
 	var fired []tree.Change
 	if isWatchRequest(op) {
-		want.Code, fired = w.watchesOf(x.conn).execute(x.Request, &w.state)
+		set := w.watchesOf(x.conn)
+		if x.response.Result.Code == tree.NoWatcher { // Apache ZooKeeper does not keep those that are spent.
+			set.watches = slices.DeleteFunc(set.watches, func(own watch) bool { return own.isSpent && own.isNamedBy(&x.WatchRequest) })
+		}
+		want.Code, fired = set.execute(x.Request, &w.state, x.conn.Identities)
 	}
 	return i18n.First(compareResponse(x, want), eventDifference(x.conn, w.zxid, x.restoreEvents, fired, true))
 }
@@ -83,7 +87,7 @@ func (w *world) compareEvents(p *position, changes []tree.Change) i18n.Message {
 		conn := watcher.conn
 		var got, want []tree.Change
 		for _, change := range changes {
-			if watcher.trigger(&change) && permits(change.ACL, tree.Read, conn.Identities) {
+			if watcher.trigger(&change, conn.Identities) {
 				want = append(want, change)
 			}
 		}

@@ -46,6 +46,7 @@
 //   - A client that names a session with a wrong password is refused, and nothing else
 //     happens. ZooKeeper also closes the session's own connection, so anybody who knows
 //     its number can disconnect a client.
+//   - A watch that has ended without an event, for lack of permission, can still be checked and removed.
 //   - A write on a connection whose session has moved fails with SessionMoved. ZooKeeper closes the
 //     connection instead, and may still send the responses to later requests.
 //   - A Multi after CloseSession has SessionExpired in its header. ZooKeeper has it only in the parts.

@@ -377,8 +377,6 @@ func TestEmptyContainerIsDeletedWithinOneInterval(t *testing.T) {
 	}
 }
 
-// TestWatchEventsFollowIdentitiesInLogOrder checks that a client's identities at the time of a change
-// decide whether it is notified, although they change again in the same log entry.
 func TestRestoredWatchesFollowTheACL(t *testing.T) {
 	ann := tree.Identity{Scheme: "digest", ID: "ann:hash"}
 	acl := []tree.ACL{{Permissions: tree.All, Identity: ann}}
@@ -387,7 +385,7 @@ func TestRestoredWatchesFollowTheACL(t *testing.T) {
 	}
 	b := newFixture(t)
 	b.connect(5, "ann")
-	b.connect(6, "stranger")
+	b.connect(6, "outsider")
 	b.call(5, tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{ann}}, false)
 	b.step(protocols.Received{From: 5, Message: Request{Operation: tree.Operation{Op: tree.Create, Path: "/x", ACL: acl}}})
 	b.commit()
@@ -397,8 +395,21 @@ func TestRestoredWatchesFollowTheACL(t *testing.T) {
 		b.step(protocols.Received{From: client, Message: Request{Operation: tree.Operation{Op: SetWatches}, WatchRequest: watches}})
 		return len(slices.DeleteFunc(b.got[client], func(m protocols.Message) bool { _, isEvent := m.(WatchEvent); return !isEvent }))
 	}
-	if owner, stranger := restore(5, "/x"), restore(6, "/x"); owner != 3 || stranger != 0 || len(b.server.Watches.ByPath) != 0 {
-		t.Errorf("the owner gets %d events and the stranger %d, and the watches %v remain", owner, stranger, b.server.Watches.ByPath)
+	if owner, outsider := restore(5, "/x"), restore(6, "/x"); owner != 3 || outsider != 0 {
+		t.Errorf("the owner gets %d events and the outsider %d", owner, outsider)
+	}
+	check := func(client protocols.NodeID, op tree.Op) tree.Code {
+		b.got[client] = nil
+		b.step(protocols.Received{From: client, Message: Request{Operation: tree.Operation{Op: op}, WatchRequest: WatchRequest{Path: "/x", Kind: 2}}})
+		return b.next(client).(Response).Result.Code
+	}
+	if owner, outsider := check(5, CheckWatches), check(6, RemoveWatches); owner != tree.NoWatcher || outsider != tree.OK {
+		t.Errorf("after restoring, the owner's watch gives %v, and the outsider's %v", owner, outsider)
+	}
+	b.step(protocols.Received{From: 6, Message: Request{Operation: tree.Operation{Op: SetWatches}, WatchRequest: WatchRequest{RelativeZxid: 1 << 40, Data: []string{"/x"}}}})
+	b.call(5, tree.Operation{Op: tree.SetData, Path: "/x", Version: -1}, false)
+	if code := check(6, CheckWatches); code != tree.OK {
+		t.Errorf("the outsider learns of a change from %v", code)
 	}
 	if events := restore(6, "/x/absent"); events != 2 {
 		t.Errorf("a znode that does not exist has no ACL, but causes %d events", events)
@@ -409,6 +420,8 @@ func TestRestoredWatchesFollowTheACL(t *testing.T) {
 	}
 }
 
+// TestWatchEventsFollowIdentitiesInLogOrder checks that a client's identities at the time of a change
+// decide whether it is notified, although they change again in the same log entry.
 func TestWatchEventsFollowIdentitiesInLogOrder(t *testing.T) {
 	ann := []tree.Identity{{Scheme: "digest", ID: "ann:hash"}}
 	logIn := tree.Operation{Op: tree.Authenticate, Identities: ann}
