@@ -10,7 +10,8 @@ import (
 // HasName returns true, because links are not counted on this system.
 func HasName(*os.File) bool { return true }
 
-func hasOtherLinks(fs.FileInfo) bool { return false }
+// HasOtherLinks returns false, because links are not counted on this system.
+func HasOtherLinks(fs.FileInfo) bool { return false }
 
 // Unshare does nothing, because links are not counted on this system.
 func Unshare(*os.File) error { return nil }

@@ -20,8 +20,9 @@ func HasName(file *os.File) bool {
 	return err != nil || info.Sys().(*syscall.Stat_t).Nlink > 0
 }
 
-func hasOtherLinks(info fs.FileInfo) bool {
-	return info.Mode().IsRegular() && info.Sys().(*syscall.Stat_t).Nlink > 1
+// HasOtherLinks reports whether a file has more than one name. info may be nil.
+func HasOtherLinks(info fs.FileInfo) bool {
+	return info != nil && info.Mode().IsRegular() && info.Sys().(*syscall.Stat_t).Nlink > 1
 }
 
 // Unshare must precede a change to a file that is open for reading and writing. If the file has another hard link,

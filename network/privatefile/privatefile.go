@@ -22,18 +22,26 @@ var ErrForeign = errors.New("belongs to another user, in a folder to which all c
 var ErrShared = errors.New("is a folder to which all users can write\n  hint: name a new folder within it")
 
 // Open is os.OpenFile with the mode 0600. It fails with ErrForeign if another user may get what is written.
-// With O_CREATE and O_TRUNC, it replaces a file that has another hard link.
+// It replaces a file that has another hard link: by a new one with O_CREATE and O_TRUNC, and by a copy with O_APPEND.
 func Open(name string, flags int) (*os.File, error) {
 	resolved, isFree, err := resolve(name)
 	if err != nil {
 		return nil, err
 	}
-	if flags&os.O_CREATE != 0 && flags&os.O_TRUNC != 0 {
-		if info, err := os.Stat(resolved); err == nil && hasOtherLinks(info) {
-			if err := os.Remove(resolved); err != nil {
-				return nil, err
-			}
-			return Open(name, flags)
+	switch info, _ := os.Stat(resolved); {
+	case !HasOtherLinks(info):
+	case flags&os.O_CREATE != 0 && flags&os.O_TRUNC != 0:
+		if err := os.Remove(resolved); err != nil {
+			return nil, err
+		}
+		return Open(name, flags)
+	case flags&os.O_APPEND != 0:
+		linked, err := Open(name, os.O_RDWR)
+		if err != nil {
+			return nil, err
+		}
+		if err := errors.Join(Unshare(linked), linked.Close()); err != nil {
+			return nil, err
 		}
 	}
 	if isFree { // Another user may take the name at any moment, unlike those that exist.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/network/server/zkclient"
 	"quorumlab/network/unixprocess"
 	"quorumlab/protocols/recipes"
@@ -91,14 +92,11 @@ func (e *StaleTokenError) Error() string {
 // returns a *StaleTokenError. The highest token is kept in a second file, with ".token" appended to
 // the name, and is on disk before `write` is called. Concurrent writers take turns.
 func WriteFenced(name string, token uint64, write func() error) error {
-	file, err := os.OpenFile(name+".token", os.O_CREATE|os.O_RDWR, 0o600)
+	file, err := lockOwnFile(name + ".token")
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if err := unixprocess.Lock(file); err != nil {
-		return fmt.Errorf("%s: %w", file.Name(), err)
-	}
 	highest := uint64(0)
 	if _, err := fmt.Fscan(file, &highest); err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("%s does not hold a token: %w", file.Name(), err)
@@ -111,4 +109,28 @@ func WriteFenced(name string, token uint64, write func() error) error {
 		return err
 	}
 	return write()
+}
+
+// lockOwnFile opens and locks a file that has no other hard link. A lock belongs to the file and not to its name, so it
+// begins again if it or another writer has put a copy in the file's place.
+func lockOwnFile(name string) (*os.File, error) {
+	for {
+		file, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
+		if err != nil {
+			return nil, err
+		}
+		if err = unixprocess.Lock(file); err == nil {
+			locked, _ := file.Stat()
+			switch named, _ := os.Stat(name); {
+			case !os.SameFile(locked, named):
+			case privatefile.HasOtherLinks(locked):
+				err = privatefile.Unshare(file)
+			default:
+				return file, nil
+			}
+		}
+		if file.Close(); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+	}
 }

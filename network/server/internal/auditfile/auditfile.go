@@ -29,7 +29,7 @@ const (
 	spaceDivisor = 4
 	// measureBytes is how much is written between two measurements of the free space.
 	measureBytes = 64 << 10
-	// checkInterval is how long lines may still go to a file that was renamed or deleted without a Reopen.
+	// checkInterval is how long lines may still go to a file that was renamed, deleted or linked without a Reopen.
 	checkInterval = 100 * time.Millisecond
 )
 
@@ -60,7 +60,7 @@ type File struct {
 	size, limit int64
 	// unmeasured counts the bytes that were written since size and limit were measured.
 	unmeasured int64
-	// checkedAt is when hasLostName last looked.
+	// checkedAt is when mustReopen last looked.
 	checkedAt time.Time
 	hasWarned bool
 	isClosed  bool
@@ -166,7 +166,7 @@ func (f *File) Write(lines []byte) (written int, err error) {
 	}
 	if f.file == nil {
 		err = f.open()
-	} else if f.hasLostName() {
+	} else if f.mustReopen() {
 		f.reopen() // If this fails, the old file is better than none.
 	}
 	for err == nil && written < len(lines) {
@@ -186,16 +186,16 @@ func (f *File) Write(lines []byte) (written int, err error) {
 	return written, err
 }
 
-// hasLostName reports whether another program has renamed or deleted the file. It looks at most once in
+// mustReopen reports whether another program has renamed, deleted or linked the file. It looks at most once in
 // checkInterval.
-func (f *File) hasLostName() bool {
+func (f *File) mustReopen() bool {
 	if f.target == "" || time.Since(f.checkedAt) < checkInterval {
 		return false
 	}
 	f.checkedAt = time.Now()
 	written, _ := f.file.Stat()
 	named, _ := os.Stat(f.config.Name)
-	return !os.SameFile(written, named)
+	return !os.SameFile(written, named) || privatefile.HasOtherLinks(written)
 }
 
 // fittingLines returns as many of the lines as fit into the file, and at least one if that is empty.

@@ -85,6 +85,15 @@ func TestDeletedFileIsCreatedAgain(t *testing.T) {
 	wantFiles(t, "map[audit:2\n]")
 }
 
+func TestLinkedCopyKeepsItsContent(t *testing.T) {
+	f := openInFolder(t, Config{})
+	write(t, f, "1\n")
+	os.Link("audit", "copy")
+	f.checkedAt = f.checkedAt.Add(-checkInterval)
+	write(t, f, "2\n")
+	wantFiles(t, "map[audit:1\n2\n copy:1\n]")
+}
+
 func TestSmallDiskIsNotFilled(t *testing.T) {
 	const diskBytes = 1 << 20
 	f := openInFolder(t, Config{})
