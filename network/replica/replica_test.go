@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -252,6 +253,31 @@ func TestBackupIsRestoredWholeOrNotAtAll(t *testing.T) {
 			t.Errorf("a restore into a cluster with data gives %v", err)
 		}
 	})
+}
+
+func TestSalvageReportsALaterBackupOfAnAncestor(t *testing.T) {
+	ancestor := newCluster(t, replica.Raft, 1).open(1)
+	var backups [3]bytes.Buffer
+	for i := range backups {
+		ancestor.submit(1, Append{Name: "old", Text: "x"})
+		ancestor.must(ancestor.replicas[1].Backup(ancestor.ctx, &backups[i]))
+	}
+	c := newCluster(t, replica.Raft, 1)
+	c.template.Parameters = map[string]string{"snapshot": "2"}
+	c.must(c.open(1).replicas[1].Restore(c.ctx, bytes.NewReader(backups[1].Bytes())))
+	for range 10 {
+		c.submit(1, Append{Name: "new", Text: "x"})
+	}
+	c.close(1)
+	for i := range backups {
+		file := filepath.Join(t.TempDir(), "backup")
+		c.must(os.WriteFile(file, backups[i].Bytes(), 0o600))
+		salvaged, err := replica.Salvage(NewNotes, c.config(1).Dir, file)
+		c.must(err)
+		if isLater := i > 1; salvaged.IsIncomplete != isLater || len(salvaged.Damage) > 0 != isLater || salvaged.State.Texts["old"] != "xx" {
+			t.Errorf("with backup %d: %+v", i, salvaged)
+		}
+	}
 }
 
 // Prices has a command that is not plain data.

@@ -23,11 +23,12 @@ type Salvaged[M any] struct {
 	State M
 	// Dir is the folder that had the most.
 	Dir string
-	// Damage describes each file of any of the folders that has unreadable parts.
+	// Damage describes each file of any of the folders that has unreadable parts, and a backup whose commands State lacks.
 	Damage []string
 	// Missing counts the unreadable records that State lacks. The later commands were applied without them.
 	Missing int
-	// IsIncomplete is true if records are missing, or if damage or a replaced disk may hide the loss of any number.
+	// IsIncomplete is true if records are missing, if damage or a replaced disk may hide the loss of any number, or if the backup is
+	// of an earlier cluster, and has commands that were never restored into this one.
 	IsIncomplete bool
 
 	backup func(io.Writer) error
@@ -69,9 +70,13 @@ func Salvage[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dirs ...
 		return nil, fmt.Errorf("replica: %w", err)
 	}
 	machine := s.rebuild(best)
+	isLeftBehind := s.isOfAncestor() && s.backup.Time > machine.RestoredTime
+	if isLeftBehind {
+		s.damage = append(s.damage, backups[0]+": it is of another cluster, and later than the backup with which this one began, so its last commands are left out")
+	}
 	content := contentOf(machine, s.first.Label.Identity())
 	return &Salvaged[M]{
-		State: machine.State.(M), Dir: s.dirs[index], Damage: s.damage, Missing: best.Missing, IsIncomplete: best.IsFlawed(),
+		State: machine.State.(M), Dir: s.dirs[index], Damage: s.damage, Missing: best.Missing, IsIncomplete: best.IsFlawed() || isLeftBehind,
 		backup: func(w io.Writer) error { return content.write(context.Background(), w, s.first.Cluster, options.Codec) },
 	}, nil
 }
@@ -166,14 +171,18 @@ func (s *salvage[C, R, S]) best(copies []realnode.Copy) (best realnode.Copy, ind
 	return best, other, err
 }
 
+// isOfAncestor reports whether there is a backup, and it is of another cluster than the folders.
+func (s *salvage[C, R, S]) isOfAncestor() bool {
+	return s.origin.Cluster.IsFormed() && s.origin.Cluster != s.first.Label.Identity()
+}
+
 // withBackup returns c with what the backup adds to it.
 func (s *salvage[C, R, S]) withBackup(c realnode.Copy) realnode.Copy {
 	if s.backup == nil {
 		return c
 	}
 	base := s.backup.Snapshot()
-	isAncestor := s.origin.Cluster.IsFormed() && s.origin.Cluster != s.first.Label.Identity()
-	switch {
+	switch isAncestor := s.isOfAncestor(); {
 	case !isAncestor && s.origin.Position.Index > 0:
 		c, _ = c.Rebase(base, s.origin.Position)
 		return c

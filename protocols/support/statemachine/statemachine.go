@@ -108,6 +108,8 @@ type Machine[C, R, S any] struct {
 	Nonce uint64
 	// Time is the agreed time: the highest Time of a command so far.
 	Time int64
+	// RestoredTime is the agreed time of the backup with which State has begun, or 0.
+	RestoredTime int64
 	// KeepAt is the Version at which Apply puts a snapshot of State into Kept, since one step may apply many commands.
 	KeepAt uint64
 	// Kept is nil or an S.
@@ -156,7 +158,7 @@ func (m *Machine[C, R, S]) load(l Load[S]) (refusal string) {
 		return err.Error()
 	}
 	m.IsUsed = true
-	m.Time = l.Time
+	m.Time, m.RestoredTime = l.Time, l.Time
 	m.State.Restore(state)
 	return ""
 }
@@ -180,6 +182,7 @@ type snapshot[S any] struct {
 	// Version and Nonce must be in the last part, which identifies a large snapshot (see kv.SnapshotSplitter).
 	Version, Nonce uint64
 	Time           int64
+	RestoredTime   int64
 }
 
 // Size implements protocols.Sized.
@@ -187,7 +190,10 @@ func (s snapshot[S]) Size() int { return s.Bytes }
 
 // Snapshot implements protocols.StateMachine.
 func (m *Machine[C, R, S]) Snapshot() protocols.Record {
-	s := snapshot[S]{State: m.State.Snapshot(), IsUsed: m.IsUsed, Attempt: m.Attempt, Loading: slices.Clone(m.Loading), Version: m.Version, Time: m.Time}
+	s := snapshot[S]{
+		State: m.State.Snapshot(), IsUsed: m.IsUsed, Attempt: m.Attempt, Loading: slices.Clone(m.Loading), Version: m.Version,
+		Time: m.Time, RestoredTime: m.RestoredTime,
+	}
 	s.Bytes = codec.Size(s)
 	return s
 }
@@ -200,15 +206,15 @@ func (m *Machine[C, R, S]) Restore(record protocols.Record) {
 	m.Attempt = s.Attempt
 	m.Loading = slices.Clone(s.Loading)
 	m.Version = s.Version
-	m.Time = s.Time
+	m.Time, m.RestoredTime = s.Time, s.RestoredTime
 }
 
 // SplitSnapshot implements kv.SnapshotSplitter.
 func (m *Machine[C, R, S]) SplitSnapshot(record protocols.Record, size int) (records []protocols.Record) {
 	s := record.(snapshot[S])
 	if s.Time != 0 { // It must not be alone in the last part.
-		records = append(records, codec.Part[snapshot[S]]{Value: snapshot[S]{Time: s.Time}})
-		s.Time = 0
+		records = append(records, codec.Part[snapshot[S]]{Value: snapshot[S]{Time: s.Time, RestoredTime: s.RestoredTime}})
+		s.Time, s.RestoredTime = 0, 0
 	}
 	if m.Nonce == 0 { // A simulated node must give the same parts in each run.
 		for _, part := range codec.Split(s, size) {
