@@ -133,9 +133,12 @@ func (c *txn) workUntilDeferral() Work {
 	return math.MaxInt64
 }
 
-// deferral returns the outcome of an operation that has exceeded its allowance. The outcome has only that much
-// work, so every step whose cost depends on the tree must stop at the allowance, or be counted before it is done.
+// deferral returns the outcome of an operation that must be submitted again. If that has exceeded its allowance, the outcome has
+// only that much work, so every step whose cost depends on the tree must stop at the allowance, or be counted before it is done.
 func (c *txn) deferral(e *Entry) Outcome {
-	needs := min(c.budget, max(allowanceGrowth*c.allowance, 2*c.work))
-	return Outcome{Session: e.Session, Attachment: e.Attachment, Number: e.Number, Work: c.allowance, Needs: needs}
+	deferred := Outcome{Session: e.Session, Attachment: e.Attachment, Number: e.Number, Work: c.work, Needs: max(1, e.Allowance)}
+	if c.exceedsAllowance() {
+		deferred.Work, deferred.Needs = c.allowance, min(c.budget, max(allowanceGrowth*c.allowance, 2*c.work))
+	}
+	return deferred
 }

@@ -43,8 +43,8 @@ type GraftResult struct {
 	Skipped int
 	// IsRefused is true if nothing was done, because of conflicts, or because the tree is being loaded or has been frozen.
 	IsRefused bool
-	// Conflicts counts the znodes that await a choice. Unless IsRefused is true, they have appeared between two steps, and
-	// everything has been restored but them and what is below them.
+	// Conflicts counts the znodes that await a choice. Unless IsRefused is true, they are entries of a queue whose
+	// numbers have run out, and everything has been restored but them and what is below them.
 	Conflicts int
 	// Renumbered counts the entries of queues, among Created, that have got new numbers.
 	Renumbered int

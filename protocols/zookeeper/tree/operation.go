@@ -352,8 +352,8 @@ type Outcome struct {
 	// Postponed is the number of operations after this one that were skipped because the budget of
 	// their batch was spent. They have no Outcome and no zxid, and must be submitted again.
 	Postponed int
-	// Needs is 0 unless the operation was deferred because it exceeded its allowance. It has then changed
-	// nothing, has no zxid and no result, and must be submitted again with this Entry.Allowance.
+	// Needs is 0 unless the operation was deferred, because it exceeded its allowance or must wait for an undo. It has then
+	// changed nothing, has no zxid and no result, and must be submitted again with this Entry.Allowance.
 	Needs Work
 	// ExceedsTreeQuota is true if the operation has failed because of BudgetedBatch.TreeQuota.
 	ExceedsTreeQuota bool

@@ -277,7 +277,7 @@ func (c *txn) execute(e *Entry) (outcome Outcome, executed bool) {
 			c.allowance = c.budget.Allowance(e)
 		}
 		outcome.Result = c.executeClientOp(e.Operation)
-		if c.exceedsAllowance() {
+		if c.exceedsAllowance() || c.overtakesUndo() {
 			_, open = t.Sessions[e.Session]
 			protocols.Assert(open, "a deferred operation has not ended its session")
 			t.Zxid--

@@ -33,7 +33,11 @@ func (c *client) do(o Operation) Outcome {
 	if !o.Op.IsWrite() {
 		return Outcome{Result: c.tree.Read(c.session, o)}
 	}
-	return c.tree.Apply(Batch{Time: c.tree.Time + 1000, Entries: []Entry{c.entry(o)}}).(Outcomes)[0]
+	outcome := c.tree.Apply(Batch{Time: c.tree.Time + 1000, Entries: []Entry{c.entry(o)}}).(Outcomes)[0]
+	if outcome.Needs > 0 { // The client gives up, and its next request takes the number.
+		c.number--
+	}
+	return outcome
 }
 
 var everybody = []ACL{{Permissions: All, Identity: anyone}}

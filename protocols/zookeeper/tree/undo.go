@@ -7,7 +7,7 @@ import (
 
 // A name is not an identity. A znode that has the name of one in the backup, but another czxid, holds somebody else's
 // write. The first step of an undo looks for such conflicts in the whole subtree, and refuses unless the operator has
-// decided each. Clients go on between the steps, so every step checks its znodes again.
+// decided each. Clients go on between the steps, but a write that would make a new conflict waits until the undo has passed.
 
 // Choices are the operator's decisions on conflicts. A path covers those at and below it, and the longest path counts.
 type Choices struct {
@@ -116,6 +116,24 @@ func (u *undoTxn) findConflicts(path string, conflicts []GraftChange) []GraftCha
 		}
 	}
 	return conflicts
+}
+
+// overtakesUndo reports whether a client's write would make a conflict for a later step of an undo.
+func (c *txn) overtakesUndo() bool {
+	s := &c.Staged
+	if s.Phase != GraftApplying || s.Zxid == 0 || !s.SparesNewer || len(c.closedSessions) > 0 {
+		return false
+	}
+	next := undoPath(s.Next)
+	return slices.ContainsFunc(c.staged, func(written stagedNode) bool {
+		former, isStaged := s.znode(written.path)
+		isAhead := undoKey(written.path) >= s.Next || isWithin(next, written.path) && written.Czxid > s.Zxid // See revisitAncestors.
+		if !written.isChanged || !written.exists || !isStaged || !isAhead {
+			return false
+		}
+		_, change := s.reconcile(written.path, former, written.node)
+		return change.Action == GraftConflicts
+	})
 }
 
 // reconcile returns what the present znode at a path is to become. The change has an action if the operator has chosen to keep

@@ -38,7 +38,7 @@ func MayBeRenumbered(path string) bool {
 }
 
 // isQueueEntry reports whether the staged znode at a path has a sequence number that its parent can have given it.
-// A client may also have chosen such a name. If judgeNames cannot tell, the operator says so by a choice for that very path.
+// A client may also have chosen such a name. If classifyNames cannot tell, the operator says so by a choice for that very path.
 func (s *StagedGraft) isQueueEntry(path string) bool {
 	_, number := splitSequence(path)
 	if number < 0 || isWithin(path, "/zookeeper") || slices.Contains(s.Choices.Overwrite, path) || slices.Contains(s.Choices.Keep, path) {
@@ -49,19 +49,19 @@ func (s *StagedGraft) isQueueEntry(path string) bool {
 	return number < int64(parent.Creates) && parent.Children != namesAreChosen
 }
 
-// A staged znode does not count its children. That field holds the verdict of judgeNames, which must outlast the undo's own changes.
+// A staged znode does not count its children. That field holds the result of classifyNames, which must outlast the undo's own changes.
 const (
-	namesAreUnjudged = iota
+	namesAreUnclassified = iota
 	namesMayBeSequential
 	namesAreChosen
 )
 
-// judgeNames records whether clients have chosen the numbers of a znode's children, in the backup or in the tree, where it
+// classifyNames records whether clients have chosen the numbers of a znode's children, in the backup or in the tree, where it
 // has the given counter. It reports whether the znode may be a queue.
-func (t *Tree) judgeNames(queue string, counter int32) bool {
+func (t *Tree) classifyNames(queue string, counter int32) bool {
 	s := &t.Staged
 	parent, _ := s.znode(queue)
-	if parent.Children == namesAreUnjudged {
+	if parent.Children == namesAreUnclassified {
 		var former, present []arrival
 		for path := range s.children(queue, "") {
 			n, _ := s.znode(path)
@@ -201,7 +201,7 @@ func (t *Tree) findRenumbered(queue string, missing []queueEntry) {
 // one of those has the number of another missing entry, it renumbers the others, and returns that as changes.
 func (t *Tree) followRenumbered(queue string, counter int32) (changes []GraftChange) {
 	missing := t.missingEntries(queue, "")
-	if len(missing) == 0 || !t.judgeNames(queue, counter) {
+	if len(missing) == 0 || !t.classifyNames(queue, counter) {
 		return nil
 	}
 	t.findRenumbered(queue, missing)
@@ -225,7 +225,7 @@ func (t *Tree) followRenumbered(queue string, counter int32) (changes []GraftCha
 func (u *undoTxn) renumber(queue string, counter int32) {
 	s := &u.Staged
 	missing := u.missingEntries(queue, s.Next)
-	if len(missing) == 0 || !u.judgeNames(queue, counter) || !u.hasTakenNumber(queue, missing) {
+	if len(missing) == 0 || !u.classifyNames(queue, counter) || !u.hasTakenNumber(queue, missing) {
 		return
 	}
 	parent, _ := u.node(queue)

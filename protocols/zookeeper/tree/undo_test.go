@@ -53,7 +53,7 @@ func (s *undoScene) produce() {
 	if queue, _ := s.tree.Znode("/app/queue"); done.Failed() && queue.Session == 0 && queue.Path != "" && done.Parts[0].Code != NoNode {
 		s.Fatalf("a producer gets %+v", done)
 	}
-	if !done.Failed() && rapid.Bool().Draw(s.T, "has a child") {
+	if len(done.Parts) > 0 && !done.Failed() && rapid.Bool().Draw(s.T, "has a child") {
 		s.client.do(s.drawCreate(done.Parts[0].Path+"/part", Persistent))
 	}
 }
@@ -190,8 +190,8 @@ func TestUndoLosesNoWrite(t *testing.T) {
 			}
 			seen, changes := s.undo(backup, choices, requests)
 			if result := s.tree.Staged.Result; result.Conflicts > 0 {
-				if requests == 0 && !result.IsRefused {
-					t.Fatalf("the undo of a quiet tree has stopped halfway: %+v", changes)
+				if !result.IsRefused {
+					t.Fatalf("the undo has stopped halfway: %+v", changes)
 				}
 				continue
 			}
@@ -208,6 +208,21 @@ func TestUndoLosesNoWrite(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestWriteThatWouldMakeAConflictWaitsForTheUndo(t *testing.T) {
+	tree := New()
+	c := openSession(tree)
+	backup := []Znode{{Path: "/a"}, {Path: "/a/first", Data: strings.Repeat(" ", GraftBytesMax)}, {Path: "/a/second", Data: "old"}}
+	tree.Apply(StageGraft{ID: 1, Root: "/a", Part: 1, Last: true, Nodes: backup, SparesNewer: true})
+	tree.Apply(AdvanceGraft{})
+	if early, other := c.do(create("/a/second", 0)), c.do(create("/a/third", 0)); early.Needs == 0 || other.Needs > 0 || other.Result.Failed() {
+		t.Errorf("between two steps, the writes get %+v and %+v", early, other)
+	}
+	status := tree.Apply(AdvanceGraft{}).(GraftStatus)
+	if again := c.do(create("/a/second", 0)); status.Result != (GraftResult{Created: 3}) || again.Result.Code != NodeExists {
+		t.Errorf("the undo ends with %+v, and the write with %+v", status, again)
+	}
 }
 
 func TestUndoReconcilesWhatIsInTheWay(t *testing.T) {

@@ -174,7 +174,7 @@ func conflictError(status *tree.GraftStatus) error {
 	if status.Result.IsRefused {
 		return adminapi.NewError(protocols.Conflict, "nothing was changed, because newer znodes or ACLs are in the way: "+strings.Join(names, ", "), hint)
 	}
-	return adminapi.NewUnknownError(protocols.Conflict, "the subtree is restored except at and below these znodes, which clients have written meanwhile: "+strings.Join(names, ", "), hint)
+	return adminapi.NewUnknownError(protocols.Conflict, "the subtree is restored except at and below these entries, for which their queue has no number left: "+strings.Join(names, ", "), hint)
 }
 
 // stageSubtree stages the subtree of a first part from the backup in r's body. If all of the backup is intact, and the tree has room

@@ -140,11 +140,7 @@ func (r *run) attemptUndo(u undo, f fault, args ...string) (attempt result, isDi
 		r.sleep(abandonTime)
 	}
 	whole := r.observe()
-	// A large subtree returns in steps. If a client creates a conflict between two, the command names it, and all else returns.
-	isOvertaken := slices.ContainsFunc(slices.Collect(maps.Keys(u.before)), func(name string) bool {
-		return u.current[name] == "" && whole[name] != "" && whole[name] != u.before[name] && attempt.names(name)
-	})
-	isDone = r.checkAttempt("an undo", attempt, isDisturbed || isOvertaken, whole, u.effect(listed, began, r.ledger.now())...)
+	isDone = r.checkAttempt("an undo", attempt, isDisturbed, whole, u.effect(listed, began, r.ledger.now())...)
 	return attempt, isDisturbed, isDone
 }
 
