@@ -148,9 +148,11 @@ func (s State) mayHideRestore() bool {
 	if s.copy.IsUnverified || s.copy.Missing == 0 || !s.withCopy(s.copy.BeforeGap()).isEmpty() {
 		return s.copy.IsUnverified
 	}
-	suspected, isDecoded := s.withSuspects()
-	isApplied := len(suspected.Header.Ancestors) > 0 // Paxos applies what its log shows to be chosen.
-	return !isDecoded || isApplied || slices.ContainsFunc(suspected.copy.Uncommitted, func(entry protocols.CommandCarrier) bool {
+	if s.suspected == nil {
+		return true
+	}
+	isApplied := len(s.suspected.Header.Ancestors) > 0 // Paxos applies what its log shows to be chosen.
+	return isApplied || slices.ContainsFunc(s.suspected.copy.Uncommitted, func(entry protocols.CommandCarrier) bool {
 		if entry == nil {
 			return true
 		}
@@ -207,11 +209,9 @@ func isOfAncestor(folder, backup *adminapi.BackupHeader) bool {
 // suspectedKeys returns the keys that the damaged records of the folders seem to change, unless result has them so.
 func suspectedKeys(folders []State, result State) (keys []string) {
 	for _, s := range folders {
-		suspected, isDecoded := s.withSuspects()
-		if !isDecoded {
-			continue
+		if s.suspected != nil {
+			keys = append(keys, intersect(differingKeys(s, *s.suspected), differingKeys(*s.suspected, result))...)
 		}
-		keys = append(keys, intersect(differingKeys(s, suspected), differingKeys(suspected, result))...)
 	}
 	return keys
 }

@@ -87,6 +87,9 @@ type State struct {
 	newMachine func() protocols.StateMachine
 	folder     *realnode.Folder
 	copy       realnode.Copy
+	// suspected is the folder's state if its damaged records were what they decode to, or nil. forecast is from there.
+	suspected *State
+	forecast  tree.Forecast
 }
 
 // FindNewerZooKeeperFiles returns a folder beside the server's own in which ZooKeeper has later transactions, or "".

@@ -48,6 +48,11 @@ func stateOf(folder *realnode.Folder) (s State, err error) {
 	if s.newMachine, err = chooseMachine(folder); err != nil {
 		return State{}, err
 	}
+	if suspected, isDecoded := s.withSuspects(); isDecoded {
+		if s.suspected = &suspected; suspected.Tree != nil {
+			s.forecast = admin.Forecast(&suspected.copy)
+		}
+	}
 	c, err := folder.Recover(s.newMachine, func(c *realnode.Copy) uint64 { return s.withCopy(*c).Header.Revision })
 	if err != nil {
 		return State{}, err
@@ -80,7 +85,7 @@ func HasHistory(data string) bool {
 func (s State) withCopy(c realnode.Copy) State {
 	s.copy = c
 	machine := s.newMachine()
-	s.Doubts = doubtsAbout(admin.Rebuild(machine, &s.Header, &c), MayLackWrite)
+	s.Doubts = doubtsAbout(admin.Rebuild(machine, &s.Header, &c, s.forecast), MayLackWrite)
 	switch m := machine.(type) {
 	case *tree.Tree:
 		s.Tree, s.Header.Time = m, time.UnixMilli(m.Time).UTC()

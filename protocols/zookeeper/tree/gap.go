@@ -26,6 +26,10 @@ type requestID struct {
 	number uint64
 }
 
+func (e *Entry) id() requestID { return requestID{connectionID{e.Session, e.Attachment}, e.Number} }
+
+func (o *Outcome) id() requestID { return requestID{connectionID{o.Session, o.Attachment}, o.Number} }
+
 // replay is the state of ApplyWithGaps.
 type replay struct {
 	*Tree
@@ -43,15 +47,23 @@ type replay struct {
 	paths map[requestID][]string
 	// isRebased is true while the znodes and the zxid are right again, because no gap has followed a Rebase.
 	isRebased bool
+	// forecast is nil if nothing shows how the requests after a gap have ended.
+	forecast Forecast
+	// unverified holds the queues and the roots of undos in which a write may have hit another znode than it did.
+	unverified map[string]bool
 }
 
 // ApplyWithGaps applies commands, among which nil stands for an unreadable one. It returns how many of the
 // clients' writes after the first gap have failed or were skipped. Those may have succeeded originally.
-// The znodes that a load cannot add count as such writes. paths lists what the others are about.
+// The znodes that a load cannot add count as such writes. paths lists what the others are about, and
+// the znodes below which a write may have had another effect. forecast may be nil.
 //
 // It serves to salvage data. A replica must never call it.
-func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int, paths []string) {
-	r := replay{Tree: t, endedAttachments: map[int64]uint64{}, hasSucceeded: map[requestID]bool{}, paths: map[requestID][]string{}}
+func (t *Tree) ApplyWithGaps(commands []protocols.Command, forecast Forecast) (leftOut int, paths []string) {
+	r := replay{
+		Tree: t, endedAttachments: map[int64]uint64{}, hasSucceeded: map[requestID]bool{}, paths: map[requestID][]string{},
+		forecast: forecast, unverified: map[string]bool{},
+	}
 	var target restore.Target = restoreTarget{t}
 	if slices.Contains(commands, nil) {
 		commands, target = t.unpackLoads(commands), &r
@@ -75,6 +87,8 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int, paths [
 		} else if part, isStaged := command.(StageGraft); isStaged {
 			if status := t.stageGraft(part); r.firstNumbers != nil && (status.ID != part.ID || status.Parts < part.Part) {
 				r.orphans += len(part.Nodes)
+			} else if part.Part == 1 && r.isAfterGap() && r.forecast == nil { // It knows znodes by their zxids.
+				r.unverified[part.Root] = true
 			}
 		} else {
 			t.Apply(command)
@@ -84,8 +98,11 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int, paths [
 		}
 	}
 	maps.DeleteFunc(r.hasSucceeded, func(_ requestID, hasSucceeded bool) bool { return hasSucceeded })
-	return len(r.hasSucceeded) + r.orphans, r.pathsLeftOut()
+	return len(r.hasSucceeded) + r.orphans, append(r.pathsLeftOut(), ordered.Keys(r.unverified)...)
 }
+
+// isAfterGap reports whether the znodes may differ from those that the next command has met.
+func (r *replay) isAfterGap() bool { return r.firstNumbers != nil && !r.isRebased }
 
 // Stage implements restore.Target for parts of which some may be lost.
 func (*replay) Stage(staged *pages.Map, part restore.Part) error {
@@ -167,11 +184,17 @@ func (r *replay) execute(batch BudgetedBatch) {
 			*o = Operation{} // This only takes a zxid.
 		}
 	}
-	for _, outcome := range r.Execute(batch, nil) {
+	var outcomes Outcomes
+	if r.isAfterGap() {
+		outcomes = r.executeAsForecast(batch)
+	} else {
+		outcomes = r.Execute(batch, nil)
+	}
+	for _, outcome := range outcomes {
 		if outcome.Result.Op == CloseSession && outcome.Result.Code == OK {
 			r.endedAttachments[outcome.Session] = outcome.Attachment
 		}
-		id := requestID{connectionID{outcome.Session, outcome.Attachment}, outcome.Number}
+		id := outcome.id()
 		if _, isWrite := r.hasSucceeded[id]; isWrite && outcome.Needs == 0 && (!outcome.Result.Failed() || r.hasFailedOriginally(&outcome.Result)) {
 			r.hasSucceeded[id] = true
 		}
@@ -187,7 +210,7 @@ func (r *replay) prepareRequest(e *Entry) {
 	}
 	switch e.Operation.Op {
 	case Create, CreateStat, CreateContainer, CreateTTL, Delete, SetData, SetACL, Multi:
-		id := requestID{connectionID{e.Session, e.Attachment}, e.Number}
+		id := e.id()
 		r.hasSucceeded[id] = r.hasSucceeded[id] || r.isDuplicate(e)
 		r.paths[id] = pathsOf(&e.Operation)
 	}

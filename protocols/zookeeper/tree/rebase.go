@@ -31,6 +31,7 @@ func (r *replay) rebase(b Rebase) {
 	}
 	r.countBytes()
 	clear(r.hasSucceeded)
+	clear(r.unverified)
 	r.orphans, r.isRebased = 0, true
 }
 

@@ -110,7 +110,7 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 		if s.config.Store == TreeStore {
 			machine = tree.New()
 		}
-		Rebuild(machine, &header, &c)
+		Rebuild(machine, &header, &c, nil)
 		if !local && c.Applied.Index > 0 {
 			header.Position = adminapi.Position{Epoch: c.Applied.Epoch, Index: c.Applied.Index, Revision: header.Revision}
 		}
@@ -123,14 +123,14 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 }
 
 // Rebuild gives an empty state machine the state of a copy, and records in header how recent and complete that is.
-// It returns the paths of the writes that header.LeftOut counts.
-func Rebuild(machine protocols.StateMachine, header *adminapi.BackupHeader, c *realnode.Copy) (leftOut []string) {
+// forecast and the result are as for tree.ApplyWithGaps.
+func Rebuild(machine protocols.StateMachine, header *adminapi.BackupHeader, c *realnode.Copy, forecast tree.Forecast) (leftOut []string) {
 	header.Epoch, header.Missing = c.Epoch, c.Missing
 	header.Damaged, header.Unverified, header.Unranked = c.IsDamaged, c.IsUnverified, c.IsUnranked
 	defer func() { header.Ancestors = adminapi.AncestorsOf(machine) }()
 	if znodes, isTree := machine.(*tree.Tree); isTree {
 		znodes.Restore(c.Snapshot)
-		header.LeftOut, leftOut = znodes.ApplyWithGaps(commandsOf(c.Uncommitted))
+		header.LeftOut, leftOut = znodes.ApplyWithGaps(commandsOf(c.Uncommitted), forecast)
 		header.PartlyRestored, header.Revision = znodes.LoadStatus.InProgress(), uint64(znodes.Zxid)
 		return leftOut
 	}
@@ -139,6 +139,13 @@ func Rebuild(machine protocols.StateMachine, header *adminapi.BackupHeader, c *r
 		header.Revision = journal.Revision
 	}
 	return nil
+}
+
+// Forecast returns the results of the requests in a copy of a tree.
+func Forecast(c *realnode.Copy) tree.Forecast {
+	znodes := tree.New()
+	znodes.Restore(c.Snapshot)
+	return znodes.Forecast(commandsOf(c.Uncommitted))
 }
 
 // NeedsJournal reports whether the nodes of a protocol replicate a kv.Journal, which backups and comparisons

@@ -84,16 +84,6 @@ func (l *ledger) confirm(whole state) {
 	l.writes = append(l.writes, &write{changes, now, now, acknowledged})
 }
 
-// doubtRefusals takes the outcome of each refused write for unknown, if all its names are in doubt.
-func (l *ledger) doubtRefusals(isInDoubt func(name string) bool) {
-	for _, w := range l.writes {
-		isSure := func(name string) bool { return !isInDoubt(name) }
-		if w.outcome == refused && !slices.ContainsFunc(slices.Collect(maps.Keys(w.changes)), isSure) {
-			w.outcome = unknown
-		}
-	}
-}
-
 // with returns a copy of the ledger in which a procedure has made the given writes.
 func (l *ledger) with(writes ...*write) *ledger {
 	return &ledger{clock: l.clock, writes: slices.Concat(l.writes, writes)}

@@ -101,9 +101,6 @@ func (r *run) rescue(f fault) {
 	if d.isInSnapshot && attempt.code != 0 {
 		r.excuseWrongValue(d, whole, func(name string) bool { return named.file == "" || r.isNamed(name, attempt) })
 	}
-	if r.kind.hasZnodes && d.damaged != 0 && !d.hasIntactCopy && attempt.code != 0 {
-		r.excuseOtherOutcomes(attempt, whole)
-	}
 	owed := func(name string) moment { return max(r.owedByDisks(d, attempt, name, whole[name]), named.began) }
 	r.check("a rescue lacks a write that a disk or the backup has, or that it could name", r.ledger.violations(whole, owed, attempt.code == 0))
 	isConstantLost := slices.ContainsFunc(r.kind.constants, func(name string) bool { return whole[name] == "" })
@@ -125,19 +122,6 @@ func (r *run) excuseWrongValue(d disaster, whole state, isExcused func(name stri
 		if (correct(name) != name || correct(value) != value) && isExcused(name) {
 			delete(whole, name)
 			whole[correct(name)], r.isOver = correct(value), true
-		}
-	}
-}
-
-// excuseOtherOutcomes allows for requests after an unreadable record, which a rescue executes on another state than they met. One
-// that was refused may succeed. A job may get another number, so that an undo misses it and adds it once more.
-func (r *run) excuseOtherOutcomes(attempt result, whole state) {
-	r.ledger.doubtRefusals(func(name string) bool { return attempt.names(strings.TrimSuffix(name, aclSuffix)) })
-	for name, value := range whole {
-		for _, once := range r.ledger.possible(name, 0) {
-			if strings.HasPrefix(name, jobPrefix) && once != "" && value == once+once {
-				whole[name], r.isOver = once, true
-			}
 		}
 	}
 }

@@ -1,0 +1,119 @@
+package tree
+
+import "quorumlab/protocols"
+
+// The log holds requests, and not their results. After a gap they meet another state than they did, so one that was refused
+// could succeed, and a queue's entry could get another number. A damaged record often still decodes. Its data cannot be
+// trusted, but a trial with it shows how the later requests have ended.
+
+// A Forecast holds the results of the clients' requests in such a trial.
+type Forecast map[requestID]forecastResult
+
+type forecastResult struct {
+	zxid      int64
+	hasFailed bool
+	counters  []queueCounter
+}
+
+// A queueCounter is the number of children that a znode had ever had before a request gave it a sequential one.
+type queueCounter struct {
+	queue   string
+	creates int32
+}
+
+// Forecast applies commands up to the first that is nil.
+func (t *Tree) Forecast(commands []protocols.Command) Forecast {
+	f := Forecast{}
+	for _, command := range commands {
+		if command == nil {
+			break
+		}
+		batch, isBatch := BatchOf(command)
+		if !isBatch {
+			t.Apply(command)
+			continue
+		}
+		operations := map[requestID]*Operation{}
+		for i := range batch.Entries {
+			operations[batch.Entries[i].id()] = &batch.Entries[i].Operation
+		}
+		for _, o := range t.Execute(batch, nil) {
+			if o.isOfOpenConnection() {
+				f[o.id()] = forecastResult{o.Zxid, o.Result.Failed(), countersBefore(operations[o.id()], o.Result)}
+			}
+		}
+	}
+	return f
+}
+
+// isOfOpenConnection reports whether the outcome is that of a client's request which has reached the znodes.
+func (o *Outcome) isOfOpenConnection() bool {
+	return o.Session != 0 && o.Needs == 0 && o.Result.Code != SessionExpired && o.Result.Code != SessionMoved
+}
+
+// countersBefore returns the counter from which an operation has numbered each of its persistent sequential znodes.
+func countersBefore(o *Operation, result Result) (counters []queueCounter) {
+	if result.Failed() {
+		return nil
+	}
+	parts, results := o.Parts, result.Parts
+	if o.Op != Multi {
+		parts, results = []Operation{*o}, []Result{result}
+	}
+	siblings := map[string]int64{}
+	for i, done := range results {
+		queue, _, _ := splitPath(done.Path)
+		if _, number := splitSequence(done.Path); number >= 0 && (parts[i].Flags == PersistentSequential || parts[i].Flags == SequentialWithTTL) {
+			counters = append(counters, queueCounter{normalizeRoot(queue), int32(number - siblings[queue])})
+		}
+		if done.Path != "" {
+			siblings[queue]++
+		}
+	}
+	return counters
+}
+
+// executeAsForecast is Execute for a batch after a gap.
+func (r *replay) executeAsForecast(batch BudgetedBatch) (outcomes Outcomes) {
+	var spent Work
+	for _, e := range batch.Entries {
+		expected, isForecast := r.forecast[e.id()]
+		highestZxid := r.Zxid
+		if session := r.Sessions[e.Session]; isForecast && e.Attachment == session.Attachment && e.Number == session.Number+1 {
+			e = r.align(e, expected)
+		}
+		single := batch
+		single.Entries = []Entry{e}
+		for _, o := range r.Execute(single, nil) {
+			if !isForecast && o.isOfOpenConnection() { // The damage has hit more than data, and has led the trial astray.
+				r.forecast = nil
+			}
+			for i, counter := range countersBefore(&e.Operation, o.Result) {
+				if i >= len(expected.counters) || counter != expected.counters[i] { // A consumer may now delete another entry than it did.
+					r.unverified[counter.queue] = true
+				}
+			}
+			outcomes, spent = append(outcomes, o), spent+o.Work
+		}
+		if r.Zxid = max(r.Zxid, highestZxid); batch.endsAfter(spent) {
+			break
+		}
+	}
+	return outcomes
+}
+
+// align gives the tree the zxid and the counters that a request has met in the trial. If it has failed there, the returned
+// entry only takes its place.
+func (r *replay) align(e Entry, expected forecastResult) Entry {
+	r.Zxid = expected.zxid - 1
+	for _, counter := range expected.counters {
+		if n, exists := r.node(counter.queue); exists && n.Creates < counter.creates {
+			n.Creates = counter.creates
+			r.Nodes.Set(nodeKey(counter.queue), n.pack())
+		}
+	}
+	if expected.hasFailed {
+		e.Operation = Operation{}
+	}
+	return e
+}

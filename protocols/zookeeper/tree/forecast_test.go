@@ -1,0 +1,102 @@
+package tree
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/protocols"
+)
+
+// loggedScene is a tree with a queue, and the log that has made it. No two writes have the same data.
+type loggedScene struct {
+	*rapid.T
+	tree    *Tree
+	log     []protocols.Command
+	clients []*client
+	refused map[string]bool
+}
+
+func (s *loggedScene) apply(command protocols.Command) protocols.Result {
+	s.log = append(s.log, command)
+	return s.tree.Apply(command)
+}
+
+func (s *loggedScene) do(c *client, o Operation) {
+	o.Data = fmt.Sprint(len(s.log))
+	done := s.apply(Batch{Time: int64(len(s.log)), Entries: []Entry{c.entry(o)}}).(Outcomes)[0]
+	s.refused[o.Data] = done.Result.Failed()
+}
+
+func (s *loggedScene) work() {
+	c := rapid.SampledFrom(s.clients).Draw(s.T, "client")
+	switch rapid.IntRange(0, 6).Draw(s.T, "request") {
+	case 0:
+		s.do(s.clients[0], Operation{Op: SetACL, Path: "/queue", ACL: rapid.SampledFrom(sceneACLs[2:5]).Draw(s.T, "acl"), Version: -1})
+	case 1:
+		s.do(c, at(SetData, "/queue"))
+	case 2:
+		if jobs := s.tree.Read(s.clients[0].session, at(GetChildren, "/queue")).Children; len(jobs) > 0 {
+			s.do(c, at(Delete, "/queue/"+jobs[0]))
+		}
+	case 3:
+		s.apply(StageGraft{ID: s.tree.Staged.ID + 1, Root: "/queue", Part: 1, Last: true, Nodes: persistentZnodes(s.tree), SparesNewer: true})
+		s.apply(AdvanceGraft{})
+	default:
+		s.do(c, create("/queue/job-", PersistentSequential))
+	}
+}
+
+func countJobs(t *Tree) map[string]int {
+	counts := map[string]int{}
+	for z := range t.Znodes() {
+		if _, number := splitSequence(z.Path); number >= 0 {
+			counts[z.Data]++
+		}
+	}
+	return counts
+}
+
+// With a forecast, no refused write succeeds after a gap, and no job is lost or doubled. Without one, the queue is then named.
+func TestRequestsAfterAGapEndAsTheyDid(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := loggedScene{T: t, tree: New(), refused: map[string]bool{}}
+		for _, identities := range [][]Identity{{{Scheme: superScheme}}, nil} {
+			done := s.apply(Batch{Entries: []Entry{{Operation: Operation{Op: CreateSession, Identities: identities}}}}).(Outcomes)[0]
+			s.clients = append(s.clients, &client{tree: s.tree, session: done.Result.Session, attachment: 1})
+		}
+		s.do(s.clients[0], create("/queue", 0))
+		first := len(s.log)
+		s.do(s.clients[1], create("/queue/job-", PersistentSequential))
+		for range rapid.IntRange(1, 20).Draw(t, "requests") {
+			s.work()
+		}
+		gap, damaged := rapid.IntRange(first, len(s.log)-1).Draw(t, "gap"), slices.Clone(s.log)
+		if _, isBatch := BatchOf(s.log[gap]); !isBatch {
+			gap = first
+		}
+		damaged[gap] = nil
+		forecasts := []Forecast{New().Forecast(s.log), nil}
+		if s.log[gap].(Batch).Entries[0].Operation.Op == SetACL { // Nothing but a forecast can show what that has refused.
+			forecasts = forecasts[:1]
+		}
+		for _, forecast := range forecasts {
+			salvaged := New()
+			_, named := salvaged.ApplyWithGaps(damaged, forecast)
+			for z := range salvaged.Znodes() {
+				if s.refused[z.Data] && forecast != nil {
+					t.Fatalf("%s has the data of a refused write", z.Path)
+				}
+			}
+			isNamed := forecast == nil && slices.Contains(named, "/queue") || slices.Contains(named, "/queue/job-")
+			got := countJobs(salvaged)
+			for data := range countJobs(s.tree) {
+				if (got[data] == 0 && data != fmt.Sprint(gap) && !isNamed) || got[data] > 1 && (forecast != nil || !isNamed) {
+					t.Fatalf("the job %s is there %d times, and %q are named", data, got[data], named)
+				}
+			}
+		}
+	})
+}
