@@ -97,7 +97,7 @@ func TestImpossibleCallsPanic(t *testing.T) {
 		"unknown kind":          func() { New(1, "pigeon") },
 		"link to itself":        func() { n.Link(1, 1) },
 		"link to nobody":        func() { n.Link(1, 0) },
-		"link to a stranger":    func() { n.Link(1, 3) },
+		"link to no node":       func() { n.Link(1, 3) },
 		"connection to itself":  func() { n.Connection(2, 2) },
 		"send while down":       func() { n.Send(2, 1, "a", 0) },
 		"crash while down":      func() { n.Crash(2, nil) },

@@ -1,4 +1,4 @@
-// Package record observes the steps of a run, drives its monitors, and gives a Recording, which package checker judges.
+// Package record observes the steps of a run, drives its monitors, and gives a Recording, which package checker checks.
 package record
 
 import (

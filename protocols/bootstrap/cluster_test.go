@@ -48,14 +48,14 @@ type testCluster struct {
 	mayHaveGrown     bool
 }
 
-// stranger is the highest ID. The nodes that are not among a cluster's IDs are always down.
-const stranger = 5
+// outsider is the highest ID. The nodes that are not among a cluster's IDs are always down.
+const outsider = 5
 
 // newTestCluster returns a cluster of the given size with empty disks. All its nodes are down.
 func newTestCluster(t testing.TB, size protocols.NodeID) *testCluster {
 	c := &testCluster{}
 	protocol := protocols.Protocol{Links: protocols.Stream, New: c.newNode}
-	c.Cluster = clustertest.New[*Node](t, sim.Setup{Protocol: protocol}, stranger, 1)
+	c.Cluster = clustertest.New[*Node](t, sim.Setup{Protocol: protocol}, outsider, 1)
 	c.IDs = c.IDs[:size]
 	for _, invariant := range invariants(false) {
 		c.watchers = append(c.watchers, invariant.NewWatcher())

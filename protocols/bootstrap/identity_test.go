@@ -173,7 +173,7 @@ func TestLoneMemberThatMayHaveGrownListensFirst(t *testing.T) {
 
 func TestEmptyForeignNodeLeavesNoTrace(t *testing.T) {
 	c := newRunningCluster(t, 2)
-	c.Step(1, protocols.Received{From: stranger, Message: Hello{Round: 1, Echo: 1, Serial: 5, Nodes: []protocols.NodeID{stranger - 1, stranger}}})
+	c.Step(1, protocols.Received{From: outsider, Message: Hello{Round: 1, Echo: 1, Serial: 5, Nodes: []protocols.NodeID{outsider - 1, outsider}}})
 	if label := c.Node(1).Label; len(label.Nodes) != 2 || len(label.Observations) != 1 {
 		t.Errorf("node 1 has recorded the nodes %v and the disks %v", label.Nodes, label.Observations)
 	}

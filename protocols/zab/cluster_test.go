@@ -21,8 +21,8 @@ import (
 type testCluster struct {
 	*clustertest.Cluster[*Node]
 	random *rand.Rand
-	// agenda holds the test's scheduled actions, earliest first.
-	agenda []action
+	// actions holds what the test has scheduled, earliest first.
+	actions []action
 	// notes counts the notes by kind and text.
 	notes map[string]int
 	// delivered holds the transactions that any node has delivered.
@@ -97,7 +97,7 @@ func (w *testCluster) observe(step *sim.Step) {
 // after schedules run to be called after the virtual time d.
 func (w *testCluster) after(d time.Duration, run func()) {
 	at := w.World.Now + d
-	w.agenda = slices.Insert(w.agenda, sort.Search(len(w.agenda), func(i int) bool { return w.agenda[i].at > at }), action{at, run})
+	w.actions = slices.Insert(w.actions, sort.Search(len(w.actions), func(i int) bool { return w.actions[i].at > at }), action{at, run})
 }
 
 // randomDuration returns a duration from shortest to longest, inclusive.
@@ -112,20 +112,20 @@ func (w *testCluster) run(d time.Duration) { w.runUntil(d, func() bool { return 
 // result of holds.
 func (w *testCluster) runUntil(limit time.Duration, holds func() bool) bool {
 	for end := w.World.Now + limit; !holds(); {
-		until, scheduled := end, len(w.agenda)
+		until, scheduled := end, len(w.actions)
 		if scheduled > 0 {
-			until = min(end, w.agenda[0].at)
+			until = min(end, w.actions[0].at)
 		}
-		stopped, err := w.RunUntil(until, func() bool { return len(w.agenda) > scheduled || holds() })
+		stopped, err := w.RunUntil(until, func() bool { return len(w.actions) > scheduled || holds() })
 		switch {
 		case err != nil:
 			w.T.Fatalf("%v", err)
 		case stopped:
-		case scheduled == 0 || w.agenda[0].at > end:
+		case scheduled == 0 || w.actions[0].at > end:
 			return false
 		default:
-			next := w.agenda[0]
-			w.agenda = w.agenda[1:]
+			next := w.actions[0]
+			w.actions = w.actions[1:]
 			next.run()
 		}
 	}

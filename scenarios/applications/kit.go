@@ -1,5 +1,5 @@
 // Package applications is the kit of what uses ZooKeeper or a store: the recipes, such as locks and job schedulers, the
-// fuzzers, and the model of ZooKeeper that judges their requests.
+// fuzzers, and the model of ZooKeeper that checks their requests.
 package applications
 
 import (

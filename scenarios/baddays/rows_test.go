@@ -13,7 +13,7 @@ type row struct {
 	rate, length float64
 	size         int
 	at           string
-	// waitMax is how long a client waits for an answer, if the row is about that. A node judges a wait by its own timeout,
+	// waitMax is how long a client waits for an answer, if the row is about that. A node measures a wait by its own timeout,
 	// so the row does not apply if that is longer.
 	waitMax float64
 	// keys is the number of keys, if they are few.

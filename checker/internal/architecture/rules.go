@@ -201,7 +201,7 @@ const (
 	allProtocols = teachingProtocols + " protocols/paxos protocols/raft protocols/zab protocols/zookeeper/... protocols/recipes"
 )
 
-// engine matches the packages that make, run, judge and shrink the runs of any subject, and products matches what plugs into them.
+// engine matches the packages that make, run, check and shrink the runs of any subject, and products matches what plugs into them.
 const (
 	engine = "scenarios scenarios/spec scenarios/runner scenarios/internal/... scenarios/stepper scenarios/labtest sim/... " +
 		"checker checker/record checker/liveness checker/invariant checker/expect checker/history/... checker/explore/... checker/nodetrace"
