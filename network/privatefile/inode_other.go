@@ -16,5 +16,5 @@ func IsAt(file *os.File, name string) (bool, error) {
 
 func isLinkedElsewhere(file *os.File) (bool, error) {
 	info, err := file.Stat()
-	return err == nil && hasOtherLinks(info), err
+	return err == nil && HasOtherLinks(info), err
 }
