@@ -257,10 +257,13 @@ func TestBackupIsRestoredWholeOrNotAtAll(t *testing.T) {
 
 func TestSalvageReportsALaterBackupOfAnAncestor(t *testing.T) {
 	ancestor := newCluster(t, replica.Raft, 1).open(1)
-	var backups [3]bytes.Buffer
-	for i := range backups {
+	var backups [4]bytes.Buffer
+	backUp := func(i int) {
 		ancestor.submit(1, Append{Name: "old", Text: "x"})
 		ancestor.must(ancestor.replicas[1].Backup(ancestor.ctx, &backups[i]))
+	}
+	for i := range 3 {
+		backUp(i)
 	}
 	c := newCluster(t, replica.Raft, 1)
 	c.template.Parameters = map[string]string{"snapshot": "2"}
@@ -269,6 +272,7 @@ func TestSalvageReportsALaterBackupOfAnAncestor(t *testing.T) {
 		c.submit(1, Append{Name: "new", Text: "x"})
 	}
 	c.close(1)
+	backUp(3)
 	for i := range backups {
 		file := filepath.Join(t.TempDir(), "backup")
 		c.must(os.WriteFile(file, backups[i].Bytes(), 0o600))

@@ -192,7 +192,7 @@ func (s *salvage[C, R, S]) withBackup(c realnode.Copy) realnode.Copy {
 		c.IsDamaged = true
 		return c
 	default: // The agreed time is that of the latest command, also across a restore.
-		if own := s.rebuild(c); own.IsUsed && own.Time >= s.backup.Time {
+		if own := s.rebuild(c); own.IsUsed && (isAncestor || own.Time >= s.backup.Time) {
 			return c
 		}
 	}
