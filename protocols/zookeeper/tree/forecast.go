@@ -6,10 +6,25 @@ import "quorumlab/protocols"
 // could succeed, and a queue's entry could get another number. A damaged record often still decodes. Its data cannot be
 // trusted, but a trial with it shows how the later requests have ended.
 
-// A Forecast holds the results of the clients' requests in such a trial.
-type Forecast map[requestID]forecastResult
+// A Forecast holds the results of the clients' requests in such a trial, for each time that the log has them.
+type Forecast map[attemptID]forecastResult
+
+// An attemptID tells apart the copies of a request that was deferred, postponed or submitted again. It does not depend on
+// where a log begins.
+type attemptID struct {
+	requestID
+	time          int64
+	allowance     Work
+	index, length int
+}
+
+func (b *Batch) attemptID(index int) attemptID {
+	e := &b.Entries[index]
+	return attemptID{e.id(), b.Time, e.Allowance, index, len(b.Entries)}
+}
 
 type forecastResult struct {
+	// zxid is 0 for an attempt before the one that was executed.
 	zxid      int64
 	hasFailed bool
 	counters  []queueCounter
@@ -23,7 +38,7 @@ type queueCounter struct {
 
 // Forecast applies commands up to the first that is nil.
 func (t *Tree) Forecast(commands []protocols.Command) Forecast {
-	f := Forecast{}
+	f, results, unexecuted := Forecast{}, map[requestID]forecastResult{}, map[requestID][]attemptID{}
 	for _, command := range commands {
 		if command == nil {
 			break
@@ -39,8 +54,21 @@ func (t *Tree) Forecast(commands []protocols.Command) Forecast {
 		}
 		for _, o := range t.Execute(batch, nil) {
 			if o.isOfOpenConnection() {
-				f[o.id()] = forecastResult{o.Zxid, o.Result.Failed(), countersBefore(operations[o.id()], o.Result)}
+				results[o.id()] = forecastResult{o.Zxid, o.Result.Failed(), countersBefore(operations[o.id()], o.Result)}
 			}
+		}
+		for i := range batch.Entries {
+			attempt := batch.attemptID(i)
+			result, isExecuted := results[attempt.requestID]
+			if !isExecuted {
+				unexecuted[attempt.requestID] = append(unexecuted[attempt.requestID], attempt)
+				continue
+			}
+			for _, earlier := range unexecuted[attempt.requestID] {
+				f[earlier] = forecastResult{}
+			}
+			delete(unexecuted, attempt.requestID)
+			f[attempt] = result
 		}
 	}
 	return f
@@ -76,11 +104,15 @@ func countersBefore(o *Operation, result Result) (counters []queueCounter) {
 // executeAsForecast is Execute for a batch after a gap.
 func (r *replay) executeAsForecast(batch BudgetedBatch) (outcomes Outcomes) {
 	var spent Work
-	for _, e := range batch.Entries {
-		expected, isForecast := r.forecast[e.id()]
+	for i, e := range batch.Entries {
+		expected, isForecast := r.forecast[batch.attemptID(i)]
+		if isForecast && expected.zxid == 0 || !isForecast && batch.endsAfter(spent) {
+			continue
+		}
 		highestZxid := r.Zxid
 		if session := r.Sessions[e.Session]; isForecast && e.Attachment == session.Attachment && e.Number == session.Number+1 {
 			e = r.align(e, expected)
+			e.Allowance = batch.Budget // It has no later attempt.
 		}
 		single := batch
 		single.Entries = []Entry{e}
@@ -95,9 +127,7 @@ func (r *replay) executeAsForecast(batch BudgetedBatch) (outcomes Outcomes) {
 			}
 			outcomes, spent = append(outcomes, o), spent+o.Work
 		}
-		if r.Zxid = max(r.Zxid, highestZxid); batch.endsAfter(spent) {
-			break
-		}
+		r.Zxid = max(r.Zxid, highestZxid)
 	}
 	return outcomes
 }

@@ -3,6 +3,7 @@ package tree
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -17,6 +18,11 @@ type loggedScene struct {
 	log     []protocols.Command
 	clients []*client
 	refused map[string]bool
+	// queue holds the requests that have yet to be executed.
+	queue      []Entry
+	writes     int
+	budget     Work
+	isBatching bool
 }
 
 func (s *loggedScene) apply(command protocols.Command) protocols.Result {
@@ -24,15 +30,29 @@ func (s *loggedScene) apply(command protocols.Command) protocols.Result {
 	return s.tree.Apply(command)
 }
 
+// do submits a request, after those that have been deferred or postponed. Sometimes it waits for the next one's batch.
 func (s *loggedScene) do(c *client, o Operation) {
-	o.Data = fmt.Sprint(len(s.log))
-	done := s.apply(Batch{Time: int64(len(s.log)), Entries: []Entry{c.entry(o)}}).(Outcomes)[0]
-	s.refused[o.Data] = done.Result.Failed()
+	s.writes++
+	o.Data = fmt.Sprint(s.writes)
+	if s.queue = append(s.queue, c.entry(o)); !s.isBatching || rapid.Bool().Draw(s.T, "submit") {
+		s.submit()
+	}
+}
+
+func (s *loggedScene) submit() {
+	batch := BudgetedBatch{Time: int64(len(s.log)), Entries: slices.Clone(s.queue), Budget: s.budget}
+	for _, done := range s.apply(batch).(Outcomes) {
+		at := slices.IndexFunc(s.queue, func(e Entry) bool { return e.id() == done.id() })
+		if s.queue[at].Allowance = done.Needs; done.Needs == 0 {
+			s.refused[s.queue[at].Operation.Data] = done.Result.Failed()
+			s.queue = slices.Delete(s.queue, at, at+1)
+		}
+	}
 }
 
 func (s *loggedScene) work() {
 	c := rapid.SampledFrom(s.clients).Draw(s.T, "client")
-	switch rapid.IntRange(0, 6).Draw(s.T, "request") {
+	switch rapid.IntRange(0, 7).Draw(s.T, "request") {
 	case 0:
 		s.do(s.clients[0], Operation{Op: SetACL, Path: "/queue", ACL: rapid.SampledFrom(sceneACLs[2:5]).Draw(s.T, "acl"), Version: -1})
 	case 1:
@@ -44,6 +64,10 @@ func (s *loggedScene) work() {
 	case 3:
 		s.apply(StageGraft{ID: s.tree.Staged.ID + 1, Root: "/queue", Part: 1, Last: true, Nodes: persistentZnodes(s.tree), SparesNewer: true})
 		s.apply(AdvanceGraft{})
+	case 4: // The large parent makes this exceed its first allowance.
+		job := create("/queue/job-", PersistentSequential)
+		job.Data = fmt.Sprint(s.writes + 1)
+		s.do(c, multi(job, create("/large/child-", EphemeralSequential)))
 	default:
 		s.do(c, create("/queue/job-", PersistentSequential))
 	}
@@ -52,7 +76,7 @@ func (s *loggedScene) work() {
 func countJobs(t *Tree) map[string]int {
 	counts := map[string]int{}
 	for z := range t.Znodes() {
-		if _, number := splitSequence(z.Path); number >= 0 {
+		if _, number := splitSequence(z.Path); number >= 0 && z.Session == 0 {
 			counts[z.Data]++
 		}
 	}
@@ -67,20 +91,27 @@ func TestRequestsAfterAGapEndAsTheyDid(t *testing.T) {
 			done := s.apply(Batch{Entries: []Entry{{Operation: Operation{Op: CreateSession, Identities: identities}}}}).(Outcomes)[0]
 			s.clients = append(s.clients, &client{tree: s.tree, session: done.Result.Session, attachment: 1})
 		}
+		s.apply(Batch{Entries: []Entry{s.clients[0].entry(Operation{Op: Create, Path: "/large", Data: strings.Repeat(" ", 50_000), ACL: everybody})}})
 		s.do(s.clients[0], create("/queue", 0))
 		first := len(s.log)
 		s.do(s.clients[1], create("/queue/job-", PersistentSequential))
+		s.isBatching, s.budget = true, rapid.SampledFrom([]Work{0, DefaultBudget / 40}).Draw(t, "budget")
 		for range rapid.IntRange(1, 20).Draw(t, "requests") {
 			s.work()
+		}
+		for len(s.queue) > 0 {
+			s.submit()
 		}
 		gap, damaged := rapid.IntRange(first, len(s.log)-1).Draw(t, "gap"), slices.Clone(s.log)
 		if _, isBatch := BatchOf(s.log[gap]); !isBatch {
 			gap = first
 		}
 		damaged[gap] = nil
-		forecasts := []Forecast{New().Forecast(s.log), nil}
-		if s.log[gap].(Batch).Entries[0].Operation.Op == SetACL { // Nothing but a forecast can show what that has refused.
-			forecasts = forecasts[:1]
+		lost, forecasts := map[string]bool{}, []Forecast{New().Forecast(s.log), nil}
+		for _, e := range s.log[gap].(BudgetedBatch).Entries {
+			if lost[e.Operation.Data] = true; e.Operation.Op == SetACL { // Nothing but a forecast can show what that has refused.
+				forecasts = forecasts[:1]
+			}
 		}
 		for _, forecast := range forecasts {
 			salvaged := New()
@@ -93,7 +124,7 @@ func TestRequestsAfterAGapEndAsTheyDid(t *testing.T) {
 			isNamed := forecast == nil && slices.Contains(named, "/queue") || slices.Contains(named, "/queue/job-")
 			got := countJobs(salvaged)
 			for data := range countJobs(s.tree) {
-				if (got[data] == 0 && data != fmt.Sprint(gap) && !isNamed) || got[data] > 1 && (forecast != nil || !isNamed) {
+				if (got[data] == 0 && !lost[data] && !isNamed) || got[data] > 1 && (forecast != nil || !isNamed) {
 					t.Fatalf("the job %s is there %d times, and %q are named", data, got[data], named)
 				}
 			}
