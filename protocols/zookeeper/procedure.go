@@ -40,8 +40,21 @@ func (s *Server) superviseProcedure(now time.Duration, out *protocols.Effects) {
 	switch {
 	case idleTicks%retryTicks != 0:
 	case isApplying:
-		s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: tree.AdvanceGraft{Time: s.wallMillis(now)}}, out)
+		s.advanceGraft(now, out)
 	case time.Duration(idleTicks)*s.Options.Tick >= s.Options.OperatorTimeout:
 		s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: tree.Withdraw{}}, out)
 	}
+}
+
+// hurryUndo lets the leader propose a step of an undo whenever a request has had to wait. Its server submits that request again at
+// once, which then happens no more often than the undo has steps.
+func (s *Server) hurryUndo(now time.Duration, out *protocols.Effects) {
+	if s.IsUndoAwaited && s.Leader == s.Self {
+		s.advanceGraft(now, out)
+	}
+	s.IsUndoAwaited = false
+}
+
+func (s *Server) advanceGraft(now time.Duration, out *protocols.Effects) {
+	s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: tree.AdvanceGraft{Time: s.wallMillis(now)}}, out)
 }

@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -377,6 +378,30 @@ func TestEmptyContainerIsDeletedWithinOneInterval(t *testing.T) {
 	}
 }
 
+func TestWriteThatWaitsForAnUndoDrivesItOn(t *testing.T) {
+	b := newFixture(t)
+	b.connect(5, "writer")
+	backup := []tree.Znode{{Path: "/a"}, {Path: "/a/last", Data: "old"}}
+	for i := range 3 {
+		backup = append(backup, tree.Znode{Path: fmt.Sprint("/a/", i), Data: strings.Repeat(" ", tree.GraftBytesMax)})
+	}
+	b.log.Replica.Apply(tree.StageGraft{ID: 1, Root: "/a", Part: 1, Last: true, Nodes: backup, SparesNewer: true})
+	b.log.Replica.Apply(tree.AdvanceGraft{})
+	b.got[5] = nil
+	b.step(protocols.Received{From: 5, Message: Request{Operation: tree.Operation{Op: tree.Create, Path: "/a/last", ACL: tree.OpenACL()}}})
+	for range len(backup) {
+		held := b.log.Held
+		b.log.Held = nil
+		for _, command := range held {
+			b.log.Replica.Apply(command)
+		}
+		b.step(protocols.Persisted{})
+	}
+	if code := b.next(5).(Response).Result.Code; code != tree.NodeExists {
+		t.Errorf("the write gets %v", code)
+	}
+}
+
 func TestRestoredWatchesFollowTheACL(t *testing.T) {
 	ann := tree.Identity{Scheme: "digest", ID: "ann:hash"}
 	acl := []tree.ACL{{Permissions: tree.All, Identity: ann}}
@@ -410,6 +435,12 @@ func TestRestoredWatchesFollowTheACL(t *testing.T) {
 	b.call(5, tree.Operation{Op: tree.SetData, Path: "/x", Version: -1}, false)
 	if code := check(6, CheckWatches); code != tree.OK {
 		t.Errorf("the outsider learns of a change from %v", code)
+	}
+	costOf := func(since int64) tree.Work {
+		return b.server.setWatches(6, nil, &WatchRequest{RelativeZxid: since, Data: []string{"/x"}}, &protocols.Effects{})
+	}
+	if changed, unchanged := costOf(0), costOf(1<<40); changed != unchanged {
+		t.Errorf("the outsider learns of a change from the costs %d and %d", changed, unchanged)
 	}
 	if events := restore(6, "/x/absent"); events != 2 {
 		t.Errorf("a znode that does not exist has no ACL, but causes %d events", events)

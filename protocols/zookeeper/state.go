@@ -130,6 +130,8 @@ type Server struct {
 	// HasSeenSlowRead is true once a long ACL has made a read slow. Until then IsExpensive spares the
 	// ordinary reads a second lookup.
 	HasSeenSlowRead bool
+	// IsUndoAwaited is true from the deferral of a request during an undo until hurryUndo.
+	IsUndoAwaited bool
 	// Round counts how often Queue has been scheduled.
 	Round uint64
 	// AwaitsExpiries is true while a batch of expiries is in flight.
