@@ -31,6 +31,8 @@ const (
 	DiffersFromBackup
 	// DiffersInOtherCluster means that a source of another cluster may have a write to the key which no restore has brought into this one.
 	DiffersInOtherCluster
+	// WrittenAfterGap means that a write to the znode, or to an entry of its queue, has been executed without an earlier record.
+	WrittenAfterGap
 )
 
 func doubtsAbout(keys []string, cause Cause) []Doubt {
@@ -65,6 +67,7 @@ func Combine(states []State, guess func(transaction uint64) string) (State, erro
 	}
 	slices.SortFunc(result.Doubts, func(a, b Doubt) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Cause, b.Cause)) })
 	result.Doubts = slices.CompactFunc(result.Doubts, func(a, b Doubt) bool { return a.Key == b.Key })
+	slices.SortStableFunc(result.Doubts, func(a, b Doubt) int { return cmp.Compare(b.Cause, a.Cause) }) // A terminal shows the end of a long list.
 	return result, err
 }
 

@@ -70,7 +70,7 @@ type State struct {
 	Keys *kv.Journal
 	// InDoubt lists the writes of a commit protocol that Keys lacks, because their outcome is unknown.
 	InDoubt []commit.PreparedWrites
-	// Doubts lists the keys or znodes that may not be as their clients have left them. Combine sorts it.
+	// Doubts lists the keys or znodes that may not be as their clients have left them. Combine puts the gravest last.
 	Doubts []Doubt
 	// Damage describes each file of a stopped server that has unreadable parts.
 	Damage []string

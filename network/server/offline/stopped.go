@@ -85,7 +85,8 @@ func HasHistory(data string) bool {
 func (s State) withCopy(c realnode.Copy) State {
 	s.copy = c
 	machine := s.newMachine()
-	s.Doubts = doubtsAbout(admin.Rebuild(machine, &s.Header, &c, s.forecast), MayLackWrite)
+	doubts := admin.Rebuild(machine, &s.Header, &c, s.forecast)
+	s.Doubts = append(doubtsAbout(doubts.Lacking, MayLackWrite), doubtsAbout(doubts.Repeated, WrittenAfterGap)...)
 	switch m := machine.(type) {
 	case *tree.Tree:
 		s.Tree, s.Header.Time = m, time.UnixMilli(m.Time).UTC()

@@ -1,6 +1,10 @@
 package tree
 
-import "quorumlab/protocols"
+import (
+	"cmp"
+
+	"quorumlab/protocols"
+)
 
 // The log holds requests, and not their results. After a gap they meet another state than they did, so one that was refused
 // could succeed, and a queue's entry could get another number. A damaged record often still decodes. Its data cannot be
@@ -120,16 +124,28 @@ func (r *replay) executeAsForecast(batch BudgetedBatch) (outcomes Outcomes) {
 			if !isForecast && o.isOfOpenConnection() { // The damage has hit more than data, and has led the trial astray.
 				r.forecast = nil
 			}
-			for i, counter := range countersBefore(&e.Operation, o.Result) {
-				if i >= len(expected.counters) || counter != expected.counters[i] { // A consumer may now delete another entry than it did.
-					r.unverified[counter.queue] = true
-				}
+			if _, isWrite := r.hasSucceeded[o.id()]; isWrite && o.Needs == 0 && !o.Result.Failed() {
+				r.addRepeated(&e.Operation, o.Result)
 			}
 			outcomes, spent = append(outcomes, o), spent+o.Work
 		}
 		r.Zxid = max(r.Zxid, highestZxid)
 	}
 	return outcomes
+}
+
+// addRepeated records what a write after a gap has changed.
+func (r *replay) addRepeated(o *Operation, result Result) {
+	for i := range o.Parts {
+		r.addRepeated(&o.Parts[i], result.Parts[i])
+	}
+	path := cmp.Or(result.Path, o.Path)
+	for MayBeRenumbered(path) {
+		path, _, _ = splitPath(path)
+	}
+	if o.Op != Multi && o.Op != Check && o.Flags != Ephemeral && o.Flags != EphemeralSequential {
+		r.repeated[normalizeRoot(path)] = true
+	}
 }
 
 // align gives the tree the zxid and the counters that a request has met in the trial. If it has failed there, the returned

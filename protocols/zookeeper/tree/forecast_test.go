@@ -107,25 +107,23 @@ func TestRequestsAfterAGapEndAsTheyDid(t *testing.T) {
 			gap = first
 		}
 		damaged[gap] = nil
-		lost, forecasts := map[string]bool{}, []Forecast{New().Forecast(s.log), nil}
+		lost := map[string]bool{}
 		for _, e := range s.log[gap].(BudgetedBatch).Entries {
-			if lost[e.Operation.Data] = true; e.Operation.Op == SetACL { // Nothing but a forecast can show what that has refused.
-				forecasts = forecasts[:1]
-			}
+			lost[e.Operation.Data] = true
 		}
-		for _, forecast := range forecasts {
+		for _, forecast := range []Forecast{New().Forecast(s.log), nil} {
 			salvaged := New()
-			_, named := salvaged.ApplyWithGaps(damaged, forecast)
+			doubts := salvaged.ApplyWithGaps(damaged, forecast)
+			isNamed := slices.Contains(doubts.Lacking, "/queue/job-") || forecast == nil && slices.Contains(doubts.Repeated, "/queue")
 			for z := range salvaged.Znodes() {
-				if s.refused[z.Data] && forecast != nil {
+				if s.refused[z.Data] && (forecast != nil || !isNamed) {
 					t.Fatalf("%s has the data of a refused write", z.Path)
 				}
 			}
-			isNamed := forecast == nil && slices.Contains(named, "/queue") || slices.Contains(named, "/queue/job-")
 			got := countJobs(salvaged)
 			for data := range countJobs(s.tree) {
 				if (got[data] == 0 && !lost[data] && !isNamed) || got[data] > 1 && (forecast != nil || !isNamed) {
-					t.Fatalf("the job %s is there %d times, and %q are named", data, got[data], named)
+					t.Fatalf("the job %s is there %d times, with %+v", data, got[data], doubts)
 				}
 			}
 		}

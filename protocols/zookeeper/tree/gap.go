@@ -49,20 +49,29 @@ type replay struct {
 	isRebased bool
 	// forecast is nil if nothing shows how the requests after a gap have ended.
 	forecast Forecast
-	// unverified holds the queues and the roots of undos in which a write may have hit another znode than it did.
-	unverified map[string]bool
+	// repeated becomes Doubts.Repeated.
+	repeated map[string]bool
 }
 
-// ApplyWithGaps applies commands, among which nil stands for an unreadable one. It returns how many of the
-// clients' writes after the first gap have failed or were skipped. Those may have succeeded originally.
-// The znodes that a load cannot add count as such writes. paths lists what the others are about, and
-// the znodes below which a write may have had another effect. forecast may be nil.
+// Doubts says what ApplyWithGaps may have got wrong.
+type Doubts struct {
+	// LeftOut counts the clients' writes after the first gap that have failed or were skipped. Those may have succeeded originally.
+	// The znodes that a load cannot add count as such writes.
+	LeftOut int
+	// Lacking lists what the others are about.
+	Lacking []string
+	// Repeated lists the znodes that writes after a gap have changed. A queue stands for its entries, and the root of an undo for its
+	// subtree. Those writes may have failed originally, or have hit another entry, since even a forecast may be wrong.
+	Repeated []string
+}
+
+// ApplyWithGaps applies commands, among which nil stands for an unreadable one. forecast may be nil.
 //
 // It serves to salvage data. A replica must never call it.
-func (t *Tree) ApplyWithGaps(commands []protocols.Command, forecast Forecast) (leftOut int, paths []string) {
+func (t *Tree) ApplyWithGaps(commands []protocols.Command, forecast Forecast) Doubts {
 	r := replay{
 		Tree: t, endedAttachments: map[int64]uint64{}, hasSucceeded: map[requestID]bool{}, paths: map[requestID][]string{},
-		forecast: forecast, unverified: map[string]bool{},
+		forecast: forecast, repeated: map[string]bool{},
 	}
 	var target restore.Target = restoreTarget{t}
 	if slices.Contains(commands, nil) {
@@ -87,8 +96,8 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command, forecast Forecast) (l
 		} else if part, isStaged := command.(StageGraft); isStaged {
 			if status := t.stageGraft(part); r.firstNumbers != nil && (status.ID != part.ID || status.Parts < part.Part) {
 				r.orphans += len(part.Nodes)
-			} else if part.Part == 1 && r.isAfterGap() && r.forecast == nil { // It knows znodes by their zxids.
-				r.unverified[part.Root] = true
+			} else if part.Part == 1 && r.isAfterGap() {
+				r.repeated[part.Root] = true
 			}
 		} else {
 			t.Apply(command)
@@ -98,7 +107,7 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command, forecast Forecast) (l
 		}
 	}
 	maps.DeleteFunc(r.hasSucceeded, func(_ requestID, hasSucceeded bool) bool { return hasSucceeded })
-	return len(r.hasSucceeded) + r.orphans, append(r.pathsLeftOut(), ordered.Keys(r.unverified)...)
+	return Doubts{len(r.hasSucceeded) + r.orphans, r.pathsLeftOut(), ordered.Keys(r.repeated)}
 }
 
 // isAfterGap reports whether the znodes may differ from those that the next command has met.

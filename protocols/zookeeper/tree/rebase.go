@@ -31,7 +31,7 @@ func (r *replay) rebase(b Rebase) {
 	}
 	r.countBytes()
 	clear(r.hasSucceeded)
-	clear(r.unverified)
+	clear(r.repeated)
 	r.orphans, r.isRebased = 0, true
 }
 

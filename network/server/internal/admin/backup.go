@@ -124,21 +124,21 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 
 // Rebuild gives an empty state machine the state of a copy, and records in header how recent and complete that is.
 // forecast and the result are as for tree.ApplyWithGaps.
-func Rebuild(machine protocols.StateMachine, header *adminapi.BackupHeader, c *realnode.Copy, forecast tree.Forecast) (leftOut []string) {
+func Rebuild(machine protocols.StateMachine, header *adminapi.BackupHeader, c *realnode.Copy, forecast tree.Forecast) tree.Doubts {
 	header.Epoch, header.Missing = c.Epoch, c.Missing
 	header.Damaged, header.Unverified, header.Unranked = c.IsDamaged, c.IsUnverified, c.IsUnranked
 	defer func() { header.Ancestors = adminapi.AncestorsOf(machine) }()
 	if znodes, isTree := machine.(*tree.Tree); isTree {
 		znodes.Restore(c.Snapshot)
-		header.LeftOut, leftOut = znodes.ApplyWithGaps(commandsOf(c.Uncommitted), forecast)
-		header.PartlyRestored, header.Revision = znodes.LoadStatus.InProgress(), uint64(znodes.Zxid)
-		return leftOut
+		doubts := znodes.ApplyWithGaps(commandsOf(c.Uncommitted), forecast)
+		header.LeftOut, header.PartlyRestored, header.Revision = doubts.LeftOut, znodes.LoadStatus.InProgress(), uint64(znodes.Zxid)
+		return doubts
 	}
 	c.CopyTo(machine)
 	if journal, isJournal := machine.(*kv.Journal); isJournal {
 		header.Revision = journal.Revision
 	}
-	return nil
+	return tree.Doubts{}
 }
 
 // Forecast returns the results of the requests in a copy of a tree.

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -70,9 +71,13 @@ func (c commands) restore(ctx context.Context, file string) result {
 	return c.operate(ctx, "restore", file)
 }
 
+// writtenAfterGap matches the lines that name a znode only because it was written after the damage. They excuse no wrong value.
+var writtenAfterGap = regexp.MustCompile(`(?m)^.* was written after an unreadable record.*$`)
+
 func (c commands) rescue(file string, sources ...string) result {
 	args := slices.Concat([]string{"data", "backup"}, sources, []string{file})
 	first := c.quorumlab(c.ctx, args...)
+	first.output = writtenAfterGap.ReplaceAllString(first.output, "")
 	if first.code != cli.ExitInconclusive || exists(file) {
 		return first
 	}

@@ -224,11 +224,11 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 	add(b.PartlyRestored, "it may lack much of the data: node %d had only a part of a restore or a migration", b.Node)
 	add(b.Damaged && !b.PartlyRestored, "it may lack much of the data: the disk of node %d was replaced or damaged, or is an older copy", b.Node)
 	add(b.Missing > 0, "it lacks at least %s of the log of node %d", cli.Plural(b.Missing, "unreadable record"), b.Node)
-	add(b.LeftOut > 0, "it lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write"))
+	add(b.LeftOut > 0, "it lacks %s that failed, perhaps only for lack of what is missing", cli.Plural(b.LeftOut, "later write"))
 	add(b.Unverified, "it may have wrong values, because a snapshot has no checksum or does not match it")
-	add(len(b.LostShards) > 0 && b.LostShardsTime.IsZero(), "it lacks keys of the nodes %s, and so may have half of a transaction", lost)
+	add(len(b.LostShards) > 0 && b.LostShardsTime.IsZero(), "it lacks keys of the lost nodes (%s), and so may have half of a transaction", lost)
 	add(len(b.LostShards) > 0 && !b.LostShardsTime.IsZero(),
-		"it has the keys of the nodes %s as of %s, so it lacks those created since, which cannot be listed, and may have half of a transaction",
+		"it has the keys of the lost nodes (%s) as of %s, so it lacks those created since, which cannot be listed, and may have half of a transaction",
 		lost, b.LostShardsTime.Format(time.RFC3339))
 	add(b.HasGuesses, "it rests on a guess of a transaction's outcome, which may be wrong")
 	return strings.Join(problems, "; ")

@@ -72,6 +72,7 @@ var doubtTexts = map[offline.Cause]string{
 	offline.DiffersFromBackup: "may be wrong: the damaged source and the backup differ, and the former is taken",
 
 	offline.DiffersInOtherCluster: "may lack a write of another cluster: its source differs, and is not taken",
+	offline.WrittenAfterGap:       "was written after an unreadable record: a refused write may have succeeded, or an entry be renumbered or missing",
 }
 
 // hasPoint reports whether a source names a moment of a folder's history.
