@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/internal/sweep"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -66,7 +65,7 @@ func Modes() []string { return sweep.Modes() }
 // has the form path=value, such as "cluster.nodes=5". Generate returns an error if the protocol is
 // unknown or an override is invalid.
 func (l *Lab) Generate(protocol string, seed uint64, overrides ...string) (*Scenario, error) {
-	generator, err := generate.New(l.Runner, protocol, overrides)
+	generator, err := l.NewGenerator(protocol, overrides)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 )
 
@@ -109,7 +108,7 @@ func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol,
 		swept = append(swept, invariant.Name)
 	}
 	const seeds = 256 // Few runs are calm enough for some properties.
-	generator, err := generate.New(lab.Runner, protocol.Name, nil)
+	generator, err := lab.NewGenerator(protocol.Name, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

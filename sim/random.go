@@ -1,5 +1,12 @@
 package sim
 
+import (
+	"math/bits"
+	"time"
+
+	"quorumlab/network"
+)
+
 // Random is a stream of pseudo-random numbers (SplitMix64: Steele, Lea and Flood, "Fast splittable
 // pseudorandom number generators", 2014). It gives the same numbers on every machine and with every
 // version of Go.
@@ -33,4 +40,24 @@ func mix(z uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb
 	return z ^ z>>31
+}
+
+// Below returns a number from 0 to n-1.
+func (r *Random) Below(n int) int { return int(network.Below(r, uint64(n))) }
+
+// OneIn returns true with the probability 1/n.
+func (r *Random) OneIn(n int) bool { return r.Below(n) == 0 }
+
+// Pick returns one of the values.
+func (r *Random) Pick[T any](values ...T) T { return values[r.Below(len(values))] }
+
+// Between returns a duration from low to high, or low if that is greater. It has whole microseconds, which are easy to read in a scenario.
+func (r *Random) Between(low, high time.Duration) time.Duration {
+	return network.Between(r, low, max(low, high)).Truncate(time.Microsecond)
+}
+
+// LogUniform is like Between, but each order of magnitude is equally likely.
+func (r *Random) LogUniform(low, high time.Duration) time.Duration {
+	low <<= r.Below(max(1, bits.Len64(uint64(high/low))))
+	return r.Between(low, min(2*low, high))
 }

@@ -33,7 +33,7 @@ func Kit() runner.Kit {
 	}
 	return runner.Kit{
 		Catalog: registry.Catalog{OtherMutants: recipes.Mutants(), OtherTypes: a.Types}, Applications: a,
-		Monitors: []record.MonitorDefinition{zkmodel.Model(), zkmodel.SessionExpiry()}, Generators: []plan.Generator{{Draw: drawRecipeRun}},
+		Monitors: []record.MonitorDefinition{zkmodel.Model(), zkmodel.SessionExpiry()}, Outliners: []plan.Outliner{{Draw: drawRecipeRun}},
 	}
 }
 

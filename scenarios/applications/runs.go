@@ -1,14 +1,12 @@
 package applications
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"time"
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
-	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/internal/plan"
@@ -39,7 +37,6 @@ const (
 // recipeRun holds the choices for a run that is about a recipe.
 type recipeRun struct {
 	*plan.Draft
-	config       protocols.Config
 	guarantees   protocols.Guarantees
 	applications spec.Applications
 	parameters   map[string]string
@@ -56,13 +53,13 @@ type recipeRun struct {
 
 // drawRecipeRun returns nil unless the seed's run is about a recipe. The recipes need a store that
 // executes each command once and takes it at any server, or the coordination service. Overrides are meant for the usual runs.
-func drawRecipeRun(d *plan.Draft) (*plan.Run, error) {
+func drawRecipeRun(d *plan.Draft) (*plan.Outline, error) {
 	r := &recipeRun{Draft: d, isCoordination: d.Protocol.Lab.SweepApplications != nil, expected: map[string]string{}}
-	share, random := uint64(storeRecipeRuns), sim.Stream(d.Seed, "recipe "+d.Protocol.Name, 0)
+	share, random := storeRecipeRuns, sim.Stream(d.Seed, "recipe "+d.Protocol.Name, 0)
 	if r.isCoordination {
 		share = coordinationRecipeRuns
 	}
-	if network.Below(&random, share) != 0 || len(d.Overrides) > 0 || d.Protocol.Sharded || d.Protocol.Lab.Service != nil {
+	if !random.OneIn(share) || len(d.Overrides) > 0 || d.Protocol.Sharded || d.Protocol.Lab.Service != nil {
 		return nil, nil
 	}
 	defaults, _ := protocols.ParameterValues(d.Protocol, nil) // Only a given value can be invalid.
@@ -77,12 +74,10 @@ func drawRecipeRun(d *plan.Draft) (*plan.Run, error) {
 	if len(r.guarantees.Waived) > 0 {
 		return nil, nil
 	}
-	r.config = config
 	return r.draw()
 }
 
-// draw returns the run.
-func (r *recipeRun) draw() (*plan.Run, error) {
+func (r *recipeRun) draw() (*plan.Outline, error) {
 	r.applications, r.parameters = spec.Applications{}, map[string]string{}
 	r.servers, r.faultsStart, r.faultsEnd = r.Pick(1, 3, 3), 10*recipeTick, 150*recipeTick
 	r.delayMax, r.fsyncMax = recipeTick/r.Pick[time.Duration](10, 50), recipeTick/r.Pick[time.Duration](20, 100)
@@ -97,14 +92,11 @@ func (r *recipeRun) draw() (*plan.Run, error) {
 	}
 	r.writeNodes()
 	r.writeFaults()
-	scenario, err := r.Parse(nil)
-	if err != nil {
-		return nil, err
+	o, err := r.Build()
+	if err == nil {
+		o.Run.Expect.Properties, o.FaultKinds, o.EarlyEnd = r.expected, r.kinds, r.faultsEnd+recipeSettleTicks*recipeTick
 	}
-	scenario.Canonical = ""
-	full := &scenario.Runs[0]
-	full.Expect.Properties, full.MaxSteps = r.expected, plan.MaxSteps(full)
-	return &plan.Run{Scenario: scenario, FaultKinds: r.kinds, EarlyEnd: r.faultsEnd + recipeSettleTicks*recipeTick}, nil
+	return o, err
 }
 
 // writeNodes writes the servers, the applications, their parameters and the links.
@@ -250,11 +242,6 @@ func (r *recipeRun) drawDistantServers() {
 	if r.Protocol.Timeouts.Latencies == nil {
 		return
 	}
-	minimums := r.Protocol.Timeouts.Latencies(r.config.Parameters)
-	for _, name := range slices.Sorted(maps.Keys(minimums)) {
-		given, _ := strconv.Atoi(r.config.Parameters[name])
-		// The time is rounded up, and a timer that counts ticks may fire up to a tick early.
-		r.parameters[name] = strconv.Itoa(max(given, int(time.Duration(minimums[name])*plan.CommitLatency(r.delayMax, r.fsyncMax)/recipeTick)+3))
-	}
+	r.parameters, _ = plan.RaiseTimeouts(r.Protocol, r.parameters, recipeTick, plan.CommitLatency(r.delayMax, r.fsyncMax))
 	r.expected[property.Liveness] = expect.Holds
 }

@@ -23,7 +23,7 @@ import (
 func Kit(open func(path string) (external.Program, error)) runner.Kit {
 	return runner.Kit{
 		Catalog:  registry.Catalog{OtherTypes: realserver.Description().Types},
-		Programs: &subject{open: open}, Generators: []plan.Generator{serverGenerator()},
+		Programs: &subject{open: open}, Outliners: []plan.Outliner{serverOutliner()},
 	}
 }
 

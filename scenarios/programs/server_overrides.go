@@ -14,12 +14,12 @@ import (
 
 // This file makes the runs of the real server fit the user's overrides.
 
-// serverGenerator returns the generator of the real server's runs. The overrides protocol=NAME and
+// serverOutliner returns the outliner of the real server's runs. The overrides protocol=NAME and
 // parameters.NAME=VALUE apply to the protocol that the server runs.
-func serverGenerator() plan.Generator {
-	return plan.Generator{
+func serverOutliner() plan.Outliner {
+	return plan.Outliner{
 		Subject: realserver.Description(), MaySlow: maySlowServer,
-		Draw: func(d *plan.Draft) (*plan.Run, error) { return (&serverDraft{Draft: d}).drawServerRun() },
+		Draw: func(d *plan.Draft) (*plan.Outline, error) { return (&serverDraft{Draft: d}).drawOutline() },
 		Takes: func(override string) bool {
 			_, _, isSetting := serverSetting(override)
 			return isSetting || strings.HasPrefix(override, "protocol.log=")

@@ -1,7 +1,6 @@
 package programs
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -77,8 +76,7 @@ type serverDraft struct {
 	faultsEnd time.Duration
 }
 
-// drawServerRun returns the run of the real server for the draft's seed.
-func (d *serverDraft) drawServerRun() (*plan.Run, error) {
+func (d *serverDraft) drawOutline() (*plan.Outline, error) {
 	shape := serverShapes[(d.Seed+uint64(d.Attempt-1))%uint64(len(serverShapes))]
 	d.faultsEnd = time.Second * d.Pick[time.Duration](4, 6)
 	if until, err := time.ParseDuration(d.Values["swarm.until"]); err == nil {
@@ -94,58 +92,42 @@ func (d *serverDraft) drawServerRun() (*plan.Run, error) {
 	d.Set("swarm", spec.Mapping{
 		"faults",
 		[]string{"partition", "crash", "pause", "slow", "clock", "disk", "links"},
-		"from", 700 * time.Millisecond, "until", d.faultsEnd,
+		"from", 700 * time.Millisecond, "until", d.faultsEnd, "fixed-timing", true, // The probes' time limits assume the drawn latencies.
 		"every",
 		[]time.Duration{500 * time.Millisecond, 4 * time.Second},
 		"last",
 		[]time.Duration{50 * time.Millisecond, 1200 * time.Millisecond},
 	})
-	scenario, err := d.Parse(d.Overrides)
+	o, err := d.Build()
 	if err != nil {
 		return nil, err
 	}
-	scenario.Canonical = ""
-	before := scenario.Runs[0]
-	run := d.Lab.Swarm(before, d.Seed)
-	run.Links, run.Cluster.Disk = before.Links, before.Cluster.Disk // The probes' time limits assume these latencies.
-	run.Expect, run.Sometimes, run.Unchecked = before.Expect, nil, nil
-	replacesDisk := shape.replacesDisk && len(run.Cluster.Nodes) >= 3 && !d.IsFixed("swarm", "swarm.faults", "swarm.until")
+	run := &o.Run
+	replacesDisk := shape.replacesDisk && len(run.Cluster.Nodes) >= 3 && !d.IsFixed("swarm")
 	if replacesDisk && d.Seed/uint64(len(serverShapes))%2 == 0 {
-		d.drawOlderDisk(&run)
+		d.drawOlderDisk(run)
 	} else {
-		if slices.Contains(before.Swarm.Faults, sim.FaultCrash) {
-			d.drawCrashLoops(&run, before.Swarm.Until)
+		if slices.Contains(run.Swarm.Faults, sim.FaultCrash) {
+			d.drawCrashLoops(run, run.Swarm.Until)
 		}
-		if slices.Contains(before.Swarm.Faults, sim.FaultPartition) && len(run.Cluster.Nodes) > 1 {
-			d.drawIsolations(&run, before.Swarm.Until)
+		if slices.Contains(run.Swarm.Faults, sim.FaultPartition) && len(run.Cluster.Nodes) > 1 {
+			d.drawIsolations(run, run.Swarm.Until)
 		}
 		if replacesDisk {
-			d.drawEmptyDisk(&run)
+			d.drawEmptyDisk(run)
 		}
 	}
-	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
-	waiveServerProperties(&run)
-	if !d.IsFixed("max-steps") {
-		run.MaxSteps = maxServerSteps(&run)
-	}
-	scenario.Runs[0] = run
-	drawn := &plan.Run{Scenario: scenario, FaultKinds: before.Swarm.Faults}
+	waiveServerProperties(run)
+	o.StepsPerSecond = serverStepsPerSecond
 	if shape.hasQuietEnd && !d.IsFixed("until", "liveness", "swarm.until", "cluster.tick", "workload", "expect") {
-		drawn.EarlyTick, drawn.EarlyLiveness, drawn.EarlyEnd = serverEarlyTick, 50*serverEarlyTick, d.faultsEnd+serverQuietTicks*serverEarlyTick
+		o.EarlyTick, o.EarlyLiveness, o.EarlyEnd = serverEarlyTick, 50*serverEarlyTick, d.faultsEnd+serverQuietTicks*serverEarlyTick
 	}
-	return drawn, nil
+	return o, nil
 }
 
-// serverStepsPerSecond is the number of steps that each node may take in a simulated second. In
-// a correct run a node takes at most a few hundred.
+// serverStepsPerSecond is the number of steps that each node may take in a simulated second. In a correct run a node takes at most
+// a few hundred. The server ignores the run's tick, and has clients of its own.
 const serverStepsPerSecond = 2000
-
-// maxServerSteps returns a number of steps that only a message storm lets a run of the real server
-// reach. plan.MaxSteps does not apply, because the server ignores the run's tick, and has clients of its own.
-func maxServerSteps(run *spec.Run) int {
-	nodes := len(run.Cluster.Nodes)
-	return plan.SpareSteps + nodes*(serverStepsPerSecond*int(1+run.Until/time.Second)+plan.StepsPerEvent*len(run.Script))
-}
 
 // writeServerCluster writes the nodes, their settings and the latencies of links and disks.
 func (d *serverDraft) writeServerCluster(shape serverShape) {
@@ -207,12 +189,13 @@ func (d *serverDraft) drawEmptyDisk(run *spec.Run) {
 		spec.Entry{At: at + d.Between(10*time.Millisecond, 500*time.Millisecond), Action: spec.Restart{Node: node}})
 }
 
-// drawOlderDisk replaces the faults of a run with the rollback of one node's disk. The other nodes
+// drawOlderDisk makes the rollback of one node's disk the only fault of a run. The other nodes
 // stay healthy, because a rollback that no reachable peer can notice may lose acknowledged writes.
 // The node may be cut off at first, so that it learns of the rollback only when it is running.
 func (d *serverDraft) drawOlderDisk(run *spec.Run) {
 	node, age := d.drawServerTarget(run), d.Between(600*time.Millisecond, time.Second)
 	at := age + d.Between(time.Second, 1500*time.Millisecond)
+	run.Swarm.Faults = nil
 	run.Timeline = []spec.Entry{
 		{At: at, Action: spec.DiskFault{Node: node, Older: age}},
 		{At: at + d.Between(10*time.Millisecond, 200*time.Millisecond), Action: spec.Restart{Node: node}},

@@ -14,7 +14,7 @@ func TestSwarmWaivesWhatADataLossMayViolate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	losesData := func(f spec.DiskFault) bool { return f.ReplacesDisk() || f.CorruptsData() }
+	losesData := spec.DiskFault.LosesData
 	rollsBack := func(f spec.DiskFault) bool { return f.Older > 0 }
 	never := func(spec.DiskFault) bool { return false }
 	for _, test := range []struct {

@@ -80,7 +80,7 @@ func (r *Runner) GenerateOperations(run *spec.Run, seed uint64) spec.Run {
 func (r *Runner) generateOperations(run *spec.Run, options Options) spec.Run {
 	generated := workload.Generate(*run, options.Seed)
 	if len(run.Random) > 0 && options.NewBackend == nil {
-		r.endWithFinalReads(&generated)
+		return r.WithFinalReads(generated, 0)
 	}
 	return generated
 }

@@ -20,9 +20,9 @@ import (
 // Final reads are part of a run's script, like the random operations. A saved failure therefore has them, and shrinking removes
 // those that it does not need.
 
-// NeedsFinalReads reports whether a simulated run with random operations should end with reads of all keys. It need not
+// needsFinalReads reports whether a simulated run with random operations should end with reads of all keys. It need not
 // if the lab sees at each step what the nodes keep, if they do not promise to keep it, or if the run is meant to show a violation.
-func (r *Runner) NeedsFinalReads(run *spec.Run) bool {
+func (r *Runner) needsFinalReads(run *spec.Run) bool {
 	protocol, isKnown := r.ProtocolOf(run)
 	switch {
 	case !isKnown, len(run.Applications) > 0:
@@ -63,11 +63,12 @@ func (r *Runner) AddFinalReads(run *spec.Run, at time.Duration) bool {
 	return workload.AddFinalReads(run, run.Cluster.IDs()[:len(run.Servers())], mayBeReferred, at)
 }
 
-// endWithFinalReads lengthens a simulated run until its final reads begin, if it needs any.
-func (r *Runner) endWithFinalReads(run *spec.Run) {
-	if at := FinalReadsTime(run); r.NeedsFinalReads(run) && r.AddFinalReads(run, at) {
-		run.Until = at
+// WithFinalReads returns a simulated run with final reads from the given time on, if it needs any. With 0, the run is lengthened until they begin.
+func (r *Runner) WithFinalReads(run spec.Run, at time.Duration) spec.Run {
+	if at = cmp.Or(at, FinalReadsTime(&run)); r.needsFinalReads(&run) && r.AddFinalReads(&run, at) {
+		run.Until = max(run.Until, at)
 	}
+	return run
 }
 
 // finalReadsAt returns the time at which a run's final reads begin, or 0 if it has none.

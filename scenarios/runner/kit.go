@@ -20,9 +20,9 @@ type Kit struct {
 	// IsBuiltin is true if tests call Runner.Validate for the protocols, and their step rules catch the first wrong step.
 	IsBuiltin bool
 	// Scenarios holds files NAME.yaml.
-	Scenarios  fs.FS
-	Monitors   []record.MonitorDefinition
-	Generators []plan.Generator
+	Scenarios fs.FS
+	Monitors  []record.MonitorDefinition
+	Outliners []plan.Outliner
 
 	// Of the following, a runner takes those of the last kit that has them.
 

@@ -29,17 +29,6 @@ type LibraryEntry struct {
 // protocols in r.Catalog bring with them.
 func (r *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(r.scenarioFolders)) }
 
-// SubjectNames returns the names for which runs can be generated: those of the protocols, and those that a kit adds.
-func (r *Runner) SubjectNames() []string {
-	names := r.Catalog.Names()
-	for _, generator := range r.Generators {
-		if generator.Subject.Name != "" {
-			names = append(names, generator.Subject.Name)
-		}
-	}
-	return names
-}
-
 // titleLine matches the line of a built-in scenario that holds its title.
 var titleLine = regexp.MustCompile(`(?m)^title: .*`)
 
@@ -114,7 +103,7 @@ func (r *Runner) LoadBuiltin(name string, overrides ...string) (*spec.Scenario, 
 // where the run departs from the one in the file.
 func (r *Runner) Parse(file string, reader io.Reader, overrides ...string) (*spec.Scenario, error) {
 	scenario, err := spec.Load(file, reader, r.vocabulary, overrides...)
-	if err != nil || !slices.ContainsFunc(overrides, func(override string) bool { return !OverridesExpectation(override) }) {
+	if err != nil || !slices.ContainsFunc(overrides, func(override string) bool { return !spec.OverridesExpectation(override) }) {
 		return scenario, err
 	}
 	for i := range scenario.Runs {

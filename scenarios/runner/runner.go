@@ -23,6 +23,7 @@ import (
 	"quorumlab/protocols/support/registry"
 	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -37,6 +38,7 @@ var ErrNotRepeated = errors.New("does not fail again")
 type Runner struct {
 	// Kit is the sum of the kits, with the engine's own monitors.
 	Kit
+	*plan.Planner
 	kits    []Kit
 	builtin []protocols.Protocol
 	// codec knows the types of all nodes, messages and records, and modelCodec those in the states of a model too.
@@ -69,6 +71,7 @@ func New(kits ...Kit) (*Runner, error) {
 		}
 	}
 	r.vocabulary = r.newVocabulary()
+	r.Planner = plan.New(r, &r.Catalog, &r.vocabulary, r.Outliners)
 	var err error
 	r.scenarioFolders, err = indexScenarios(kits)
 	return r, err
@@ -95,7 +98,7 @@ func (r *Runner) add(kit Kit) {
 	}
 	r.Catalog = r.Catalog.With(kit.Catalog)
 	r.Monitors = append(r.Monitors, kit.Monitors...)
-	r.Generators = append(r.Generators, kit.Generators...)
+	r.Outliners = append(r.Outliners, kit.Outliners...)
 	r.Specification = cmp.Or(kit.Specification, r.Specification)
 	r.Applications = cmp.Or(kit.Applications, r.Applications)
 	if kit.Programs != nil {

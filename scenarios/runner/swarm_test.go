@@ -161,7 +161,7 @@ func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 			if lasts = a.For; a.Slow == nil && !a.CorruptsData() {
 				down[node] = 1 << 62
 			}
-			if (a.CorruptsData() || a.ReplacesDisk()) && !a.IfRecoverable {
+			if a.LosesData() && !a.IfRecoverable {
 				rotten[node] = true
 			}
 			if other != 0 {

@@ -110,7 +110,7 @@ func TestTimelineVerdict(t *testing.T) {
 			if timelineStatus(result) != want || p.ValidEntries != valid || c.reason != "" && !p.Failure.Has(c.reason) {
 				t.Errorf("the timeline is %q with %d valid entries: %v", timelineStatus(result), p.ValidEntries, p.Failure)
 			}
-			if c.reason != "" && len(filter(result.Events, func(e Event) bool { return e.IsNarration() })) != valid {
+			if c.reason != "" && len(slices.DeleteFunc(slices.Clone(result.Events), func(e Event) bool { return !e.IsNarration() })) != valid {
 				t.Errorf("the event log has narration that is not true: %v", result.Events)
 			}
 		})

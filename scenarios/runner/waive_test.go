@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
-	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
@@ -63,7 +62,7 @@ func TestNoExpectationIsDroppedSilently(t *testing.T) {
 			t.Errorf("%s: waive lists %v", name, listed)
 		}
 		required := spec.Scenario{Runs: []spec.Run{run}}
-		MarkRequired(&required, nil, []string{"expect.all={}"})
+		spec.MarkRequired(&required, nil, []string{"expect.all={}"})
 		if drawn := lab.Swarm(required.Runs[0], 1); !reflect.DeepEqual(drawn.Expect, run.Expect) || drawn.Unchecked != nil {
 			t.Errorf("%s: it was given with --set, yet a swarm expects %+v", name, drawn.Expect)
 		}
@@ -94,7 +93,7 @@ func TestRequireMarksOnlyWhatOverridesGave(t *testing.T) {
 		"until=20s":                                   0,
 	} {
 		_, scenario := parseExpecting(t, expectingEverything, override)
-		if MarkRequired(scenario, original, []string{override}); len(scenario.Runs[0].Required) != want {
+		if spec.MarkRequired(scenario, original, []string{override}); len(scenario.Runs[0].Required) != want {
 			t.Errorf("%s requires %q", override, scenario.Runs[0].Required)
 		}
 	}
@@ -111,27 +110,6 @@ func TestSectionsOfExpectHideOnlyWhatTheyReplace(t *testing.T) {
 	_, scenario = parseExpecting(t, strings.ReplaceAll(text, "\n\t\t", " "), "expect.all={linearizable: holds}")
 	if e := scenario.Runs[0].Expect; e.Properties[property.Linearizable] != expect.Holds {
 		t.Errorf("the run's own section hides --set: %+v", e)
-	}
-}
-
-// Progress is no longer expected only if the drawn parameters give it up, and the written ones do not.
-func TestDrawnParametersMayGiveUpProgress(t *testing.T) {
-	lab, scenario := parseExpecting(t, "{name: drawn, protocol: paxos, liveness: {within: 5s}}")
-	protocol, _ := lab.ProtocolOf(&scenario.Runs[0])
-	for _, test := range []struct {
-		written, drawn  string
-		expectsProgress bool
-	}{
-		{"", "backoff=off", false},
-		{"", "batch=1", true},
-		{"backoff=off", "backoff=off batch=1", true},
-	} {
-		run := scenario.Runs[0]
-		run.Parameters = protocols.ParseSettings(test.drawn)
-		waiveUnderDrawnParameters(&run, protocol, protocols.ParseSettings(test.written))
-		if (run.Liveness > 0) != test.expectsProgress || (len(run.Unchecked) == 0) != test.expectsProgress {
-			t.Errorf("%q drawn for %q: liveness is %v, and %v is unchecked", test.drawn, test.written, run.Liveness, run.Unchecked)
-		}
 	}
 }
 

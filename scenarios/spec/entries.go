@@ -253,7 +253,7 @@ func (f *DiskFault) validate(d *decoder, t *tree) {
 		d.fail(t.position, plural(faults, "fault")+" of the disk", "exactly one of slow, hung: true, full: true, fail-fsync: true, rot, lost: true, older, exchanged", "")
 	} else if f.For > 0 && f.Slow == nil && !f.Hung && !f.Full {
 		d.report(t.at("for"), "`for` requires `slow`, `hung` or `full`", "after any other disk fault, `restart` starts the node again")
-	} else if f.IfRecoverable && !f.ReplacesDisk() && !f.CorruptsData() {
+	} else if f.IfRecoverable && !f.LosesData() {
 		d.report(t.at("if-recoverable"), "`if-recoverable` requires `rot`, `lost` or `older`", "")
 	} else if f.Unnoticed && f.Older == 0 {
 		d.report(t.at("unnoticed"), "`unnoticed` requires `older`", "")

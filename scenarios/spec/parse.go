@@ -75,24 +75,41 @@ func Parse(file string, data []byte, vocabulary Vocabulary, overrides ...string)
 		return nil, Problems{root.position.problem(root.describe(), "a scenario: a mapping with `name`, `protocol` and so on", "")}
 	}
 	resolveProgramPaths(root, file)
+	s := &Scenario{Text: string(data)}
+	if err := s.build(root, vocabulary, overrides); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Build is Parse for a document that code has made. Its problems have no place, and the result has no Text.
+func Build(document Mapping, vocabulary Vocabulary, overrides ...string) (*Scenario, error) {
+	s := &Scenario{}
+	return s, s.build(document.encode(encoder{}), vocabulary, overrides)
+}
+
+// build fills s from a document with overrides. It sets Canonical only for one that has a Text, because that is expensive.
+func (s *Scenario) build(root *tree, vocabulary Vocabulary, overrides []string) error {
 	for _, argument := range overrides {
 		o, problem := parseOverride(argument)
 		if problem == nil {
 			problem = o.apply(root)
 		}
 		if problem != nil {
-			return nil, Problems{problem}
+			return Problems{problem}
 		}
 	}
-	s := &Scenario{Text: string(data), Canonical: root.render()}
+	if s.Text != "" {
+		s.Canonical = root.render()
+	}
 	d := &decoder{vocabulary: vocabulary}
 	if s.decode(d, root); len(d.problems) > 0 {
 		slices.SortStableFunc(d.problems, func(a, b *Problem) int {
 			return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 		})
-		return nil, d.problems
+		return d.problems
 	}
-	return s, nil
+	return nil
 }
 
 // Decode parses a YAML file other than a scenario, such as a translation, into a T, with the same

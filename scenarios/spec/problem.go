@@ -66,6 +66,9 @@ func (p position) problem(found, expected, hint string) *Problem {
 // newProblem returns an error with the given message at this position in a scenario file. The hint
 // suggests a correction, and may be empty.
 func (p position) newProblem(message, hint string) *Problem {
+	if p.source == nil {
+		return &Problem{Message: message, Hint: hint}
+	}
 	return &Problem{File: p.source.name, Line: p.line, Column: p.column, Message: message, Hint: hint, Excerpt: p.excerpt()}
 }
 

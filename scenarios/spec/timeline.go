@@ -224,6 +224,9 @@ func (f DiskFault) ReplacesDisk() bool { return f.Lost || f.Older > 0 }
 // CorruptsData reports whether the fault makes data on the disk unreadable.
 func (f DiskFault) CorruptsData() bool { return f.Rot != Rot{} }
 
+// LosesData reports whether the fault does either.
+func (f DiskFault) LosesData() bool { return f.ReplacesDisk() || f.CorruptsData() }
+
 // Edit is a scheduled fault that changes a node's configuration file, as an operator would by hand.
 // The node reads the file at its next boot, and refuses to start if a setting that all nodes must
 // share differs from the cluster's. An edit replaces all earlier edits of that node, so an edit

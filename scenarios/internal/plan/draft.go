@@ -1,27 +1,25 @@
-// Package plan holds what all generators of runs share: the draft with its random stream and the user's overrides, and the result.
 package plan
 
 import (
-	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
-// A Generator draws the runs of a product.
-type Generator struct {
-	// Subject, if it has a name, is no protocol of the catalogue, and gets all its runs from this generator. Without one,
+// An Outliner draws the outlines of a product's runs.
+type Outliner struct {
+	// Subject, if it has a name, is no protocol of the catalogue, and gets all its outlines from Draw. Without one,
 	// Draw is offered each seed of every protocol.
 	Subject protocols.Protocol
-	// Draw returns nil if it leaves the seed to the general planner.
-	Draw func(*Draft) (*Run, error)
-	// Takes reports whether an override sets something of the Subject that the general planner would refuse.
+	// Draw returns nil if it leaves the seed to the planner.
+	Draw func(*Draft) (*Outline, error)
+	// Takes reports whether an override sets something of the Subject that the planner would refuse for a protocol.
 	Takes func(override string) bool
 	// MaySlow reports whether one of the overrides may keep the Subject from recovering in time.
 	MaySlow func(fixed Fixed, override string) bool
@@ -35,8 +33,8 @@ type Fixed struct {
 	Values map[string]string
 }
 
-// Fix returns what the overrides set.
-func Fix(overrides []string) Fixed {
+// fix returns what the overrides set.
+func fix(overrides []string) Fixed {
 	f := Fixed{overrides, map[string]string{}}
 	for _, override := range overrides {
 		path, value, _ := strings.Cut(override, "=")
@@ -57,24 +55,18 @@ func SetsAny(override string, paths ...string) bool {
 	})
 }
 
-// Lab is the part of a runner.Runner that a draft uses.
-type Lab interface {
-	Parse(file string, reader io.Reader, overrides ...string) (*spec.Scenario, error)
-	Swarm(run spec.Run, seed uint64) spec.Run
-}
-
-// A Draft is the beginning of one run.
+// A Draft is an outline that is being drawn.
 type Draft struct {
 	Fixed
-	Lab      Lab
 	Protocol protocols.Protocol
 	Seed     uint64
 	// Attempt counts the drafts of this seed from 1. The earlier ones did not fit the overrides.
 	Attempt int
 	// IsSafetyOnly is true if a correct cluster may make no progress under the overrides.
 	IsSafetyOnly bool
-	Random       sim.Random
-	// document is the run as a scenario, before its faults and operations are drawn.
+	sim.Random
+	planner *Planner
+	// document has the keys of a scenario, so that the user's overrides and all defaults apply to it.
 	document spec.Mapping
 }
 
@@ -89,24 +81,17 @@ func (d *Draft) SetProtocol(parameters map[string]string, applications spec.Appl
 	}
 }
 
-// Parse returns the scenario with the given overrides.
-func (d *Draft) Parse(overrides []string) (*spec.Scenario, error) {
-	return d.Lab.Parse("generated:"+d.Protocol.Name, strings.NewReader(d.document.YAML()), overrides...)
+// Build returns the outline of what has been set, with the overrides. So far it expects only what the user has.
+func (d *Draft) Build() (*Outline, error) {
+	scenario, err := spec.Build(d.document, *d.planner.vocabulary, d.Overrides...)
+	if err != nil {
+		return nil, err
+	}
+	spec.MarkRequired(scenario, nil, d.Overrides)
+	o := &Outline{Run: scenario.Runs[0], KeepsParameters: true, HasFinalReads: true, heading: scenario.Heading}
+	o.FaultKinds, o.Required = o.Run.Swarm.Faults, slices.Sorted(maps.Keys(o.Run.Expect.Properties))
+	return o, nil
 }
-
-// Below returns a random number from 0 to n-1.
-func (d *Draft) Below(n int) int { return int(network.Below(&d.Random, uint64(n))) }
-
-// OneIn returns true with the probability 1/n.
-func (d *Draft) OneIn(n int) bool { return d.Below(n) == 0 }
-
-// Between returns a random duration from low to high, in whole microseconds.
-func (d *Draft) Between(low, high time.Duration) time.Duration {
-	return network.Between(&d.Random, low, high).Truncate(time.Microsecond)
-}
-
-// Pick returns one of the given values at random.
-func (d *Draft) Pick[T any](values ...T) T { return values[d.Below(len(values))] }
 
 // DrawLatency returns a distribution of latencies up to longest. Most are wide, because that reorders events.
 func (d *Draft) DrawLatency(longest time.Duration) spec.Mapping {

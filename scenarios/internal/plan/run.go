@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -10,11 +11,16 @@ import (
 
 // Run is a generated run.
 type Run struct {
-	// Required names the properties that an override expects. A sweep must decide them in some run.
-	Required []string
 	// Scenario has one run, whose faults and operations are written out. Its field Canonical is
 	// empty, because it is expensive; runner.SingleRun fills it in.
 	Scenario *spec.Scenario
+	Sweep
+}
+
+// Sweep holds what a sweep must know of a generated run.
+type Sweep struct {
+	// Required names the properties that an override expects. A sweep must decide them in some run.
+	Required []string
 	// FaultKinds lists the kinds of fault from which the run's faults were drawn.
 	FaultKinds []sim.FaultClass
 	// EarlyLiveness is the time after the faults within which a cluster usually serves again.
@@ -47,16 +53,16 @@ func (r *Run) Attempts() []spec.Run {
 
 // These constants set the limit on the steps of a run.
 const (
-	// StepsPerEvent is the number of steps that each node may take for a tick of any node, and for an
+	// stepsPerEvent is the number of steps that each node may take for a tick of any node, and for an
 	// operation of any client.
-	StepsPerEvent = 40
-	// SpareSteps is added to the limit, for the bursts of messages after faults.
-	SpareSteps = 100_000
+	stepsPerEvent = 40
+	// spareSteps is added to the limit, for the bursts of messages after faults.
+	spareSteps = 100_000
 )
 
-// MaxSteps returns a number of steps that only a message storm lets run reach.
-func MaxSteps(run *spec.Run) int {
+// maxSteps returns a number of steps that only a message storm lets run reach. perSecond is Outline.StepsPerSecond.
+func maxSteps(run *spec.Run, perSecond int) int {
 	nodes := len(run.Cluster.Nodes)
-	events := nodes*int(run.Until/run.Cluster.Tick) + len(run.Script)
-	return SpareSteps + StepsPerEvent*nodes*events
+	idle := cmp.Or(perSecond*int(1+run.Until/time.Second), stepsPerEvent*nodes*int(run.Until/run.Cluster.Tick))
+	return spareSteps + nodes*(idle+stepsPerEvent*len(run.Script))
 }

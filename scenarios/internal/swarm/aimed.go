@@ -26,25 +26,25 @@ var thatNode = spec.Target{Role: spec.ThatNode}
 // another fault, which starts at time at and lasts for duration. It begins to wait when that fault
 // starts or ends, because the cluster then does something new.
 func (s *swarm) drawAimedFault(at, duration time.Duration) {
-	if s.below(4) >= s.aimedQuarters {
+	if s.Below(4) >= s.AimedQuarters {
 		return
 	}
 	entry := spec.Entry{At: at, Within: s.run.Swarm.Length.Max}
-	if s.below(2) == 0 {
+	if s.Below(2) == 0 {
 		entry.At += duration + time.Microsecond
 	}
-	length := s.logUniform(time.Millisecond, s.run.Swarm.Length.Max)
-	if s.below(2) == 0 {
-		length = s.between(s.run.Swarm.Length.Min, s.run.Swarm.Length.Max)
+	length := s.LogUniform(time.Millisecond, s.run.Swarm.Length.Max)
+	if s.Below(2) == 0 {
+		length = s.Between(s.run.Swarm.Length.Min, s.run.Swarm.Length.Max)
 	}
 	if entry.Within = min(entry.Within, s.until-entry.At-length-time.Microsecond); entry.Within <= 0 {
 		return
 	}
 	node := thatNode
 	switch {
-	case s.leaderNote() != "" && s.below(4) == 0:
+	case s.leaderNote() != "" && s.Below(4) == 0:
 		node, entry.Within = spec.Target{Role: spec.Leader}, min(entry.Within, s.run.Swarm.Length.Min)
-	case s.favoriteEvent != nil && s.below(2) == 0:
+	case s.favoriteEvent != nil && s.Below(2) == 0:
 		entry.On = new(*s.favoriteEvent)
 	default:
 		entry.On = s.drawEvent()
@@ -53,20 +53,20 @@ func (s *swarm) drawAimedFault(at, duration time.Duration) {
 		s.favoriteEvent = entry.On
 	}
 	if entry.Action = s.drawAimedAction(&entry, node, length); entry.Action != nil {
-		s.entries = append(s.entries, entry)
+		s.addEntry(entry)
 	}
 }
 
 // drawEvent returns a random event after which a fault is likely to expose a bug.
 func (s *swarm) drawEvent() *spec.Event {
 	// Small counts are more likely, because a large one is often not reached.
-	count := 1 + s.below(1+s.below(maxDistinct))
+	count := 1 + s.Below(1+s.Below(maxDistinct))
 	hasTypes := !s.can.IsOpaque
-	switch kind := s.below(12); {
+	switch kind := s.Below(12); {
 	case kind < 2 && s.leaderNote() != "":
 		return &spec.Event{Note: s.leaderNote()}
 	case kind == 2 && slices.Contains(s.kinds, sim.FaultMembership) && slices.Contains(s.protocol.Notes(), protocols.MembershipChanged):
-		return &spec.Event{Note: string(protocols.MembershipChanged), Count: 1 + s.below(s.nodes)}
+		return &spec.Event{Note: string(protocols.MembershipChanged), Count: 1 + s.Below(s.nodes)}
 	case kind == 3 && hasTypes:
 		return &spec.Event{Snapshot: spec.AnyName}
 	case kind == 4:
@@ -85,9 +85,9 @@ func (s *swarm) drawEvent() *spec.Event {
 func (s *swarm) drawAimedAction(entry *spec.Entry, node spec.Target, length time.Duration) spec.Action {
 	// The affected node is not known yet, so any node stands in for it in the count of those down.
 	mayStop := func() bool { return s.reserveDowntime(s.drawNode(), entry.At, entry.Within+length) }
-	switch kind := s.kinds[s.below(len(s.kinds))]; {
+	switch kind := s.Pick(s.kinds...); {
 	case kind == sim.FaultCrash && mayStop():
-		return spec.Crash{Node: node, Keep: s.drawKeep(), Torn: s.below(2) == 0, Power: s.below(2) == 0, For: length}
+		return spec.Crash{Node: node, Keep: s.drawKeep(), Torn: s.Below(2) == 0, Power: s.Below(2) == 0, For: length}
 	case kind == sim.FaultPause && mayStop():
 		return spec.Pause{Node: node, For: length}
 	case kind == sim.FaultPartition && s.nodes > 1:
@@ -95,7 +95,7 @@ func (s *swarm) drawAimedAction(entry *spec.Entry, node spec.Target, length time
 	case kind == sim.FaultHold && s.nodes > 1:
 		return s.drawHold(entry, node, length)
 	case kind == sim.FaultDisk:
-		return spec.DiskFault{Node: node, Slow: new(s.between(10*time.Millisecond, 300*time.Millisecond)), For: length}
+		return spec.DiskFault{Node: node, Slow: new(s.Between(10*time.Millisecond, 300*time.Millisecond)), For: length}
 	case kind == sim.FaultMembership:
 		return s.drawMembershipChange()
 	case kind == sim.FaultHandover:
@@ -107,7 +107,7 @@ func (s *swarm) drawAimedAction(entry *spec.Entry, node spec.Target, length time
 // drawCutAround returns random links around a node: all of its links, those that separate it and
 // one other node from the rest, or some or all of its links in one direction.
 func (s *swarm) drawCutAround(node spec.Target) spec.Cut {
-	shape := s.below(5)
+	shape := s.Below(5)
 	if shape < 2 {
 		group := []spec.Target{node}
 		if other := (spec.Target{Node: s.drawNode()}); shape == 1 && s.nodes > 3 && other != node {
@@ -116,8 +116,8 @@ func (s *swarm) drawCutAround(node spec.Target) spec.Cut {
 		return spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{group, {{Role: spec.Rest}}}}
 	}
 	peers := slices.DeleteFunc(spec.Targets(s.shuffleNodes()), func(peer spec.Target) bool { return peer == node })
-	if s.below(2) == 0 {
-		peers = peers[:1+s.below(len(peers))]
+	if s.Below(2) == 0 {
+		peers = peers[:1+s.Below(len(peers))]
 	}
 	cut := spec.Cut{Shape: spec.ShapePairs}
 	for _, peer := range peers {
@@ -137,12 +137,12 @@ func (s *swarm) drawHoldAt(node spec.Target, at, duration time.Duration) {
 		return
 	}
 	entry := spec.Entry{At: at}
-	if within := min(s.run.Swarm.Length.Max, s.until-at-duration-time.Microsecond); within > 0 && !s.can.IsOpaque && s.below(2) == 0 {
-		entry.On, entry.Within = &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.below(1+s.below(maxDistinct))}, within
+	if within := min(s.run.Swarm.Length.Max, s.until-at-duration-time.Microsecond); within > 0 && !s.can.IsOpaque && s.Below(2) == 0 {
+		entry.On, entry.Within = &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.Below(1+s.Below(maxDistinct))}, within
 		node = thatNode
 	}
 	entry.Action = s.drawHold(&entry, node, duration)
-	s.entries = append(s.entries, entry)
+	s.addEntry(entry)
 }
 
 // drawHold returns a random hold of messages around a node, for the entry that says when it starts.
@@ -150,7 +150,7 @@ func (s *swarm) drawHoldAt(node spec.Target, at, duration time.Duration) {
 // the leader has changed or a node has restarted. It always ends before s.until.
 func (s *swarm) drawHold(entry *spec.Entry, node spec.Target, length time.Duration) spec.Hold {
 	h := spec.Hold{Links: s.drawCutAround(node), For: length}
-	if entry.On != nil && entry.On.Send != "" && !s.can.IsOpaque && s.below(4) != 0 {
+	if entry.On != nil && entry.On.Send != "" && !s.can.IsOpaque && s.Below(4) != 0 {
 		h.Only = spec.ThatType
 		if h.Links.Shape == spec.ShapePairs && h.Links.Pairs[0].From != node { // The node is the sender.
 			for i, pair := range h.Links.Pairs {
@@ -161,19 +161,19 @@ func (s *swarm) drawHold(entry *spec.Entry, node spec.Target, length time.Durati
 	longest := max(length, s.until-entry.At-entry.Within-time.Microsecond)
 	isDatagram := s.run.Links.Kind == protocols.Datagram
 	// Unless the link keeps working, a long hold only leaves a node out for the rest of the run.
-	if isDatagram && s.below(3) != 0 {
-		h.First = 1 << s.below(6)
-		h.Copy = s.below(2) == 0 && (s.allows(sim.FaultLinks) || s.allows(sim.FaultHold))
+	if isDatagram && s.Below(3) != 0 {
+		h.First = 1 << s.Below(6)
+		h.Copy = s.Below(2) == 0 && (s.allows(sim.FaultLinks) || s.allows(sim.FaultHold))
 	} else {
 		longest = min(longest, 2*s.run.Swarm.Length.Max)
 	}
-	switch end := s.below(4); {
+	switch end := s.Below(4); {
 	case end == 0 && s.leaderNote() != "":
-		h.For, h.Until = longest, &spec.Event{Note: s.leaderNote(), Count: 1 + s.below(2)}
+		h.For, h.Until = longest, &spec.Event{Note: s.leaderNote(), Count: 1 + s.Below(2)}
 	case end == 1 && slices.Contains(s.kinds, sim.FaultCrash):
-		h.For, h.Until = longest, &spec.Event{Restart: spec.AnyName, Count: 1 + s.below(2)}
+		h.For, h.Until = longest, &spec.Event{Restart: spec.AnyName, Count: 1 + s.Below(2)}
 	case end == 2 || h.First > 0:
-		h.For = s.between(length, longest)
+		h.For = s.Between(length, longest)
 	}
 	return h
 }
@@ -182,17 +182,17 @@ func (s *swarm) drawHold(entry *spec.Entry, node spec.Target, length time.Durati
 // or a partition, until shortly after it. The fault starts at time at and lasts for duration. The
 // node and its peers then receive messages from before the fault, when they have moved on.
 func (s *swarm) holdAcross(node spec.Target, at, duration time.Duration) {
-	if !slices.Contains(s.kinds, sim.FaultHold) || s.nodes < 2 || s.below(3) != 0 {
+	if !slices.Contains(s.kinds, sim.FaultHold) || s.nodes < 2 || s.Below(3) != 0 {
 		return
 	}
 	margin := max(time.Millisecond, s.run.Swarm.Length.Min)
-	from, until := at-s.logUniform(time.Millisecond, margin), at+duration+s.logUniform(time.Millisecond, 4*margin)
+	from, until := at-s.LogUniform(time.Millisecond, margin), at+duration+s.LogUniform(time.Millisecond, 4*margin)
 	if from < s.from || until >= s.until {
 		return
 	}
 	h := spec.Hold{Links: s.drawCutAround(node), For: until - from}
-	if s.run.Links.Kind == protocols.Datagram && s.below(2) == 0 {
-		h.First = 1 << s.below(6)
+	if s.run.Links.Kind == protocols.Datagram && s.Below(2) == 0 {
+		h.First = 1 << s.Below(6)
 	}
 	s.add(from, h)
 }

@@ -14,19 +14,16 @@ import (
 // never produce. The functions in this file therefore add a second fault that is timed to match the
 // first.
 
-// oneIn returns true at random, with probability 1/times.
-func (s *swarm) oneIn(times int) bool { return s.below(times) == 0 }
-
 // cutLeaderLinks is called when a membership change or a leadership transfer is scheduled for time
 // at. With some probability it also schedules a cut of some or all outgoing links of the leader,
 // which lasts for duration. Then only some nodes learn of the change, or the leader has to undo it.
 func (s *swarm) cutLeaderLinks(at, duration time.Duration) {
-	if !s.allows(sim.FaultPartition) || !s.oneIn(2) {
+	if !s.allows(sim.FaultPartition) || !s.OneIn(2) {
 		return
 	}
-	cut, all := spec.Cut{Shape: spec.ShapePairs}, s.oneIn(3)
+	cut, all := spec.Cut{Shape: spec.ShapePairs}, s.OneIn(3)
 	for id := range protocols.NodeID(s.nodes) {
-		if all || s.oneIn(2) {
+		if all || s.OneIn(2) {
 			cut.Pairs = append(cut.Pairs, spec.TargetPair{From: spec.Target{Role: spec.Leader}, To: spec.Target{Node: id + 1}})
 		}
 	}
@@ -41,7 +38,7 @@ func (s *swarm) cutLeaderLinks(at, duration time.Duration) {
 func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Duration) {
 	delay := duration + min(duration+100*time.Millisecond, s.run.Swarm.Length.Max)
 	from := at - (delay - duration)
-	if !s.allows(sim.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.oneIn(4) {
+	if !s.allows(sim.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.OneIn(4) {
 		return
 	}
 	slow := network.UniformDelay(delay, delay)
@@ -60,7 +57,7 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Durati
 // transfers are among the kinds of fault enabled for this run.
 func (s *swarm) transferToLostNode(node protocols.NodeID, failureTime time.Duration) {
 	if slices.Contains(s.kinds, sim.FaultHandover) {
-		later := s.between(0, maxTransferDelayTicks*s.run.Cluster.Tick)
+		later := s.Between(0, maxTransferDelayTicks*s.run.Cluster.Tick)
 		s.add(min(failureTime+later, s.run.Until), spec.Handover{To: spec.Target{Node: node}})
 	}
 }

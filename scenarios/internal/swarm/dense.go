@@ -17,8 +17,8 @@ var denseKinds = []sim.FaultClass{sim.FaultCrash, sim.FaultHold, sim.FaultDisk, 
 // drawDense fills the whole period with moves. A move is a few faults at one node and one moment. Each run has its own kinds
 // of fault. In half of the runs of a protocol with a leader, the moves follow the elections, and otherwise the clock.
 func (s *swarm) drawDense(time.Duration) time.Duration {
-	kinds := slices.DeleteFunc(slices.Clone(denseKinds), func(kind sim.FaultClass) bool { return !s.allows(kind) || s.oneIn(2) })
-	if s.leaderNote() != "" && s.oneIn(2) {
+	kinds := slices.DeleteFunc(slices.Clone(denseKinds), func(kind sim.FaultClass) bool { return !s.allows(kind) || s.OneIn(2) })
+	if s.leaderNote() != "" && s.OneIn(2) {
 		s.drawMovesAtElections(kinds)
 	} else {
 		s.drawMovesInTime(kinds)
@@ -29,17 +29,17 @@ func (s *swarm) drawDense(time.Duration) time.Duration {
 // drawMovesInTime aims each move at the leader, at a random node, or at the node at which an event has just happened.
 func (s *swarm) drawMovesInTime(kinds []sim.FaultClass) {
 	timeout := s.failureTimeout()
-	gapMax, eventQuarters := timeout<<s.below(3)/2, s.below(5)
-	for at := s.between(timeout/2, 2*timeout); at < s.until; at += s.between(0, gapMax) {
+	gapMax, eventQuarters := timeout<<s.Below(3)/2, s.Below(5)
+	for at := s.Between(timeout/2, 2*timeout); at < s.until; at += s.Between(0, gapMax) {
 		move, node := spec.Entry{At: at}, s.drawServer()
-		if s.below(4) < eventQuarters {
+		if s.Below(4) < eventQuarters {
 			move.On, move.Within, node = s.drawEvent(), gapMax, thatNode
-		} else if s.leaderNote() != "" && s.oneIn(2) {
+		} else if s.leaderNote() != "" && s.OneIn(2) {
 			move.Within, node = timeout/8, currentLeader
 		}
 		for _, kind := range append(kinds, sim.FaultPartition) {
-			if s.oneIn(2) {
-				s.addDenseFault(kind, move, node, s.logUniform(timeout/4, 4*timeout))
+			if s.OneIn(2) {
+				s.addDenseFault(kind, move, node, s.LogUniform(timeout/4, 4*timeout))
 			}
 		}
 	}
@@ -56,11 +56,11 @@ func (s *swarm) drawMovesAtElections(kinds []sim.FaultClass) {
 		if move.Within <= 0 {
 			return
 		}
-		s.entries = append(s.entries, spec.Entry{On: move.On, Within: move.Within, Action: spec.Heal{All: true}})
-		s.addDenseFault(sim.FaultPartition, move, thatNode, s.between(longest/2, longest))
+		s.addEntry(spec.Entry{On: move.On, Within: move.Within, Action: spec.Heal{All: true}})
+		s.addDenseFault(sim.FaultPartition, move, thatNode, s.Between(longest/2, longest))
 		for _, kind := range kinds {
-			if kind == sim.FaultMembership || s.oneIn(3) {
-				s.addDenseFault(kind, move, thatNode, s.logUniform(timeout/4, longest))
+			if kind == sim.FaultMembership || s.OneIn(3) {
+				s.addDenseFault(kind, move, thatNode, s.LogUniform(timeout/4, longest))
 			}
 		}
 	}
@@ -70,18 +70,18 @@ func (s *swarm) drawMovesAtElections(kinds []sim.FaultClass) {
 func (s *swarm) addDenseFault(kind sim.FaultClass, move spec.Entry, node spec.Target, length time.Duration) {
 	switch {
 	case kind == sim.FaultCrash && s.run.Swarm.MaxDown == s.nodes: // Which nodes will be down is not known yet.
-		move.Action = spec.Crash{Node: node, Keep: s.drawKeep(), Power: s.oneIn(2), For: s.logUniform(length/64, length)}
+		move.Action = spec.Crash{Node: node, Keep: s.drawKeep(), Power: s.OneIn(2), For: s.LogUniform(length/64, length)}
 	case kind == sim.FaultHold:
 		move.Action = s.drawHold(&move, node, length)
 	case kind == sim.FaultDisk:
-		move.Action = spec.DiskFault{Node: node, Slow: new(s.between(length/64, length)), For: length}
+		move.Action = spec.DiskFault{Node: node, Slow: new(s.Between(length/64, length)), For: length}
 	case kind == sim.FaultClock && !s.can.IsOpaque:
 		move.Action = spec.Fire{Node: s.drawServer(), Timer: spec.AnyName}
-	case kind == sim.FaultMembership && s.oneIn(3):
+	case kind == sim.FaultMembership && s.OneIn(3):
 		move.Action = spec.Reconfigure{Add: []spec.Target{{Role: spec.Spare}}, MinMembers: 1}
 	case kind == sim.FaultMembership:
 		move.Action = spec.Reconfigure{Remove: []spec.Target{{Role: spec.AnyNode}}, MinMembers: 2}
-	case kind == sim.FaultPartition && s.oneIn(4):
+	case kind == sim.FaultPartition && s.OneIn(4):
 		move.Action = spec.Partition{Cut: s.drawCutAround(node), For: length}
 	case kind == sim.FaultPartition:
 		move.Action = spec.Partition{Cut: s.drawMinorityWith(node), For: length}

@@ -3,9 +3,7 @@ package swarm
 import (
 	"time"
 
-	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
 )
 
 // A simulation can afford seeds whose faults never pause, because the next seed takes only
@@ -21,7 +19,7 @@ func (s *swarm) drawEpisodes() (firstEnd time.Duration) {
 	period, total := max(rest, settings.Length.Max)+rest, settings.Until-settings.From+rest // The last episode needs no recovery time.
 	count := max(1, (total+period/2)/period)
 	length := (total/count - rest).Truncate(time.Microsecond)
-	firstJob := s.below(8)
+	firstJob := s.Below(8)
 	for i := range count {
 		from := settings.From + i*(length+rest)
 		s.until = from + length
@@ -41,29 +39,20 @@ func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 	s.victim, s.kinds = s.toServer(s.drawNode()), s.drawKinds(settings.Faults)
 	if jobs := s.maintenanceJobs(); len(jobs) > 0 {
 		// A rolling restart takes this long for each node.
-		turn := min(s.between(settings.Length.Min, settings.Length.Max), (s.until-from)/time.Duration(s.nodes+1))
+		turn := min(s.Between(settings.Length.Min, settings.Length.Max), (s.until-from)/time.Duration(s.nodes+1))
 		jobs[episodeNumber%len(jobs)](from, turn.Truncate(time.Microsecond))
 	}
 	if len(settings.Gray) > 0 && episodeNumber%2 == 0 { // It lasts for most of the episode, since nodes need time to notice it.
 		affected, at := spec.Target{Node: s.toServer(s.drawNode())}, from+(s.until-from)/8
-		if s.below(2) == 0 {
+		if s.Below(2) == 0 {
 			affected = spec.Target{Role: spec.Leader}
 		}
 		s.addGrayFailure(affected, at.Truncate(time.Microsecond), ((s.until - at) * 7 / 8).Truncate(time.Microsecond))
 	}
-	gapFactor := time.Duration(1 << s.below(3)) // With few faults at a time, clients are served during them too.
+	gapFactor := time.Duration(1 << s.Below(3)) // With few faults at a time, clients are served during them too.
 	for at := from + s.drawGap(1); at+settings.Length.Min < s.until; at += gapFactor * s.drawGap(1) {
-		if duration := s.between(settings.Length.Min, min(settings.Length.Max, s.until-at)); at+duration < s.until {
-			s.drawFault(s.kinds[s.below(len(s.kinds))], at, duration)
+		if duration := s.Between(settings.Length.Min, min(settings.Length.Max, s.until-at)); at+duration < s.until {
+			s.drawFault(s.Pick(s.kinds...), at, duration)
 		}
 	}
-}
-
-// isSimulatorOnly reports whether a randomly generated fault must be left out of a run on real
-// processes. That applies to edits of a configuration file, to faults that depend on a single
-// message, timer or fsync, and to swapping two nodes' disks. Real nodes do not reliably detect such
-// a swap, because a node writes its identity to its disk only when it first meets a peer.
-func isSimulatorOnly(entry spec.Entry) bool {
-	disk, _ := entry.Action.(spec.DiskFault)
-	return disk.Exchanged != spec.Target{} || nemesis.NeedsSimulator(entry) || entry.On != nil || entry.Action.Kind() == sim.FaultEdit
 }

@@ -27,12 +27,12 @@ const grayRecoveryTicks = 60
 // long, so that nodes can detect it. It is left out if it would not end before s.until, the end of
 // the period of faults.
 func (s *swarm) drawTemporaryGrayFailure(at, duration time.Duration) {
-	if len(s.run.Swarm.Gray) == 0 || at < s.grayUntil || s.below(4) != 0 {
+	if len(s.run.Swarm.Gray) == 0 || at < s.grayUntil || s.Below(4) != 0 {
 		return
 	}
-	if duration *= time.Duration(1 + s.below(4)); at+duration < s.until {
+	if duration *= time.Duration(1 + s.Below(4)); at+duration < s.until {
 		s.grayUntil = at + duration
-		s.addGrayFailure(spec.Target{Node: s.toServer(protocols.NodeID(1 + s.below(s.nodes)))}, at, duration)
+		s.addGrayFailure(spec.Target{Node: s.toServer(protocols.NodeID(1 + s.Below(s.nodes)))}, at, duration)
 	}
 }
 
@@ -47,17 +47,17 @@ func (s *swarm) drawPermanentGrayFailure(shuffledNodes []protocols.NodeID, fault
 		minority = (len(s.run.Cluster.Members) - 1) / 2
 	}
 	limitIsTooShort := s.run.Liveness > 0 && s.run.Liveness < grayRecoveryTicks*s.run.Cluster.Tick
-	if len(settings.Gray) == 0 || limitIsTooShort || minority == 0 || s.victimStaysDown || s.victimLostData || s.below(4) == 0 {
+	if len(settings.Gray) == 0 || limitIsTooShort || minority == 0 || s.victimStaysDown || s.victimLostData || s.Below(4) == 0 {
 		return false
 	}
 	servers := slices.DeleteFunc(slices.Clone(shuffledNodes), func(id protocols.NodeID) bool { return s.toServer(id) != id })
-	affected := spec.Targets(servers[:1+s.below(minority)])
-	if s.below(2) == 0 {
+	affected := spec.Targets(servers[:1+s.Below(minority)])
+	if s.Below(2) == 0 {
 		affected[0] = spec.Target{Role: spec.Leader}
 	}
 	for _, node := range affected {
 		earliest := max(s.grayUntil, settings.From, faultsEnd-settings.Length.Max)
-		s.addGrayFailure(node, s.between(earliest, faultsEnd), 0)
+		s.addGrayFailure(node, s.Between(earliest, faultsEnd), 0)
 	}
 	return true
 }
@@ -65,12 +65,12 @@ func (s *swarm) drawPermanentGrayFailure(shuffledNodes []protocols.NodeID, fault
 // addGrayFailure schedules a gray failure at one node: at random, either a hung disk or links that
 // lose large messages. A duration of 0 means that it never ends.
 func (s *swarm) addGrayFailure(node spec.Target, at, duration time.Duration) {
-	if kinds := s.run.Swarm.Gray; kinds[s.below(len(kinds))] == spec.GrayHungDisk {
+	if kinds := s.run.Swarm.Gray; s.Pick(kinds...) == spec.GrayHungDisk {
 		s.add(at, spec.DiskFault{Node: node, Hung: true, For: duration})
 		return
 	}
 	const outgoing, incoming = 1, 2
-	directions := 1 + s.below(outgoing|incoming)
+	directions := 1 + s.Below(outgoing|incoming)
 	change := spec.LinksChange{Change: spec.ConditionsChange{MTU: new(uint64(swarmMTU))}, For: duration}
 	for id := range protocols.NodeID(s.nodes - s.protocol.Lab.Applications) {
 		peer := spec.Target{Node: id + 1}

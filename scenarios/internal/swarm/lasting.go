@@ -26,7 +26,7 @@ func (s *swarm) mayEndInPartialPartition() bool {
 	if s.run.Episodic || s.victimStaysDown || s.victimLostData || s.run.Liveness < partialRecoveryTimeouts*s.declaredTimeout() {
 		return false
 	}
-	return CheckPattern(lastingPartition, s.run, s.protocol) == nil && s.oneIn(3)
+	return CheckPattern(lastingPartition, s.run, s.protocol) == nil && s.OneIn(3)
 }
 
 // drawLastingPartition keeps a bare majority of the voters connected, and cuts most other links between servers for good,
@@ -35,7 +35,7 @@ func (s *swarm) drawLastingPartition(at time.Duration) time.Duration {
 	voters := votersOf(s.run, s.protocol)
 	order := slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(voters, id) })
 	core, outside := order[:len(order)/2+1], spec.Targets(order[len(order)/2+1:])
-	if before := at - s.declaredTimeout(); before > 0 && s.oneIn(2) {
+	if before := at - s.declaredTimeout(); before > 0 && s.OneIn(2) {
 		s.addInPeriod(spec.Entry{At: before, Action: spec.Handover{To: outside[0]}})
 	}
 	cut := spec.Cut{Shape: spec.ShapePairs}
@@ -47,14 +47,14 @@ func (s *swarm) drawLastingPartition(at time.Duration) time.Duration {
 			forth := spec.TargetPair{From: spec.Target{Node: a}, To: spec.Target{Node: b}}
 			back := spec.TargetPair{From: forth.To, To: forth.From}
 			choices := [][]spec.TargetPair{nil, nil, {forth}, {back}, {forth, back}, {forth, back}}
-			cut.Pairs = append(cut.Pairs, choices[s.below(len(choices))]...)
+			cut.Pairs = append(cut.Pairs, s.Pick(choices...)...)
 		}
 	}
 	if cut.Pairs == nil {
 		cut.Pairs = []spec.TargetPair{{From: outside[0], To: spec.Target{Node: core[0]}}}
 	}
 	s.add(at, spec.Partition{Cut: cut})
-	if len(outside) > 1 && s.allows(sim.FaultCrash) && s.oneIn(2) && s.reserveDowntime(outside[1].Node, at, s.run.Until) {
+	if len(outside) > 1 && s.allows(sim.FaultCrash) && s.OneIn(2) && s.reserveDowntime(outside[1].Node, at, s.run.Until) {
 		s.add(at, spec.Crash{Node: outside[1], Keep: s.drawKeep()})
 	}
 	s.hasLastingFault = true
@@ -72,7 +72,7 @@ func (s *swarm) drawStrandedTransaction(at time.Duration) time.Duration {
 	if at+4*timeout > s.until || !s.reserveDowntime(s.drawNode(), at, s.run.Until) { // Any node stands in for the coordinator.
 		return at
 	}
-	s.entries = append(s.entries, spec.Entry{At: at, On: &spec.Event{Note: string(protocols.TxnStarted)}, Within: 4 * timeout, Action: crash})
+	s.addEntry(spec.Entry{At: at, On: &spec.Event{Note: string(protocols.TxnStarted)}, Within: 4 * timeout, Action: crash})
 	waiting := s.run.Random[0]
 	waiting.From, waiting.Until, waiting.Interval = at+4*timeout, at+8*timeout, 2*timeout
 	waiting.Clients = s.addClients("waiting", strandedClients, 2*timeout)
@@ -87,8 +87,8 @@ func (s *swarm) drawStrandedTransaction(at time.Duration) time.Duration {
 // drawCrashLoop restarts one or two servers again and again, as a service manager does. Another may be down meanwhile.
 func (s *swarm) drawCrashLoop(at time.Duration) time.Duration {
 	timeout := s.failureTimeout()
-	turn := s.between(timeout/4, 2*timeout)
-	turns := min(4<<s.below(4), int((s.until-at)/turn)-1)
+	turn := s.Between(timeout/4, 2*timeout)
+	turns := min(4<<s.Below(4), int((s.until-at)/turn)-1)
 	end := at + time.Duration(turns)*turn
 	for role := 0; role < 3 && turns > 0; role++ {
 		node := s.drawServer()
@@ -99,8 +99,8 @@ func (s *swarm) drawCrashLoop(at time.Duration) time.Duration {
 			s.addInPeriod(spec.Entry{At: at, Action: spec.Crash{Node: node, Keep: spec.KeepAll, For: end - at}})
 			continue
 		}
-		for crashAt := at + s.between(0, turn/2); crashAt+turn/4 < end; crashAt += turn {
-			s.addInPeriod(spec.Entry{At: crashAt, Action: spec.Crash{Node: node, Keep: s.drawKeep(), For: s.between(turn/20, turn/4)}})
+		for crashAt := at + s.Between(0, turn/2); crashAt+turn/4 < end; crashAt += turn {
+			s.addInPeriod(spec.Entry{At: crashAt, Action: spec.Crash{Node: node, Keep: s.drawKeep(), For: s.Between(turn/20, turn/4)}})
 		}
 	}
 	return max(at, end)

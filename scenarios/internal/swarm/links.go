@@ -11,7 +11,7 @@ import (
 // drawLinks chooses at random the links whose delay or loss a fault changes: those from one node,
 // those to one node, a single link, or all links (nil).
 func (s *swarm) drawLinks() []spec.TargetPair {
-	order, shape := spec.Targets(s.shuffleNodes()), s.below(4)
+	order, shape := spec.Targets(s.shuffleNodes()), s.Below(4)
 	if shape == 0 || s.nodes < 2 {
 		return nil
 	}
@@ -33,23 +33,23 @@ func (s *swarm) drawLinks() []spec.TargetPair {
 // lost messages, or less bandwidth. If it chooses a uniformly distributed delay, that delay is at
 // most maxDelay.
 func (s *swarm) drawConditions(maxDelay time.Duration) spec.ConditionsChange {
-	share := func(high int) *network.Probability { return new(network.Probability(s.below(high + 1))) }
+	share := func(high int) *network.Probability { return new(network.Probability(s.Below(high + 1))) }
 	var c spec.ConditionsChange
 	datagram := s.run.Links.Kind == protocols.Datagram
-	switch s.below(4) {
+	switch s.Below(4) {
 	case 0:
-		low := s.logUniform(100*time.Microsecond, maxDelay)
+		low := s.LogUniform(100*time.Microsecond, maxDelay)
 		c.Delay = new(network.UniformDelay(low, max(low, min(2*low, maxDelay))))
 	case 1:
 		c.Corrupt = share(20_000)
 	case 2:
-		c.Bandwidth = new(uint64(10_000 + s.below(1_000_000)))
+		c.Bandwidth = new(uint64(10_000 + s.Below(1_000_000)))
 	default:
 		if datagram {
 			c.Loss, c.Duplicate, c.Reorder.Chance = share(300_000), share(200_000), share(300_000)
 			return c
 		}
-		c.Delay = new(network.LogNormalDelay(s.between(time.Millisecond, 50*time.Millisecond), 1000))
+		c.Delay = new(network.LogNormalDelay(s.Between(time.Millisecond, 50*time.Millisecond), 1000))
 	}
 	return c
 }

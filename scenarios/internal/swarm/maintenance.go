@@ -26,7 +26,7 @@ const minPhaseLength = 30 * time.Second
 func (s *swarm) drawPhases() {
 	settings := s.run.Swarm
 	from, parts := settings.From, s.phaseEnds()
-	if s.exploresExtremes && !s.can.NeedsQuietStart {
+	if s.ExploresExtremes && !s.can.NeedsQuietStart {
 		from = 0
 	}
 	for i, until := range parts {
@@ -91,7 +91,7 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 	}
 	if s.allows(sim.FaultDisk) && s.progressesWithout(s.victim) {
 		all = append(all, func(at, duration time.Duration) bool {
-			return at > time.Second && s.replaceDisk(at, duration, s.logUniform(time.Millisecond, at))
+			return at > time.Second && s.replaceDisk(at, duration, s.LogUniform(time.Millisecond, at))
 		})
 	}
 	if s.allows(sim.FaultCrash) {
@@ -185,15 +185,15 @@ func (s *swarm) swapDisks(a, b protocols.NodeID, at, duration time.Duration) {
 // it could then not survive the failure of a node.
 func (s *swarm) drawMembershipChange() spec.Reconfigure {
 	change := spec.Reconfigure{MinMembers: min(3, len(s.run.Cluster.Voters()))}
-	out := []spec.Role{spec.Leader, spec.Follower, spec.AnyNode}[s.below(3)]
-	kind := s.below(4) // The values 2 and 3 both mean a replacement.
+	out := []spec.Role{spec.Leader, spec.Follower, spec.AnyNode}[s.Below(3)]
+	kind := s.Below(4) // The values 2 and 3 both mean a replacement.
 	if kind != 0 {
 		change.Remove = []spec.Target{{Role: out}}
 	}
 	if kind != 1 {
 		change.Add = []spec.Target{{Role: spec.Spare}}
 	}
-	if kind > 1 && s.oneIn(2) { // Then an old and a new majority can be disjoint.
+	if kind > 1 && s.OneIn(2) { // Then an old and a new majority can be disjoint.
 		change.Remove = append(change.Remove, spec.Target{Role: spec.AnyNode})
 		change.Add = append(change.Add, change.Add[0])
 	}
@@ -215,7 +215,7 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	}
 	tick, tunes := s.run.Cluster.Tick, s.protocol.Lab.Applications == 0
 	initial := spec.Edit{Node: node}
-	for _, entry := range initialEdits(s.run) {
+	for _, entry := range InitialEdits(s.run) {
 		if own := entry.Action.(spec.Edit); own.Node == node {
 			initial = own
 		}
@@ -223,22 +223,22 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	if tunes && s.drawMistake(initial, at, duration) {
 		return
 	}
-	edit := spec.Edit{Node: node, Tick: initial.Tick, Parameters: maps.Clone(initial.Parameters), Newer: s.below(2) == 0}
-	if s.allows(sim.FaultPartition) && s.below(3) == 0 {
-		edit.Peers = spec.Targets(s.shuffleNodes()[:1+s.below(s.nodes)])
+	edit := spec.Edit{Node: node, Tick: initial.Tick, Parameters: maps.Clone(initial.Parameters), Newer: s.Below(2) == 0}
+	if s.allows(sim.FaultPartition) && s.Below(3) == 0 {
+		edit.Peers = spec.Targets(s.shuffleNodes()[:1+s.Below(s.nodes)])
 	}
-	if s.below(2) == 0 && s.allows(sim.FaultEdit) {
-		edit.Tick = s.between(tick/2, 2*tick)
+	if s.Below(2) == 0 && s.allows(sim.FaultEdit) {
+		edit.Tick = s.Between(tick/2, 2*tick)
 	}
 	edited := map[string]string{}
 	maps.Copy(edited, s.run.Parameters)
 	maps.Copy(edited, initial.Parameters)
 	for _, p := range s.protocol.Parameters {
-		if _, set := edited[p.Name]; tunes && !set && len(p.SwarmValues) > 0 && s.below(3) == 0 {
+		if _, set := edited[p.Name]; tunes && !set && !s.KeepsParameters && len(p.SwarmValues) > 0 && s.Below(3) == 0 {
 			if edit.Parameters == nil {
 				edit.Parameters = map[string]string{}
 			}
-			edit.Parameters[p.Name] = p.SwarmValues[s.below(len(p.SwarmValues))]
+			edit.Parameters[p.Name] = s.Pick(p.SwarmValues...)
 		}
 	}
 	waived := GuaranteesOf(s.run, s.protocol, edited).Waived

@@ -16,8 +16,7 @@ func TestRandomEditsKeepANodesOwnParameters(t *testing.T) {
 		run := consensusRun(sim.FaultEdit, sim.FaultPartition)
 		run.Subject = nil
 		run.Timeline = []spec.Entry{{Action: spec.Edit{Node: node, Parameters: map[string]string{"batch": "7"}}}}
-		run.Swarm.FixedTiming = true
-		for _, entry := range Draw(run, protocol, seed).Timeline {
+		for _, entry := range Draw(run, protocol, Style{}, Limits{}, seed, sim.Stream(seed, "", 0)).Entries {
 			if edit, ok := entry.Action.(spec.Edit); ok && edit.Node == node && entry.At > 0 {
 				edits++
 				if edit.Parameters["batch"] != "7" {
@@ -44,9 +43,8 @@ func TestRandomEditsGiveUpNoGuarantee(t *testing.T) {
 	for seed := range uint64(40) {
 		run := consensusRun(sim.FaultEdit)
 		run.Subject = nil
-		drawn := Draw(run, protocol, seed)
-		for _, entry := range drawn.Timeline {
-			if edit, ok := entry.Action.(spec.Edit); ok && drawn.Parameters["backoff"] != "off" {
+		for _, entry := range Draw(run, protocol, Style{}, Limits{}, seed, sim.Stream(seed, "", 0)).Entries {
+			if edit, ok := entry.Action.(spec.Edit); ok {
 				edits++
 				if edit.Parameters["backoff"] == "off" {
 					t.Errorf("seed %d: the edit at %v gives up liveness", seed, entry.At)

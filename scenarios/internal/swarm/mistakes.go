@@ -13,14 +13,14 @@ import (
 // configuration. It reports whether it has done so.
 func (s *swarm) drawMistake(correct spec.Edit, at, duration time.Duration) bool {
 	parameters := slices.DeleteFunc(slices.Clone(s.protocol.Parameters), func(p protocols.Parameter) bool { return p.WrongValues == nil })
-	if len(parameters) == 0 || s.oneIn(3) {
+	if len(parameters) == 0 || s.OneIn(3) {
 		return false
 	}
-	p := parameters[s.below(len(parameters))]
+	p := s.Pick(parameters...)
 	wrong := correct
 	wrong.Parameters = map[string]string{}
 	maps.Copy(wrong.Parameters, correct.Parameters)
-	wrong.Parameters[p.Name] = p.WrongValues[s.below(len(p.WrongValues))]
+	wrong.Parameters[p.Name] = s.Pick(p.WrongValues...)
 	restartWith := func(at time.Duration, edit spec.Edit) {
 		s.add(at, edit)
 		s.add(at, spec.Crash{Node: edit.Node, Keep: spec.KeepAll})

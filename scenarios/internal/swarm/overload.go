@@ -35,15 +35,15 @@ func (s *swarm) drawOverload(at time.Duration) time.Duration {
 	at += 4 * timeout // The first election is over by then.
 	clients := s.addClients("crowd", overloadClients, 16*timeout)
 	hasLargeValues := slices.ContainsFunc(s.run.Random, func(g spec.Generator) bool { return g.Size > overloadValueBytes })
-	if s.protocol.Sharded && !s.oneIn(4) {
+	if s.protocol.Sharded && !s.OneIn(4) {
 		return s.drawContention(clients, at)
 	}
 	size := 0
-	if !hasLargeValues && s.run.Links.Default.Bandwidth == 0 && !s.oneIn(4) {
+	if !hasLargeValues && s.run.Links.Default.Bandwidth == 0 && !s.OneIn(4) {
 		size = overloadValueBytes
 		s.run.Links.Default.Bandwidth = uint64(valuesPerTick * overloadValueBytes * time.Second / tick)
-		if s.protocol.Timeouts.CountsBytes && s.oneIn(2) { // One write alone fills a link, and heartbeats wait behind it.
-			length := s.between(timeout/2, 3*timeout)
+		if s.protocol.Timeouts.CountsBytes && s.OneIn(2) { // One write alone fills a link, and heartbeats wait behind it.
+			length := s.Between(timeout/2, 3*timeout)
 			s.addWrites(clients[0], "crowd1", at, timeout, timeout/2, int(valuesPerTick*overloadValueBytes*length/tick))
 			return at + 4*length
 		}
@@ -64,7 +64,7 @@ func (s *swarm) drawContention(clients []protocols.ClientID, at time.Duration) t
 	load := s.run.Random[0]
 	load.Clients = clients
 	load.From, load.Until, load.Interval = at, at+timeout, timeout/overloadRequests
-	if s.oneIn(2) {
+	if s.OneIn(2) {
 		load.Until, load.Interval = at+24*timeout, timeout/2
 		load.Mix = []spec.Weight{{Kind: spec.Transaction, Weight: 1}}
 		load.AlsoRead = 0
@@ -74,15 +74,15 @@ func (s *swarm) drawContention(clients []protocols.ClientID, at time.Duration) t
 		}
 	}
 	s.bursts = append(s.bursts, load)
-	for range s.below(4) {
-		s.addInPeriod(spec.Entry{At: at + s.between(0, timeout), Action: spec.Partition{Cut: Isolate(s.drawServer()), For: s.between(timeout/16, timeout/2)}})
+	for range s.Below(4) {
+		s.addInPeriod(spec.Entry{At: at + s.Between(0, timeout), Action: spec.Partition{Cut: Isolate(s.drawServer()), For: s.Between(timeout/16, timeout/2)}})
 	}
 	return load.Until
 }
 
 // addClients adds clients to the run, all at one server or spread over all.
 func (s *swarm) addClients(prefix string, count int, timeout time.Duration) (added []protocols.ClientID) {
-	home, isSpread := s.drawServer().Node, s.oneIn(2)
+	home, isSpread := s.drawServer().Node, s.OneIn(2)
 	for range count {
 		id := protocols.ClientID(len(s.run.Clients) + 1)
 		client := spec.Client{ID: id, Name: prefix + "-" + strconv.Itoa(int(id)), Nodes: []protocols.NodeID{home}, Side: prefix, Timeout: timeout}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/guest"
 	"quorumlab/scenarios/spec"
@@ -180,6 +179,11 @@ func fittingPatterns(run *spec.Run, protocol protocols.Protocol) []string {
 	return slices.DeleteFunc(PatternNames(), func(name string) bool { return CheckPattern(name, run, protocol) != nil })
 }
 
+// HasPatterns reports whether a run of protocol meets the needs of any pattern.
+func HasPatterns(run *spec.Run, protocol protocols.Protocol) bool {
+	return len(fittingPatterns(run, protocol)) > 0
+}
+
 // ChoosePatterns returns up to three of the fittingPatterns for a seed. Each pattern draws its own lots, and
 // the lowest win, so a new pattern changes only the runs that get it (rendezvous hashing).
 func ChoosePatterns(run *spec.Run, protocol protocols.Protocol, seed uint64) []string {
@@ -196,15 +200,15 @@ func chooseByWeight(run *spec.Run, protocol protocols.Protocol, seed uint64, wei
 	lots := map[string]uint64{}
 	names := slices.DeleteFunc(fittingPatterns(run, protocol), func(name string) bool { return weightOf(patternNamed(name)) == 0 })
 	for _, name := range names {
-		random := streamOf(run, seed, "lot of "+name)
+		random := StreamOf(run, seed, "lot of "+name)
 		lots[name] = random.Uint64()
 		for range weightOf(patternNamed(name)) - 1 {
 			lots[name] = min(lots[name], random.Uint64())
 		}
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(lots[a], lots[b]) })
-	random := streamOf(run, seed, "number of patterns")
-	count := []int{1, 1, 2, 3}[network.Below(&random, 4)]
+	random := StreamOf(run, seed, "number of patterns")
+	count := random.Pick(1, 1, 2, 3)
 	return names[:min(count, len(names))]
 }
 
@@ -214,7 +218,7 @@ func (s *swarm) drawPatterns(names []string) {
 	s.from, s.until, s.kinds = settings.From, settings.Until, settings.Faults
 	isSole := func(name string) bool { return patternNamed(name).isSole }
 	if slices.ContainsFunc(names, isSole) {
-		if name := names[s.below(len(names))]; isSole(name) {
+		if name := s.Pick(names...); isSole(name) {
 			names = []string{name}
 			s.hasLastingFault = true
 		} else {
@@ -223,15 +227,15 @@ func (s *swarm) drawPatterns(names []string) {
 	}
 	streams := make([]sim.Random, len(names))
 	for i, name := range names {
-		streams[i] = streamOf(s.run, s.seed, name)
+		streams[i] = StreamOf(s.run, s.seed, name)
 	}
 	for at := s.from; at < s.until; at += s.drawGap(1) {
-		i := s.below(len(names))
-		shared := s.random
-		s.random = streams[i]
+		i := s.Below(len(names))
+		shared := s.Random
+		s.Random = streams[i]
 		at = patternNamed(names[i]).draw(s, at)
-		streams[i] = s.random
-		s.random = shared
+		streams[i] = s.Random
+		s.Random = shared
 	}
 }
 

@@ -45,7 +45,7 @@ func TestPatternsUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
 		drawn := map[sim.FaultClass]bool{}
 		for seed := range uint64(100) {
 			run := consensusRun(allowed...)
-			s := &swarm{run: &run, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
+			s := &swarm{run: &run, seed: seed, Random: StreamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
 			s.drawPatterns(ChoosePatterns(&run, withLeader, seed))
 			for _, e := range s.entries {
 				drawn[e.Action.Kind()] = true
@@ -61,20 +61,6 @@ func TestPatternsUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
 		}
 		if got, want := slices.Sorted(maps.Keys(drawn)), slices.Sorted(slices.Values(allowed)); !slices.Equal(got, want) {
 			t.Errorf("the patterns have the faults %v, want %v", got, want)
-		}
-	}
-}
-
-func TestOnlySlowSubjectsWithALeaderGetBursts(t *testing.T) {
-	for protocol, hasLeader := range map[*protocols.Protocol]bool{&withLeader: true, {}: false} {
-		hasBurst := false
-		for seed := range uint64(20) {
-			run, healthy := consensusRun(sim.FaultCrash), consensusRun()
-			usual := len(Draw(healthy, *protocol, seed).Script)
-			hasBurst = hasBurst || len(Draw(run, *protocol, seed).Script) > usual
-		}
-		if hasBurst != hasLeader {
-			t.Errorf("with a leader: %v, with a burst: %v", hasLeader, hasBurst)
 		}
 	}
 }
@@ -105,7 +91,7 @@ func TestEachPatternHasFaultsAndObeysTheLimitOnNodesThatAreDown(t *testing.T) {
 			run := consensusRun(sim.FaultClasses()...)
 			run.Cluster.Tick = 50 * time.Millisecond
 			run.Swarm.MaxDown = int(seed % 2 * 2)
-			s := &swarm{run: &run, protocol: withLeader, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
+			s := &swarm{run: &run, protocol: withLeader, seed: seed, Random: StreamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
 			s.drawPatterns([]string{p.name})
 			hasEffect = hasEffect || len(s.entries)+len(s.bursts) > 0
 			for _, e := range s.entries {
@@ -125,7 +111,7 @@ func TestSolePatternsFitAShortPeriodAndItsFaults(t *testing.T) {
 		for seed := uint64(0); p.isSole && seed < 50; seed++ {
 			run := consensusRun(p.kinds...)
 			run.Cluster.Tick = time.Second
-			s := &swarm{run: &run, protocol: withLeader, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: 4}
+			s := &swarm{run: &run, protocol: withLeader, seed: seed, Random: StreamOf(&run, seed, "swarm"), nodes: 4}
 			s.drawPatterns([]string{p.name})
 			if len(s.entries) == 0 {
 				t.Errorf("%s, seed %d: there is no fault", p.name, seed)

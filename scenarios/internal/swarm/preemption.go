@@ -1,7 +1,6 @@
 package swarm
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -25,8 +24,8 @@ func takePreemption(run *spec.Run) bool {
 func (s *swarm) drawPreemption() {
 	const percent = spec.OneMillion / 100
 	settings := s.run.Swarm
-	s.random = streamOf(s.run, s.seed, "preemption")
-	if len(settings.Faults) > 0 && s.oneIn(5) {
+	s.Random = StreamOf(s.run, s.seed, "preemption")
+	if len(settings.Faults) > 0 && s.OneIn(5) {
 		return
 	}
 	profile := []struct {
@@ -37,11 +36,10 @@ func (s *swarm) drawPreemption() {
 		{100 * percent, 15 * percent, 8 * time.Millisecond},
 		{30 * percent, 20 * percent, 64 * time.Millisecond},
 		{15 * percent, 50 * percent, 256 * time.Millisecond},
-	}[s.below(4)]
+	}[s.Below(4)]
 	for id := range protocols.NodeID(s.nodes) {
 		s.add(settings.From, spec.Preempt{
 			Node: spec.Target{Node: id + 1}, Share: profile.share, Chance: profile.chance, By: profile.longest, For: settings.Until - settings.From,
 		})
 	}
-	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }

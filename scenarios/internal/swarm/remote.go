@@ -25,7 +25,7 @@ func (s *swarm) remoteJobs() (all []maintenanceJob) {
 			return
 		}
 		all = append(all, func(at, _ time.Duration) bool {
-			length := s.between((s.until-at)/2, s.until-at-time.Millisecond)
+			length := s.Between((s.until-at)/2, s.until-at-time.Millisecond)
 			s.add(at, action(length))
 			for i := range s.downUntil { // The leader may be any node, so no other may stop meanwhile.
 				if stopsNode {
@@ -96,7 +96,7 @@ func (s *swarm) drawEpisodesWithOutages() {
 // and returns first. It then lacks the last writes, and must not make the others forget them.
 func (s *swarm) drawOutage(calm, at, end time.Duration) {
 	var stale protocols.NodeID
-	if s.oneIn(2) {
+	if s.OneIn(2) {
 		stale = s.toServer(s.drawNode())
 	}
 	for id := protocols.NodeID(1); int(id) <= len(s.run.Servers()); id++ {
@@ -117,7 +117,7 @@ func (s *swarm) isolateLate(node spec.Target, at time.Duration) bool {
 		inbound, outbound = append(inbound, spec.TargetPair{From: peer, To: node}), append(outbound, spec.TargetPair{From: node, To: peer})
 	}
 	length := s.until - at - time.Millisecond
-	delay := s.between(length/10, length/5)
+	delay := s.Between(length/10, length/5)
 	s.add(at, spec.LinksChange{Change: spec.ConditionsChange{Delay: new(network.ConstantDelay(delay))}, Pairs: inbound, For: length})
 	s.add(at+delay+delay/2, spec.Partition{Shape: spec.ShapePairs, Pairs: outbound, For: length - delay - delay/2})
 	return true

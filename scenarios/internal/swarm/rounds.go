@@ -21,25 +21,25 @@ const SelectiveRounds = "selective-rounds"
 // If clocks may be wrong, timeouts fire early, and the rounds need not wait for them.
 func (s *swarm) drawSelectiveRounds(at time.Duration) time.Duration {
 	timeout, start := s.failureTimeout(), at
-	firesTimers := s.allows(sim.FaultClock) && !s.can.IsOpaque && !s.oneIn(4)
+	firesTimers := s.allows(sim.FaultClock) && !s.can.IsOpaque && !s.OneIn(4)
 	s.addBurst(at-timeout/2, timeout)
 	var previous protocols.NodeID
-	for range 3 + s.below(4) {
+	for range 3 + s.Below(4) {
 		order := slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return int(id) > s.servers() })
 		if order[0] == previous {
 			slices.Reverse(order)
 		}
 		minority, majority := order[:(len(order)-1)/2], order[(len(order)-1)/2:]
-		length, hasElection := s.between(timeout/4, timeout/2), !s.oneIn(3)
+		length, hasElection := s.Between(timeout/4, timeout/2), !s.OneIn(3)
 		if hasElection && !firesTimers {
-			length = s.between(3*timeout/2, 5*timeout/2)
+			length = s.Between(3*timeout/2, 5*timeout/2)
 		}
 		if at+length >= s.until {
 			break
 		}
 		s.add(at, spec.Partition{Cut: Isolate(spec.Targets(minority)...), For: length})
 		for _, id := range majority {
-			if hasElection && firesTimers && !s.oneIn(4) {
+			if hasElection && firesTimers && !s.OneIn(4) {
 				s.add(at, spec.Fire{Node: spec.Target{Node: id}, Timer: spec.AnyName})
 			}
 		}
@@ -58,7 +58,7 @@ func (s *swarm) holdOneType(at, length time.Duration) {
 	for id := range protocols.NodeID(s.nodes) {
 		hold.Links.Groups = append(hold.Links.Groups, []spec.Target{{Node: id + 1}})
 	}
-	event := &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.below(typesMax)}
+	event := &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.Below(typesMax)}
 	s.addInPeriod(spec.Entry{At: at, On: event, Within: (length / 2).Truncate(time.Microsecond), Action: hold})
 }
 
@@ -69,16 +69,16 @@ func (s *swarm) drawIsolatedCommit(at time.Duration) time.Duration {
 	timeout := s.failureTimeout()
 	s.addBurst(at, timeout/4)
 	if s.run.Links.Kind == protocols.Datagram {
-		change := spec.ConditionsChange{Loss: new(network.Probability((5 + s.below(20)) * percent))}
-		change.Reorder.Chance = new(network.Probability((20 + s.below(40)) * percent))
-		change.Reorder.Delay = new(network.UniformDelay(0, s.between(timeout/8, timeout)))
+		change := spec.ConditionsChange{Loss: new(network.Probability((5 + s.Below(20)) * percent))}
+		change.Reorder.Chance = new(network.Probability((20 + s.Below(40)) * percent))
+		change.Reorder.Delay = new(network.UniformDelay(0, s.Between(timeout/8, timeout)))
 		s.addInPeriod(spec.Entry{At: at, Action: spec.LinksChange{Change: change, For: timeout}})
 	}
-	event := &spec.Event{Note: string(protocols.Delivered), Count: 1 + s.below(1+s.below(4))}
+	event := &spec.Event{Note: string(protocols.Delivered), Count: 1 + s.Below(1+s.Below(4))}
 	if !slices.Contains(s.protocol.Notes(), protocols.Delivered) { // One of its types of message announces a commit.
-		event = &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.below(typesMax)}
+		event = &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.Below(typesMax)}
 	}
-	absence := s.between(timeout, 3*timeout)
+	absence := s.Between(timeout, 3*timeout)
 	s.addInPeriod(spec.Entry{At: at, On: event, Within: timeout, Action: spec.Partition{Cut: s.drawMinorityWith(thatNode), For: absence}})
 	return at + absence
 }

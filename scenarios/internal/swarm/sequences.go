@@ -35,19 +35,19 @@ func (s *swarm) failureTimeout() time.Duration { return s.electionTime() / timeo
 // vote in it.
 func (s *swarm) drawDisturbedElection(at time.Duration) time.Duration {
 	election := s.electionTime()
-	if s.allows(sim.FaultHandover) && s.oneIn(2) {
+	if s.allows(sim.FaultHandover) && s.OneIn(2) {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: spec.Target{Role: spec.Follower}}})
 	} else {
-		s.addOutage(currentLeader, at, s.between(election/4, election))
+		s.addOutage(currentLeader, at, s.Between(election/4, election))
 		at += election / 8 // The fsyncs of the old term are over by then.
 	}
-	for range 1 + s.below(4) {
-		s.addFaultAfter(&spec.Event{Fsync: spec.AnyName, Count: 1 + s.below(10)}, at, election)
+	for range 1 + s.Below(4) {
+		s.addFaultAfter(&spec.Event{Fsync: spec.AnyName, Count: 1 + s.Below(10)}, at, election)
 	}
-	if s.oneIn(2) {
+	if s.OneIn(2) {
 		s.addFaultAfter(&spec.Event{Note: s.leaderNote()}, at, election)
 	}
-	return at + s.between(election/4, election)
+	return at + s.Between(election/4, election)
 }
 
 // drawAbsence takes a node out while the others commit many entries. The node is often the leader,
@@ -55,24 +55,24 @@ func (s *swarm) drawDisturbedElection(at time.Duration) time.Duration {
 // up, and may be made the leader, which then has to bring a new member up to date.
 func (s *swarm) drawAbsence(at time.Duration) time.Duration {
 	election, node := s.electionTime(), s.drawServer()
-	if !s.oneIn(4) {
+	if !s.OneIn(4) {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: node}})
 		at += election / 3
 	}
-	length := s.between(election, 2*election)
+	length := s.Between(election, 2*election)
 	s.addBurst(at-election/16, election/4)
 	s.addOutage(node, at, length)
 	at += length
 	s.addBurst(at-election/2, election/2)
-	if s.oneIn(2) {
-		s.addFaultAfter(&spec.Event{Fsync: s.run.Cluster.Nodes[node.Node-1].Name, Count: 1 + s.below(8)}, at, election)
+	if s.OneIn(2) {
+		s.addFaultAfter(&spec.Event{Fsync: s.run.Cluster.Nodes[node.Node-1].Name, Count: 1 + s.Below(8)}, at, election)
 	}
-	if s.oneIn(4) {
+	if s.OneIn(4) {
 		return at
 	}
-	at += s.between(election/8, election)
+	at += s.Between(election/8, election)
 	s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: node}})
-	at += s.between(election/8, election/3)
+	at += s.Between(election/8, election/3)
 	s.addInPeriod(spec.Entry{At: at, Action: spec.Reconfigure{Add: []spec.Target{{Role: spec.Spare}}, MinMembers: 1}})
 	return at
 }
@@ -83,16 +83,16 @@ func (s *swarm) drawUnnoticedTransfer(at time.Duration) time.Duration {
 	election := s.electionTime()
 	transfer := at + election/16
 	s.addBurst(transfer, election/3)
-	if s.oneIn(2) {
+	if s.OneIn(2) {
 		for id := range protocols.NodeID(s.servers()) {
 			link := spec.Cut{Shape: spec.ShapePairs, Pairs: []spec.TargetPair{{From: spec.Target{Node: id + 1}, To: currentLeader}}}
-			from := max(at, transfer-s.logUniform(100*time.Microsecond, election/16))
-			s.addInPeriod(spec.Entry{At: from, Action: spec.Hold{Links: link, For: s.between(election/8, election/3)}})
+			from := max(at, transfer-s.LogUniform(100*time.Microsecond, election/16))
+			s.addInPeriod(spec.Entry{At: from, Action: spec.Hold{Links: link, For: s.Between(election/8, election/3)}})
 		}
 	} else {
 		s.addInPeriod(spec.Entry{
-			At: transfer, On: &spec.Event{Fsync: spec.AnyName, Count: 1 + s.below(3)}, Within: election / 8,
-			Action: spec.Partition{Cut: s.drawMinorityWith(currentLeader), For: s.between(election/4, election/2)},
+			At: transfer, On: &spec.Event{Fsync: spec.AnyName, Count: 1 + s.Below(3)}, Within: election / 8,
+			Action: spec.Partition{Cut: s.drawMinorityWith(currentLeader), For: s.Between(election/4, election/2)},
 		})
 	}
 	s.addInPeriod(spec.Entry{At: transfer, Action: spec.Handover{To: spec.Target{Role: spec.Follower}}})
@@ -103,14 +103,14 @@ func (s *swarm) drawUnnoticedTransfer(at time.Duration) time.Duration {
 // try to finish without the other. Further faults may hit the nodes that write to their disks meanwhile.
 func (s *swarm) drawInterruptedCommit(at time.Duration) time.Duration {
 	timeout := s.failureTimeout()
-	length := s.between(2*timeout, 4*timeout)
+	length := s.Between(2*timeout, 4*timeout)
 	s.addBurst(at, timeout)
 	s.addInPeriod(spec.Entry{
-		At: at, On: &spec.Event{Receive: spec.AnyName, Distinct: true, Count: 1 + s.below(4)}, Within: timeout,
+		At: at, On: &spec.Event{Receive: spec.AnyName, Distinct: true, Count: 1 + s.Below(4)}, Within: timeout,
 		Action: spec.Partition{Cut: s.drawCutAround(thatNode), For: length},
 	})
-	for range s.below(3) {
-		s.addFaultAfter(&spec.Event{Fsync: spec.AnyName, Count: 1 + s.below(4)}, at+timeout, length)
+	for range s.Below(3) {
+		s.addFaultAfter(&spec.Event{Fsync: spec.AnyName, Count: 1 + s.Below(4)}, at+timeout, length)
 	}
 	return at + timeout + length
 }
@@ -119,27 +119,27 @@ func (s *swarm) drawInterruptedCommit(at time.Duration) time.Duration {
 // change is being written.
 func (s *swarm) drawInterruptedChange(at time.Duration) time.Duration {
 	election, change := s.electionTime(), s.drawMembershipChange()
-	if s.oneIn(2) {
-		change = s.drawMembers(1 + s.below(s.servers()))
+	if s.OneIn(2) {
+		change = s.drawMembers(1 + s.Below(s.servers()))
 	}
 	s.addInPeriod(spec.Entry{At: at, Action: change})
-	for range s.below(3) {
-		s.addFaultAfter(&spec.Event{Fsync: spec.AnyName, Count: 1 + s.below(12)}, at, election/2)
+	for range s.Below(3) {
+		s.addFaultAfter(&spec.Event{Fsync: spec.AnyName, Count: 1 + s.Below(12)}, at, election/2)
 	}
-	return at + s.between(0, election/2)
+	return at + s.Between(0, election/2)
 }
 
 // drawMembershipChurn requests a rapid sequence of changes to arbitrary sets of voters, and interrupts many of them.
 func (s *swarm) drawMembershipChurn(at time.Duration) time.Duration {
 	timeout := s.failureTimeout()
-	for range 1 + s.below(8) {
-		s.addInPeriod(spec.Entry{At: at, Action: s.drawMembers([]int{1, 2, 3, 3, 3, 4, 5}[s.below(7)])})
-		length := s.between(timeout/4, 4*timeout)
-		for range []int{0, 1, 1, 1, 2}[s.below(5)] {
-			s.interruptChange(at+s.logUniform(timeout/100, timeout), length)
+	for range 1 + s.Below(8) {
+		s.addInPeriod(spec.Entry{At: at, Action: s.drawMembers(s.Pick(1, 2, 3, 3, 3, 4, 5))})
+		length := s.Between(timeout/4, 4*timeout)
+		for range s.Pick(0, 1, 1, 1, 2) {
+			s.interruptChange(at+s.LogUniform(timeout/100, timeout), length)
 		}
-		if s.oneIn(2) {
-			length = s.between(timeout/8, timeout)
+		if s.OneIn(2) {
+			length = s.Between(timeout/8, timeout)
 		}
 		at += length
 	}
@@ -152,20 +152,20 @@ func (s *swarm) drawLateRequest(at time.Duration) time.Duration {
 	timeout := nemesis.OperatorTicks * s.run.Cluster.Tick
 	for id := range protocols.NodeID(s.servers()) {
 		link := spec.Cut{Shape: spec.ShapePairs, Pairs: []spec.TargetPair{{From: spec.Target{Node: id + 1}, To: currentLeader}}}
-		length := []time.Duration{timeout * 21 / 20, s.between(timeout*3/2, 2*timeout)}[s.below(2)]
+		length := []time.Duration{timeout * 21 / 20, s.Between(timeout*3/2, 2*timeout)}[s.Below(2)]
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Hold{Links: link, For: length}})
 	}
 	s.addInPeriod(spec.Entry{At: at, Action: s.drawMembershipChange()})
-	s.addInPeriod(spec.Entry{At: at + s.between(timeout*11/10, timeout*3/2), Action: s.drawMembershipChange()})
+	s.addInPeriod(spec.Entry{At: at + s.Between(timeout*11/10, timeout*3/2), Action: s.drawMembershipChange()})
 	return at + 2*timeout
 }
 
 // drawEarlyRequest causes an election, and sends an operator's request to the winner at once.
 func (s *swarm) drawEarlyRequest(at time.Duration) time.Duration {
 	election := s.electionTime()
-	s.addOutage(currentLeader, at, s.between(election/2, election))
+	s.addOutage(currentLeader, at, s.Between(election/2, election))
 	entry := spec.Entry{At: at, On: s.newLeaderEvent(), Within: election, Action: s.drawMembershipChange()}
-	if s.oneIn(3) {
+	if s.OneIn(3) {
 		entry.Action = spec.Handover{To: s.drawServer()}
 	}
 	s.addInPeriod(entry)
@@ -175,17 +175,17 @@ func (s *swarm) drawEarlyRequest(at time.Duration) time.Duration {
 // interruptChange adds a fault of the given length at the leader or a random server.
 func (s *swarm) interruptChange(at, length time.Duration) {
 	node, timeout := s.drawServer(), s.failureTimeout()
-	if s.oneIn(2) {
+	if s.OneIn(2) {
 		node = currentLeader
 	}
 	entry := spec.Entry{At: at}
-	switch kind := s.below(5); {
+	switch kind := s.Below(5); {
 	case kind < 2:
 		entry.Action = spec.Partition{Cut: Isolate(node), For: length}
 	case kind == 2:
 		entry.Action = spec.Handover{To: node}
 	case kind == 3:
-		entry.Action = spec.DiskFault{Node: node, Slow: new(s.between(timeout/8, 2*timeout)), For: length}
+		entry.Action = spec.DiskFault{Node: node, Slow: new(s.Between(timeout/8, 2*timeout)), For: length}
 	case s.reserveDowntime(s.drawNode(), at, length):
 		entry.Action = spec.Crash{Node: node, Keep: spec.KeepNone, For: length}
 	}
@@ -197,7 +197,7 @@ func (s *swarm) interruptChange(at, length time.Duration) {
 // has passed. A stream duplicates nothing and loses its messages in a partition, so there they are only held.
 func (s *swarm) drawLateMessages(at time.Duration) time.Duration {
 	timeout := s.failureTimeout()
-	copying, absence := s.between(timeout/2, 2*timeout), s.between(2*timeout, 5*timeout)
+	copying, absence := s.Between(timeout/2, 2*timeout), s.Between(2*timeout, 5*timeout)
 	add := func(at time.Duration, action spec.Action) {
 		s.addInPeriod(spec.Entry{At: at, Within: time.Microsecond, Action: action})
 	}
@@ -208,7 +208,7 @@ func (s *swarm) drawLateMessages(at time.Duration) time.Duration {
 	} else {
 		add(at, spec.Hold{Links: Isolate(currentLeader), For: absence})
 	}
-	if s.oneIn(2) && s.reserveDowntime(s.drawNode(), at, absence) {
+	if s.OneIn(2) && s.reserveDowntime(s.drawNode(), at, absence) {
 		add(at, spec.Pause{Node: currentLeader, For: absence})
 	}
 	return at + absence
@@ -218,11 +218,11 @@ func (s *swarm) drawLateMessages(at time.Duration) time.Duration {
 // own term that few others have, as in figure 8 of the Raft paper.
 func (s *swarm) drawShortTerms(at time.Duration) time.Duration {
 	election := s.electionTime()
-	length := s.between(election/2, 3*election/2)
+	length := s.Between(election/2, 3*election/2)
 	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: s.drawMinorityWith(currentLeader), For: length}})
-	for i := range 1 + s.below(3) {
+	for i := range 1 + s.Below(3) {
 		entry := spec.Entry{At: at, On: &spec.Event{Note: s.leaderNote(), Count: 1 + i}, Within: time.Duration(1+i) * election}
-		entry.Action = spec.Partition{Cut: s.drawMinorityWith(thatNode), For: s.between(election/2, 2*election)}
+		entry.Action = spec.Partition{Cut: s.drawMinorityWith(thatNode), For: s.Between(election/2, 2*election)}
 		s.addInPeriod(entry)
 		length += election / 2
 	}
@@ -234,23 +234,23 @@ func (s *swarm) drawShortTerms(at time.Duration) time.Duration {
 func (s *swarm) drawUnreliableLinks(at time.Duration) time.Duration {
 	const percent = spec.OneMillion / 100
 	election := s.electionTime()
-	change := spec.ConditionsChange{Loss: new(network.Probability(s.below(20) * percent))}
-	change.Reorder.Chance = new(network.Probability((10 + s.below(70)) * percent))
-	longest := s.logUniform(election/8, 3*election)
+	change := spec.ConditionsChange{Loss: new(network.Probability(s.Below(20) * percent))}
+	change.Reorder.Chance = new(network.Probability((10 + s.Below(70)) * percent))
+	longest := s.LogUniform(election/8, 3*election)
 	change.Reorder.Delay = new(network.UniformDelay(0, longest))
-	if length := min(s.between(election, 3*election), s.until-at-longest); length > 0 {
+	if length := min(s.Between(election, 3*election), s.until-at-longest); length > 0 {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.LinksChange{Change: change, For: length}})
 	}
-	return at + s.between(0, election)
+	return at + s.Between(0, election)
 }
 
 // drawReelection holds some replies to the leader, while a follower that has been cut off returns and forces an election.
 // The same node often wins it, and then gets the replies from its earlier term.
 func (s *swarm) drawReelection(at time.Duration) time.Duration {
 	election := s.electionTime()
-	absence := s.between(2*election/3, election)
+	absence := s.Between(2*election/3, election)
 	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: Isolate(spec.Target{Role: spec.Follower}), For: absence}})
-	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs}, First: 1 + s.below(3), For: 3 * election / 2, Until: &spec.Event{Note: s.leaderNote()}}
+	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs}, First: 1 + s.Below(3), For: 3 * election / 2, Until: &spec.Event{Note: s.leaderNote()}}
 	for id := range protocols.NodeID(s.servers()) {
 		hold.Links.Pairs = append(hold.Links.Pairs, spec.TargetPair{From: spec.Target{Node: id + 1}, To: currentLeader})
 	}
@@ -270,9 +270,9 @@ func (s *swarm) drawLateVotes(at time.Duration) time.Duration {
 			outbound.Pairs = append(outbound.Pairs, spec.TargetPair{From: node, To: peer})
 		}
 	}
-	heard, unheard := s.between(3*timeout/2, 2*timeout), s.between(timeout, 2*timeout)
+	heard, unheard := s.Between(3*timeout/2, 2*timeout), s.Between(timeout, 2*timeout)
 	leaderless := heard + unheard
-	if !s.oneIn(3) {
+	if !s.OneIn(3) {
 		leaderless = heard
 		unheard += 3 * timeout
 	}
@@ -286,7 +286,7 @@ func (s *swarm) drawLateVotes(at time.Duration) time.Duration {
 // restarts, and the winner is cut off until the other side has asked. If the voter has forgotten its vote, both sides then lead.
 func (s *swarm) drawSplitElection(at time.Duration) time.Duration {
 	timeout, voter := s.failureTimeout(), s.drawServer()
-	length, downtime := s.between(5*timeout, 7*timeout), s.between(timeout/100, timeout/10)
+	length, downtime := s.Between(5*timeout, 7*timeout), s.Between(timeout/100, timeout/10)
 	if !s.reserveDowntime(voter.Node, at, 3*timeout) { // The voter also stands in for the leader, which is not known yet.
 		return at
 	}
@@ -294,7 +294,7 @@ func (s *swarm) drawSplitElection(at time.Duration) time.Duration {
 	at += timeout / 10 // The last entries of the old leader have arrived by then, so that either side can win.
 	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: spec.Cut{Shape: spec.ShapeBridge, Node: voter}, For: length}})
 	for _, action := range []spec.Action{
-		spec.Partition{Cut: Isolate(thatNode), For: s.between(timeout, 3*timeout/2)},
+		spec.Partition{Cut: Isolate(thatNode), For: s.Between(timeout, 3*timeout/2)},
 		spec.Crash{Node: voter, Keep: spec.KeepNone, For: downtime},
 	} {
 		s.addInPeriod(spec.Entry{At: at, On: &spec.Event{Note: s.leaderNote()}, Within: 5 * timeout / 2, Action: action})
@@ -305,12 +305,12 @@ func (s *swarm) drawSplitElection(at time.Duration) time.Duration {
 // drawLateAfterRestart lets a node fall behind, catch up and crash. Right after its restart it gets all messages of that time again.
 func (s *swarm) drawLateAfterRestart(at time.Duration) time.Duration {
 	timeout, node := s.failureTimeout(), s.drawServer()
-	absence, downtime := s.between(timeout/2, 2*timeout), s.between(timeout/100, timeout/4)
-	crashAt := at + absence + s.between(timeout/2, 2*timeout)
+	absence, downtime := s.Between(timeout/2, 2*timeout), s.Between(timeout/100, timeout/4)
+	crashAt := at + absence + s.Between(timeout/2, 2*timeout)
 	if s.reserveDowntime(node.Node, crashAt, downtime) {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: Isolate(node), For: absence}})
 		s.addInPeriod(spec.Entry{At: crashAt, Action: spec.Crash{Node: node, Keep: s.drawKeep(), For: downtime}})
-		from := at + absence + s.between(0, timeout/8)
+		from := at + absence + s.Between(0, timeout/8)
 		s.addInPeriod(spec.Entry{At: from, Action: spec.Hold{Links: Isolate(node), Copy: true, For: crashAt + downtime + time.Microsecond - from}})
 	}
 	return crashAt + downtime
@@ -322,22 +322,22 @@ func (s *swarm) drawLateAfterRestart(at time.Duration) time.Duration {
 // can remind it of what it has promised.
 func (s *swarm) drawLostWrites(at time.Duration) time.Duration {
 	timeout, initial := s.failureTimeout(), votersOf(s.run, s.protocol)
-	stall, aftermath := s.between(timeout, 3*timeout), s.between(2*timeout, 4*timeout)
+	stall, aftermath := s.Between(timeout, 3*timeout), s.Between(2*timeout, 4*timeout)
 	voters := spec.Targets(slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(initial, id) }))
 	node, minority := voters[0], (len(voters)-1)/2
 	s.addInPeriod(spec.Entry{At: at, Action: spec.DiskFault{Node: node, Hung: true, For: stall}})
-	if downtime := s.between(timeout/100, timeout/4); !s.oneIn(4) && s.reserveDowntime(s.drawNode(), at, downtime) {
+	if downtime := s.Between(timeout/100, timeout/4); !s.OneIn(4) && s.reserveDowntime(s.drawNode(), at, downtime) {
 		s.addInPeriod(spec.Entry{At: at, Within: time.Microsecond, Action: spec.Crash{Node: currentLeader, Keep: spec.KeepAll, For: downtime}})
 	}
 	before := spec.Partition{Cut: Isolate(voters[1 : 1+minority]...), For: stall}
-	if s.oneIn(2) { // All voters then take part in the election, but only some hear from its winner.
-		before.For = min(stall, s.between(timeout/2, 2*timeout))
+	if s.OneIn(2) { // All voters then take part in the election, but only some hear from its winner.
+		before.For = min(stall, s.Between(timeout/2, 2*timeout))
 		s.addInPeriod(spec.Entry{At: at, On: s.newLeaderEvent(), Within: stall, Action: before})
 	} else {
 		s.addInPeriod(spec.Entry{At: at, Action: before})
 	}
 	crashAt := at + stall - time.Microsecond
-	if downtime := s.between(timeout/100, timeout/4); s.reserveDowntime(node.Node, crashAt, downtime) {
+	if downtime := s.Between(timeout/100, timeout/4); s.reserveDowntime(node.Node, crashAt, downtime) {
 		s.addInPeriod(spec.Entry{At: crashAt, Action: spec.Crash{Node: node, Keep: spec.KeepNone, Power: true, For: downtime}})
 	}
 	s.addInPeriod(spec.Entry{At: crashAt, Action: spec.Partition{Cut: Isolate(voters[len(voters)-minority:]...), For: aftermath}})
@@ -349,18 +349,18 @@ func (s *swarm) drawLostWrites(at time.Duration) time.Duration {
 func (s *swarm) drawRollingReplacement(at time.Duration) time.Duration {
 	timeout, order := s.failureTimeout(), s.shuffleNodes()
 	order = slices.DeleteFunc(order, func(id protocols.NodeID) bool { return int(id) > s.servers() })
-	if s.oneIn(2) {
+	if s.OneIn(2) {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: spec.Target{Node: order[len(order)-1]}}})
 		at += timeout
 	}
 	for _, id := range order {
-		node, downtime := spec.Target{Node: id}, s.between(timeout/10, timeout)
+		node, downtime := spec.Target{Node: id}, s.Between(timeout/10, timeout)
 		if at+downtime+timeout >= s.until || !s.reserveDowntime(id, at, downtime) {
 			break
 		}
 		s.add(at, spec.DiskFault{Node: node, Lost: true, IfRecoverable: true})
 		s.add(at+downtime, spec.Restart{Node: node})
-		at += downtime + s.between(timeout, 4*timeout)
+		at += downtime + s.Between(timeout, 4*timeout)
 	}
 	return at
 }
@@ -374,20 +374,20 @@ func (s *swarm) drawDamagedLog(at time.Duration) time.Duration {
 	timeout, initial := s.failureTimeout(), votersOf(s.run, s.protocol)
 	voters := spec.Targets(slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(initial, id) }))
 	node, minority := voters[0], voters[1:1+(len(voters)-1)/2]
-	cutAt := at + s.between(timeout/2, timeout)
-	crashAt := cutAt + s.between(timeout/8, timeout/2)
-	downtime, end := s.between(timeout/100, timeout/4), crashAt+s.between(timeout, 3*timeout)
+	cutAt := at + s.Between(timeout/2, timeout)
+	crashAt := cutAt + s.Between(timeout/8, timeout/2)
+	downtime, end := s.Between(timeout/100, timeout/4), crashAt+s.Between(timeout, 3*timeout)
 	if end >= s.until || !s.reserveDowntime(node.Node, crashAt, downtime) {
 		return end
 	}
 	s.addBurst(at, crashAt-at)
 	s.add(cutAt, spec.Partition{Cut: Isolate(minority...), For: end - cutAt})
-	if !s.oneIn(4) {
+	if !s.OneIn(4) {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: node}})
 		s.add(cutAt, spec.Partition{Cut: Isolate(node), For: crashAt - cutAt})
 	}
-	rot := spec.Rot{Records: 1 + s.below(3)}
-	if s.oneIn(4) {
+	rot := spec.Rot{Records: 1 + s.Below(3)}
+	if s.OneIn(4) {
 		rot = spec.Rot{Part: spec.RotSnapshot}
 	}
 	s.add(crashAt, spec.DiskFault{Node: node, Rot: rot, IfRecoverable: true})
@@ -398,7 +398,7 @@ func (s *swarm) drawDamagedLog(at time.Duration) time.Duration {
 // newLeaderEvent returns the earliest event that shows that a node has won an election. A node may report
 // protocols.Leading only once its term is durable, which a stalled disk prevents.
 func (s *swarm) newLeaderEvent() *spec.Event {
-	if s.protocol.HasLeader() && slices.Contains(s.protocol.Notes(), protocols.Role) && s.oneIn(2) {
+	if s.protocol.HasLeader() && slices.Contains(s.protocol.Notes(), protocols.Role) && s.OneIn(2) {
 		return &spec.Event{Note: string(protocols.Role), Text: "leader"}
 	}
 	return &spec.Event{Note: s.leaderNote()}
@@ -408,11 +408,11 @@ func (s *swarm) newLeaderEvent() *spec.Event {
 func (s *swarm) addOutage(node spec.Target, at, length time.Duration) {
 	entry := spec.Entry{At: at}
 	switch {
-	case s.allows(sim.FaultPartition) && !s.oneIn(3):
+	case s.allows(sim.FaultPartition) && !s.OneIn(3):
 		entry.Action = spec.Partition{Cut: s.drawMinorityWith(node), For: length}
 	case !s.reserveDowntime(s.drawNode(), at, length): // Any node stands in for one that is not known yet.
 		return // Too many nodes would be down.
-	case s.allows(sim.FaultPause) && s.oneIn(3):
+	case s.allows(sim.FaultPause) && s.OneIn(3):
 		entry.Action = spec.Pause{Node: node, For: length}
 	case s.allows(sim.FaultCrash):
 		entry.Action = spec.Crash{Node: node, Keep: s.drawKeep(), For: length}
@@ -423,7 +423,7 @@ func (s *swarm) addOutage(node spec.Target, at, length time.Duration) {
 // drawMinorityWith returns the cut that separates a node, alone or with a random other, from the rest.
 func (s *swarm) drawMinorityWith(node spec.Target) spec.Cut {
 	group := []spec.Target{node}
-	if other := (spec.Target{Node: s.drawNode()}); s.nodes > 3 && other != node && s.oneIn(2) {
+	if other := (spec.Target{Node: s.drawNode()}); s.nodes > 3 && other != node && s.OneIn(2) {
 		group = append(group, other)
 	}
 	return Isolate(group...)
@@ -449,12 +449,12 @@ func (s *swarm) drawMembers(count int) spec.Reconfigure {
 // between at and at+within.
 func (s *swarm) addFaultAfter(event *spec.Event, at, within time.Duration) {
 	entry, longest := spec.Entry{At: at, On: event, Within: within}, s.run.Swarm.Length.Max
-	length := s.logUniform(time.Millisecond, longest)
-	if s.oneIn(2) {
-		length = s.between(longest/4, longest)
+	length := s.LogUniform(time.Millisecond, longest)
+	if s.OneIn(2) {
+		length = s.Between(longest/4, longest)
 	}
-	if s.allows(sim.FaultDisk) && s.oneIn(4) { // The others go on, perhaps in a later term, during one fsync.
-		entry.Action = spec.DiskFault{Node: thatNode, Slow: new(s.between(longest/8, longest)), For: length}
+	if s.allows(sim.FaultDisk) && s.OneIn(4) { // The others go on, perhaps in a later term, during one fsync.
+		entry.Action = spec.DiskFault{Node: thatNode, Slow: new(s.Between(longest/8, longest)), For: length}
 	} else {
 		entry.Action = s.drawAimedAction(&entry, thatNode, length)
 	}
@@ -471,7 +471,7 @@ func (s *swarm) addInPeriod(entry spec.Entry) {
 		entry.Within = max(time.Millisecond, s.run.Swarm.Length.Min)
 	}
 	if entry.At+entry.Within+nemesis.LengthOf(entry.Action) < s.until {
-		s.entries = append(s.entries, entry)
+		s.addEntry(entry)
 	}
 }
 

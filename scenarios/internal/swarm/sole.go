@@ -32,7 +32,7 @@ func (s *swarm) timeoutWithin(at, count time.Duration) time.Duration {
 // drawVoter returns a random server that votes at first.
 func (s *swarm) drawVoter() spec.Target {
 	voters := votersOf(s.run, s.protocol)
-	return spec.Target{Node: voters[s.below(len(voters))]}
+	return spec.Target{Node: s.Pick(voters...)}
 }
 
 // linksOf returns the links from a node to all other servers, and those in the opposite direction.
@@ -46,11 +46,6 @@ func (s *swarm) linksOf(node spec.Target) (outgoing, incoming []spec.TargetPair)
 	return outgoing, incoming
 }
 
-// pickLinks returns one of the given sets of links.
-func (s *swarm) pickLinks(sets ...[]spec.TargetPair) []spec.TargetPair {
-	return sets[s.below(len(sets))]
-}
-
 // slowLinksOf returns a fault that delays a node's messages in both directions. With a length of 0 it never ends.
 func (s *swarm) slowLinksOf(node spec.Target, delay, length time.Duration) spec.LinksChange {
 	slow := spec.ConditionsChange{Delay: new(network.UniformDelay(delay*9/10, delay))}
@@ -61,13 +56,13 @@ func (s *swarm) slowLinksOf(node spec.Target, delay, length time.Duration) spec.
 // lose large messages in one or both directions.
 func (s *swarm) drawGrayNode(at time.Duration) time.Duration {
 	half := (s.until - at) / 2
-	node, entry := s.drawVoter(), spec.Entry{At: at + s.between(0, half)}
-	isHung := s.oneIn(3)
+	node, entry := s.drawVoter(), spec.Entry{At: at + s.Between(0, half)}
+	isHung := s.OneIn(3)
 	switch {
-	case isHung && s.oneIn(3): // An election among empty logs favors the highest ID, and that node cannot lead.
+	case isHung && s.OneIn(3): // An election among empty logs favors the highest ID, and that node cannot lead.
 		node.Node = slices.Max(votersOf(s.run, s.protocol))
 		entry.At = at
-	case s.protocol.HasLeader() && !s.oneIn(6):
+	case s.protocol.HasLeader() && !s.OneIn(6):
 		node = currentLeader
 		entry.Within = half
 	}
@@ -75,10 +70,10 @@ func (s *swarm) drawGrayNode(at time.Duration) time.Duration {
 		entry.Action = spec.DiskFault{Node: node, Hung: true}
 	} else {
 		outgoing, incoming := s.linksOf(node)
-		pairs := s.pickLinks(outgoing, outgoing, incoming, slices.Concat(outgoing, incoming))
+		pairs := s.Pick(outgoing, outgoing, incoming, slices.Concat(outgoing, incoming))
 		entry.Action = spec.LinksChange{Pairs: pairs, Change: spec.ConditionsChange{MTU: new(uint64(swarmMTU))}}
 	}
-	s.entries = append(s.entries, entry)
+	s.addEntry(entry)
 	return s.until
 }
 
@@ -90,11 +85,11 @@ const DepartureTimeouts = 3
 func (s *swarm) drawCatchUp(at time.Duration) time.Duration {
 	timeout := s.timeoutWithin(at, 12)
 	at += DepartureTimeouts * timeout
-	node, absence := s.drawVoter(), s.between(timeout/4, 2*timeout)
+	node, absence := s.drawVoter(), s.Between(timeout/4, 2*timeout)
 	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll, For: absence})
-	s.add(at, s.slowLinksOf(node, s.between(timeout/8, timeout*3/4), s.until-at))
-	if next := s.drawVoter(); next != node && s.oneIn(2) {
-		at += absence + s.between(2*timeout, 6*timeout)
+	s.add(at, s.slowLinksOf(node, s.Between(timeout/8, timeout*3/4), s.until-at))
+	if next := s.drawVoter(); next != node && s.OneIn(2) {
+		at += absence + s.Between(2*timeout, 6*timeout)
 		s.add(at, spec.Crash{Node: next, Keep: spec.KeepAll, For: s.until - at})
 	}
 	return s.until
@@ -106,8 +101,8 @@ func (s *swarm) drawDistantNode(at time.Duration) time.Duration {
 	timeout := s.timeoutWithin(at, 22)
 	at += DepartureTimeouts * timeout
 	node := s.drawVoter()
-	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll, For: s.between(12*timeout, 18*timeout)})
-	s.add(at, s.slowLinksOf(node, s.between(timeout/12, timeout/8), 0))
+	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll, For: s.Between(12*timeout, 18*timeout)})
+	s.add(at, s.slowLinksOf(node, s.Between(timeout/12, timeout/8), 0))
 	return s.until
 }
 
@@ -118,51 +113,51 @@ const longFaultMTU = 96
 // drawLongFault adds a fault that lasts for most of the period of faults, or for good. Most leave a quorum.
 func (s *swarm) drawLongFault(at time.Duration) time.Duration {
 	timeout, guarantees := s.timeoutWithin(at, 40), GuaranteesOf(s.run, s.protocol, s.run.Parameters)
-	node, entry := s.drawServer(), spec.Entry{At: at + s.between(2*timeout, 6*timeout)}
+	node, entry := s.drawServer(), spec.Entry{At: at + s.Between(2*timeout, 6*timeout)}
 	mayLoseNode := s.protocol.HasLeader() && s.protocol.Lab.Applications == 0 && s.progressesWithout(s.drawVoter().Node)
-	isInterrupting := mayLoseNode && s.allows(sim.FaultLinks) && !s.oneIn(3)
+	isInterrupting := mayLoseNode && s.allows(sim.FaultLinks) && !s.OneIn(3)
 	if isInterrupting {
 		entry.At = s.drawSlowReturn(node, at, timeout)
 	}
-	if s.protocol.HasLeader() && s.oneIn(3) {
+	if s.protocol.HasLeader() && s.OneIn(3) {
 		node = currentLeader
 		entry.Within = 2 * timeout
 	}
 	length := s.until - entry.At - entry.Within
 	outgoing, incoming := s.linksOf(node)
-	kind := s.below(12)
+	kind := s.Below(12)
 	switch {
 	case kind < 3 && isInterrupting:
-		entry.Action = spec.Crash{Node: node, Keep: spec.KeepAll, Power: s.oneIn(2)}
+		entry.Action = spec.Crash{Node: node, Keep: spec.KeepAll, Power: s.OneIn(2)}
 	case kind < 3:
-		entry.Action = spec.Crash{Node: node, Keep: spec.KeepAll, Power: s.oneIn(2), For: length}
+		entry.Action = spec.Crash{Node: node, Keep: spec.KeepAll, Power: s.OneIn(2), For: length}
 	case kind < 5, kind < 7 && !guarantees.ToleratesPartialPartitions && length >= s.run.Liveness:
 		entry.Action = spec.Partition{Cut: Isolate(node), For: length}
 	case kind < 7:
-		entry.Action = spec.Partition{Shape: spec.ShapePairs, Pairs: s.pickLinks(outgoing, incoming, outgoing[:1]), For: length}
+		entry.Action = spec.Partition{Shape: spec.ShapePairs, Pairs: s.Pick(outgoing, incoming, outgoing[:1]), For: length}
 	case kind == 7 && !guarantees.NeedsClocks:
 		entry.Action = spec.Pause{Node: node, For: length}
 	case kind == 8 && guarantees.ToleratesGrayFailures:
 		entry.Action = spec.DiskFault{Node: node, Hung: true, For: length}
 	case kind == 9 && guarantees.ToleratesGrayFailures:
 		change := spec.ConditionsChange{MTU: new(uint64(longFaultMTU))}
-		entry.Action = spec.LinksChange{Pairs: s.pickLinks(outgoing, incoming), Change: change, For: length}
+		entry.Action = spec.LinksChange{Pairs: s.Pick(outgoing, incoming), Change: change, For: length}
 	}
 	if entry.Action == nil || !s.allows(entry.Action.Kind()) {
 		entry.Action = spec.Partition{Cut: s.cutWithoutQuorum(), For: length}
 	}
-	s.entries = append(s.entries, entry)
+	s.addEntry(entry)
 	return s.until
 }
 
 // drawSlowReturn takes a node away for a while, and brings it back over slow links. It returns a time at
 // which the node is probably still catching up.
 func (s *swarm) drawSlowReturn(node spec.Target, at, timeout time.Duration) time.Duration {
-	at += s.between(timeout, 3*timeout)
-	absence, delay := s.between(6*timeout, 12*timeout), s.between(timeout/8, timeout/3)
+	at += s.Between(timeout, 3*timeout)
+	absence, delay := s.Between(6*timeout, 12*timeout), s.Between(timeout/8, timeout/3)
 	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll, For: absence})
 	s.add(at+absence, s.slowLinksOf(node, delay, 12*delay))
-	return at + absence + s.between(2*delay, 12*delay)
+	return at + absence + s.Between(2*delay, 12*delay)
 }
 
 // cutWithoutQuorum returns a partition that isolates each voter. Any other servers may stay with the first.
@@ -198,8 +193,8 @@ func (s *swarm) drawRollback(at time.Duration) time.Duration {
 	isLearner := func(id protocols.NodeID) bool { return !slices.Contains(votersOf(s.run, s.protocol), id) }
 	voters := spec.Targets(slices.DeleteFunc(s.shuffleNodes(), isLearner))
 	minority := (len(voters) - 1) / 2
-	backupAt := at + s.between(2*timeout, 5*timeout)
-	rollbackAt := backupAt + s.between(2*timeout, 8*timeout)
+	backupAt := at + s.Between(2*timeout, 5*timeout)
+	rollbackAt := backupAt + s.Between(2*timeout, 8*timeout)
 	restartAt := rollbackAt + timeout/10
 	stop := func(nodes []spec.Target, from, until time.Duration) {
 		for _, node := range nodes {
@@ -208,16 +203,16 @@ func (s *swarm) drawRollback(at time.Duration) time.Duration {
 		}
 	}
 	stop(voters[:minority], backupAt, restartAt)
-	if s.oneIn(2) { // The forgotten period then begins with an election.
+	if s.OneIn(2) { // The forgotten period then begins with an election.
 		stop(voters[minority:], backupAt, backupAt+timeout/10)
 	}
-	stop(voters[minority:2*minority], rollbackAt, restartAt+s.between(0, 10*timeout))
+	stop(voters[minority:2*minority], rollbackAt, restartAt+s.Between(0, 10*timeout))
 	for _, node := range voters[2*minority:] {
 		s.add(rollbackAt, spec.DiskFault{Node: node, Older: rollbackAt - backupAt, Unnoticed: true})
 		s.add(restartAt, spec.Restart{Node: node})
 	}
 	if GuaranteesOf(s.run, s.protocol, s.run.Parameters).DetectsDivergence {
-		s.disturbRepair(restartAt, s.between(timeout/2, 2*timeout))
+		s.disturbRepair(restartAt, s.Between(timeout/2, 2*timeout))
 	}
 	return s.until
 }
@@ -226,12 +221,12 @@ func (s *swarm) drawRollback(at time.Duration) time.Duration {
 // either cut off for the given length when it notices the divergence, or has links that lose messages.
 func (s *swarm) disturbRepair(from, length time.Duration) {
 	switch {
-	case s.allows(sim.FaultPartition) && s.oneIn(3):
-		s.entries = append(s.entries, spec.Entry{
+	case s.allows(sim.FaultPartition) && s.OneIn(3):
+		s.addEntry(spec.Entry{
 			At: from, On: &spec.Event{Note: string(protocols.Diverged)}, Within: s.until - from - length,
 			Action: spec.Partition{Cut: s.drawMinorityWith(thatNode), For: length},
 		})
-	case s.allows(sim.FaultLinks) && s.run.Links.Kind == protocols.Datagram && s.oneIn(2):
+	case s.allows(sim.FaultLinks) && s.run.Links.Kind == protocols.Datagram && s.OneIn(2):
 		lossy := spec.ConditionsChange{Loss: new(network.Probability(spec.OneMillion / 5))}
 		s.add(from, spec.LinksChange{Change: lossy, For: s.until - from})
 	}

@@ -1,90 +1,78 @@
-// Package swarm draws random faults for a run, from the kinds that its section `swarm` allows. The result is
-// an ordinary timeline, which package nemesis plays.
-//
-// Everything is drawn from named streams of the run's seed. Changing the order of the draws changes the run that
-// a seed produces, so a failure that must last is kept as a scenario.
+// Package swarm is the stage of package plan that draws a run's faults, from the kinds that its section `swarm` allows. The result
+// is an ordinary timeline, which package nemesis plays.
 package swarm
 
 import (
-	"cmp"
-	"math/bits"
 	"slices"
 	"time"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
-// Draw returns a copy of run with random faults in place of its scheduled ones, for swarm testing
-// (Groce et al., ISSTA 2012). The cluster's size, parameters and timing may change too. The
-// draws depend on the seed and on the names of the scenario and the run.
-//
-// In the first part of the new run, faults come from a random subset of the kinds that the scenario
-// allows, and only safety is required. In the second part, a random majority is healthy and must
-// make progress, while the other nodes may stay faulty.
-func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
-	s := &swarm{run: &run, protocol: protocol, can: run.Capabilities(), seed: seed, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
+// Faults is the result of Draw.
+type Faults struct {
+	// Entries is not sorted.
+	Entries []spec.Entry
+	// Bursts holds the additional requests that accompany the faults.
+	Bursts []spec.Generator
+	// Clients has the run's own, and those that a pattern adds.
+	Clients []spec.Client
+	// Bandwidth is that of the links, which an overload limits.
+	Bandwidth uint64
+}
+
+// Style holds the choices that all faults of one run share.
+type Style struct {
+	// AimedQuarters says how many out of four faults are accompanied by an aimed one.
+	AimedQuarters int
+	// TransfersLeadership adds handovers, if the run allows crashes.
+	TransfersLeadership bool
+	// ExploresExtremes allows a crash for good, faults from time 0, and faults that are much shorter or longer than usual.
+	ExploresExtremes bool
+}
+
+// Draw returns random faults for a run whose cluster is settled. In its first part they come from a random subset of the allowed
+// kinds, and only safety is required. In the second part, a random majority is healthy and must make progress, while the
+// other nodes may stay faulty.
+func Draw(run spec.Run, protocol protocols.Protocol, style Style, limits Limits, seed uint64, random sim.Random) Faults {
+	s := &swarm{
+		Random: random, Style: style, Limits: limits, forms: StreamOf(&run, seed, "forms"),
+		run: &run, protocol: protocol, can: run.Capabilities(), seed: seed, nodes: len(run.Cluster.Nodes),
+	}
 	isPreempted := takePreemption(&run)
-	s.aimedQuarters, s.transfersLeadership = []int{0, 1, 2, 4}[s.below(4)], s.oneIn(4)
-	s.extendWorkload()
-	s.drawClusterSize()
-	if s.exploresExtremes = s.below(2) == 0; s.exploresExtremes && !s.can.IsRemote {
-		s.drawParameters()
+	if s.drawTimeline(); isPreempted {
+		s.drawPreemption()
 	}
-	if run.HasSwarm() && !run.Episodic && !run.Swarm.FixedTiming {
-		s.drawTiming()
-	}
-	s.drawTimeline()
-	// The operations come last, because the timeline may add bursts. They have their own random streams.
 	for i := range s.bursts {
 		s.bursts[i].Until = min(s.bursts[i].Until, run.Until)
 	}
-	run.Random = slices.Concat(run.Random, s.bursts)
-	run = workload.Generate(run, seed)
-	s.fitFaults()
-	if isPreempted {
-		s.drawPreemption()
-	}
-	if run.Timeline = slices.Concat(initialEdits(&run), s.entries); run.Episodic {
-		run.Timeline = slices.DeleteFunc(run.Timeline, isSimulatorOnly)
-	}
-	run.Swarm = spec.Swarm{}
-	return run
+	return Faults{s.entries, s.bursts, run.Clients, run.Links.Default.Bandwidth}
 }
 
-// fitFaults gives the drawn faults the form that the subject takes, and removes those that it cannot have.
-func (s *swarm) fitFaults() {
-	for i, e := range s.entries {
-		if crash, isCrash := e.Action.(spec.Crash); isCrash && s.can.HasFiles { // Other crashes could not hurt them.
-			crash.Power = crash.Power || s.oneIn(3)
-			crash.Torn = crash.Power && (crash.Torn || s.oneIn(2))
-			e.Action = crash
-		}
-		s.entries[i].Action = s.run.Fit(e.Action)
-	}
-	s.entries = slices.DeleteFunc(s.entries, func(e spec.Entry) bool { return e.Action == nil })
-}
-
-// initialEdits returns the entries of a timeline that give nodes parameters of their own before they first start.
+// InitialEdits returns the entries of a timeline that give nodes parameters of their own before they first start.
 // Those describe the cluster, so they stay.
-func initialEdits(run *spec.Run) []spec.Entry {
+func InitialEdits(run *spec.Run) []spec.Entry {
 	return slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool {
 		edit, isEdit := e.Action.(spec.Edit)
 		return !isEdit || e.At != 0 || e.On != nil || edit.Node.Node == 0 || int(edit.Node.Node) > len(run.Cluster.Nodes)
 	})
 }
 
-// streamOf returns the random numbers with the given purpose for one seed of a run. Other runs and
+// StreamOf returns the random numbers with the given purpose for one seed of a run. Other runs and
 // other scenarios get other numbers, so that a sweep of many does not repeat the same few profiles.
-func streamOf(run *spec.Run, seed uint64, purpose string) sim.Random {
+func StreamOf(run *spec.Run, seed uint64, purpose string) sim.Random {
 	return sim.Stream(seed, purpose+" "+run.Scenario+"/"+run.Name, 0)
 }
 
 // swarm generates the random schedule of faults for one seed.
 type swarm struct {
+	sim.Random
+	Style
+	Limits
+	// forms is the stream of addEntry, whose draws must not shift the others.
+	forms    sim.Random
 	run      *spec.Run
 	protocol protocols.Protocol
 	can      spec.Capabilities
@@ -94,19 +82,10 @@ type swarm struct {
 	entries []spec.Entry // the timeline so far
 	// bursts holds the generators of additional requests that accompany the faults.
 	bursts []spec.Generator
-	// random is the source of all random choices.
-	random sim.Random
 
-	// aimedQuarters says how many out of four faults are accompanied by an aimed one.
-	aimedQuarters int
 	// favoriteEvent is the event at which about half of the aimed faults aim, because some bugs need
 	// a fault at the same moment several times. It is nil until the first event has been drawn.
-	favoriteEvent       *spec.Event
-	transfersLeadership bool // this seed has leadership transfers if the scenario allows crashes
-	// exploresExtremes is true for half of the seeds. A run with such a seed may use non-default
-	// protocol parameters, crash a node for good, have faults from time 0, and have faults that are
-	// much shorter or longer than usual.
-	exploresExtremes bool
+	favoriteEvent *spec.Event
 
 	from  time.Duration    // the start of the period whose faults are being generated
 	until time.Duration    // the end of that period
@@ -131,8 +110,7 @@ type swarm struct {
 	isOverloaded bool
 }
 
-// drawTimeline generates the whole schedule of random faults, including the final repair, and
-// stores it in s.entries, sorted by time.
+// drawTimeline generates the whole schedule of random faults, including the final repair.
 func (s *swarm) drawTimeline() {
 	settings := s.run.Swarm
 	s.downUntil = make([]time.Duration, s.nodes)
@@ -146,17 +124,12 @@ func (s *swarm) drawTimeline() {
 		return
 	case len(settings.Patterns) > 0:
 		s.drawPatterns(settings.Patterns)
-	case s.can.IsSlow && s.leaderNote() != "" && len(fittingPatterns(s.run, s.protocol)) > 0 && !s.oneIn(4):
-		// There are too few seeds for independent faults.
-		s.drawFastTiming()
-		s.drawPatterns(ChoosePatterns(s.run, s.protocol, s.seed))
 	default:
 		s.drawPhases()
 	}
 	if len(settings.Faults) > 0 && !s.hasLastingFault {
 		s.endFaults(settings.Until)
 	}
-	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
 // drawGap returns a random time between two faults. It is drawn from the range that the scenario
@@ -164,10 +137,10 @@ func (s *swarm) drawTimeline() {
 // so that the second fault hits while the cluster is recovering from the first.
 func (s *swarm) drawGap(speedup time.Duration) time.Duration {
 	every := s.run.Swarm.Every
-	if s.exploresExtremes && s.below(4) == 0 {
-		return s.logUniform(100*time.Microsecond, every.Max/speedup)
+	if s.ExploresExtremes && s.Below(4) == 0 {
+		return s.LogUniform(100*time.Microsecond, every.Max/speedup)
 	}
-	return s.between(every.Min/speedup, every.Max/speedup)
+	return s.Between(every.Min/speedup, every.Max/speedup)
 }
 
 // drawPhase generates the random faults for one period of the run, from the given time until
@@ -178,39 +151,39 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	s.from, s.victim = at, s.toServer(s.drawNode())
 	s.kinds = s.drawKinds(settings.Faults)
 	// A scenario that allows restarts also allows an edit or an upgrade during a restart.
-	if !s.can.IsOpaque && s.allows(sim.FaultCrash) && s.oneIn(4) {
+	if !s.can.IsOpaque && !s.KeepsConfiguration && s.allows(sim.FaultCrash) && s.OneIn(4) {
 		s.kinds = append(s.kinds, sim.FaultEdit)
 	}
 	// A leader that shuts down cleanly transfers leadership first. In a long swarm, a maintenance
 	// job does that.
-	if s.protocol.SupportsReconfigure && s.allows(sim.FaultCrash) && s.transfersLeadership && !isLong {
+	if s.protocol.SupportsReconfigure && s.allows(sim.FaultCrash) && s.TransfersLeadership && !isLong {
 		s.kinds = append(s.kinds, sim.FaultHandover)
 	}
 	// A network that can lose or delay messages can also deliver them much later.
-	if (s.allows(sim.FaultPartition) || s.allows(sim.FaultLinks)) && !s.can.DropsAtPartitions && !s.allows(sim.FaultHold) && s.oneIn(2) {
+	if (s.allows(sim.FaultPartition) || s.allows(sim.FaultLinks)) && !s.can.DropsAtPartitions && !s.allows(sim.FaultHold) && s.OneIn(2) {
 		s.kinds = append(s.kinds, sim.FaultHold)
 	}
-	pace := time.Duration(1 << s.below(4)) // Rare bugs need many faults in quick succession.
+	pace := time.Duration(1 << s.Below(4)) // Rare bugs need many faults in quick succession.
 	var jobs []maintenanceJob
 	gapFactor := time.Duration(1)
 	if isLong {
 		jobs = s.maintenanceJobs()
-		gapFactor <<= s.below(4) // Longer gaps let the clients catch up.
+		gapFactor <<= s.Below(4) // Longer gaps let the clients catch up.
 	}
 	for ; len(s.kinds) > 0 && at < s.until; at += gapFactor * s.drawGap(pace) {
-		if isLong && s.below(int(4*pace)) == 0 {
-			at += s.between(0, s.recoveryTime()) // Give clients time to get acknowledgements, which a later fault may break.
+		if isLong && s.Below(int(4*pace)) == 0 {
+			at += s.Between(0, s.recoveryTime()) // Give clients time to get acknowledgements, which a later fault may break.
 		}
-		duration := s.between(settings.Length.Min, settings.Length.Max)
-		if s.exploresExtremes && s.below(2) == 0 {
-			duration = s.logUniform(time.Millisecond, 2*settings.Length.Max)
+		duration := s.Between(settings.Length.Min, settings.Length.Max)
+		if s.ExploresExtremes && s.Below(2) == 0 {
+			duration = s.LogUniform(time.Millisecond, 2*settings.Length.Max)
 		}
 		switch {
 		case at+duration >= s.until:
 		case len(jobs) > 0 && jobs[0](at, duration):
 			jobs = jobs[1:]
 		default:
-			s.drawFault(s.kinds[s.below(len(s.kinds))], at, duration)
+			s.drawFault(s.Pick(s.kinds...), at, duration)
 			s.drawAimedFault(at, duration)
 			s.drawTemporaryGrayFailure(at, duration)
 		}
@@ -239,12 +212,12 @@ func (s *swarm) drawFault(kind sim.FaultClass, at, duration time.Duration) {
 			s.holdAcross(node, at, duration)
 		}
 	case sim.FaultSlow:
-		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: duration})
+		s.add(at, spec.Slow{Node: node, By: s.Between(time.Millisecond, 50*time.Millisecond), For: duration})
 	case sim.FaultClock:
-		if s.below(2) == 0 {
-			s.add(at, spec.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
+		if s.Below(2) == 0 {
+			s.add(at, spec.ClockFault{Node: node, Jump: new(s.Between(0, 20*time.Second) - 10*time.Second)})
 		} else {
-			s.add(at, spec.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
+			s.add(at, spec.ClockFault{Node: node, Drift: new(int64(s.Below(100_001) - 50_000))})
 		}
 	case sim.FaultDisk:
 		s.drawDiskFault(node, at, duration)
@@ -268,12 +241,12 @@ func (s *swarm) drawFault(kind sim.FaultClass, at, duration time.Duration) {
 func (s *swarm) drawKinds(all []sim.FaultClass) []sim.FaultClass {
 	var chosen []sim.FaultClass
 	for _, kind := range all {
-		if s.below(2) == 0 {
+		if s.Below(2) == 0 {
 			chosen = append(chosen, kind)
 		}
 	}
 	if len(chosen) == 0 && len(all) > 0 {
-		chosen = append(chosen, all[s.below(len(all))])
+		chosen = append(chosen, s.Pick(all...))
 	}
 	return chosen
 }
@@ -287,7 +260,7 @@ func (s *swarm) endFaults(at time.Duration) {
 	if i := slices.Index(order, s.victim); s.victimLostData || s.victimStaysDown {
 		order = append(slices.Delete(order, i, i+1), s.victim)
 	}
-	core := order[:s.nodes/2+1+s.below(s.nodes-s.nodes/2)]
+	core := order[:s.nodes/2+1+s.Below(s.nodes-s.nodes/2)]
 	s.add(at, spec.Heal{All: true})
 	for id := range protocols.NodeID(s.nodes) {
 		if !s.victimStaysDown || id+1 != s.victim {
@@ -308,7 +281,7 @@ func (s *swarm) endFaults(at time.Duration) {
 	cut := s.allows(sim.FaultPartition)
 	crash := s.allows(sim.FaultCrash) && len(outside) <= s.run.Swarm.MaxDown
 	if cut && crash {
-		cut = s.below(2) == 0
+		cut = s.Below(2) == 0
 	}
 	if s.victimStaysDown || len(outside) > 0 && (cut || crash) { // The core may have to include the victim, and then restarts it.
 		end := spec.Core{Order: spec.Targets(order), Size: len(core), Keep: spec.KeepRandom}
@@ -329,31 +302,31 @@ func (s *swarm) allows(kind sim.FaultClass) bool {
 // duration. Occasionally it schedules a power failure of all nodes instead, or a crash without a
 // restart.
 func (s *swarm) drawCrash(at, duration time.Duration) {
-	if s.below(4) == 0 && slices.Contains(s.kinds, sim.FaultDisk) {
+	if s.Below(4) == 0 && slices.Contains(s.kinds, sim.FaultDisk) {
 		s.drawPowerFailure(at, duration)
 		return
 	}
-	if s.exploresExtremes && s.below(8) == 0 && !s.can.IsRemote && s.nodes > 2 && s.progressesWithout(s.victim) && s.reserveDowntime(s.victim, at, s.until-at) {
+	if s.ExploresExtremes && s.Below(8) == 0 && !s.can.IsRemote && s.nodes > 2 && s.progressesWithout(s.victim) && s.reserveDowntime(s.victim, at, s.until-at) {
 		s.victimStaysDown = true
 		s.add(at, spec.Crash{Node: spec.Target{Node: s.victim}, Keep: s.drawKeep()})
 		return
 	}
 	count := 1
-	if s.below(3) == 0 {
-		count = 1 + s.below(s.nodes)
+	if s.Below(3) == 0 {
+		count = 1 + s.Below(s.nodes)
 	}
-	onFsync, before := 0, s.below(2) == 0
-	if s.below(2) == 0 && !s.can.LacksDisk {
-		onFsync = 1 + s.below(4)
+	onFsync, before := 0, s.Below(2) == 0
+	if s.Below(2) == 0 && !s.can.LacksDisk {
+		onFsync = 1 + s.Below(4)
 	}
-	power := s.below(3) == 0
+	power := s.Below(3) == 0
 	var down []protocols.NodeID
 	for _, id := range s.shuffleNodes()[:count] {
 		if !s.reserveDowntime(id, at, duration) {
 			continue
 		}
 		node := spec.Target{Node: id}
-		crash := spec.Crash{Node: node, Keep: s.drawKeep(), Torn: s.below(2) == 0, Power: power}
+		crash := spec.Crash{Node: node, Keep: s.drawKeep(), Torn: s.Below(2) == 0, Power: power}
 		if s.toServer(id) == id {
 			down = append(down, id)
 			crash.OnFsync, crash.AfterFsync = onFsync, !before && onFsync > 0
@@ -365,7 +338,7 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 		s.delayPastRestart(down[0], at, duration)
 		s.holdAcross(spec.Target{Node: down[0]}, at, duration)
 	}
-	if len(down) > 1 && slices.Contains(s.kinds, sim.FaultDisk) && s.oneIn(2) {
+	if len(down) > 1 && slices.Contains(s.kinds, sim.FaultDisk) && s.OneIn(2) {
 		s.swapDisks(down[0], down[1], at, duration)
 	}
 }
@@ -374,14 +347,14 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 // many nodes as may be down, and their restarts at at+duration. A write that was acknowledged
 // before its fsync is then lost everywhere.
 func (s *swarm) drawPowerFailure(at, duration time.Duration) {
-	off := at + s.between(0, duration)
+	off := at + s.Between(0, duration)
 	keep := s.drawKeep()
 	for id := range protocols.NodeID(s.nodes) {
 		if !s.reserveDowntime(id+1, at, duration) {
 			continue
 		}
 		node := spec.Target{Node: id + 1}
-		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(10*time.Millisecond, 300*time.Millisecond)), For: duration})
+		s.add(at, spec.DiskFault{Node: node, Slow: new(s.Between(10*time.Millisecond, 300*time.Millisecond)), For: duration})
 		s.add(off, spec.Crash{Node: node, Keep: keep, Power: true})
 		s.add(at+duration, spec.Restart{Node: node})
 	}
@@ -409,12 +382,12 @@ func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration)
 // after the given duration. A loss of data that the protocol cannot repair always hits the same node,
 // s.victim, so that only one node loses data for good.
 func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
-	if s.run.Swarm.MaxDown > 1 && !s.can.IsOpaque && s.oneIn(12) && s.drawSwap(at, duration) {
+	if s.run.Swarm.MaxDown > 1 && !s.can.IsOpaque && s.OneIn(12) && s.drawSwap(at, duration) {
 		return
 	}
-	switch kind := s.below(4); kind {
+	switch kind := s.Below(4); kind {
 	case 0:
-		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(time.Millisecond, 200*time.Millisecond)), For: duration})
+		s.add(at, spec.DiskFault{Node: node, Slow: new(s.Between(time.Millisecond, 200*time.Millisecond)), For: duration})
 	case 1, 2:
 		f := spec.DiskFault{Node: node, FailFsync: true}
 		if kind == 1 {
@@ -445,29 +418,29 @@ func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
 // the data.
 func (s *swarm) drawDataLoss(node spec.Target, ifRecoverable bool, at time.Duration) {
 	f := spec.DiskFault{Node: node, IfRecoverable: ifRecoverable}
-	switch s.below(8) {
+	switch s.Below(8) {
 	case 0:
 		f.Rot.Part = spec.RotMeta
 		s.needNewDisk = append(s.needNewDisk, node.Node)
 	case 1:
 		f.Rot.Part = spec.RotSnapshot
 	case 2, 3, 4:
-		if s.below(2) == 0 {
-			f.Older = s.logUniform(time.Millisecond, at)
+		if s.Below(2) == 0 {
+			f.Older = s.LogUniform(time.Millisecond, at)
 		}
 		f.Lost = f.Older == 0
 		f.IfRecoverable = ifRecoverable || s.nodes == 1 // Only a peer can tell that a disk is new or old.
 		s.add(at, f)
 		return
 	default:
-		f.Rot.Records = 1 + s.below(2)
+		f.Rot.Records = 1 + s.Below(2)
 	}
 	s.add(at, f)
 	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll})
 }
 
 // drawPartition schedules a network partition that starts at time at and lasts for duration. Its
-// shape is chosen at random: a ring in which nodes reach only their neighbors, two groups that one
+// shape is chosen at Random: a ring in which nodes reach only their neighbors, two groups that one
 // node bridges, a single cut link, or two separate groups. A split into two groups may flap.
 func (s *swarm) drawPartition(at, duration time.Duration) {
 	if s.nodes < 2 {
@@ -475,8 +448,8 @@ func (s *swarm) drawPartition(at, duration time.Duration) {
 	}
 	p := spec.Partition{For: duration}
 	order := spec.Targets(s.shuffleNodes())
-	half := 1 + s.below(s.nodes-1)
-	switch shape := s.below(7); {
+	half := 1 + s.Below(s.nodes-1)
+	switch shape := s.Below(7); {
 	case shape == 0 && s.nodes > 3:
 		p.Shape = spec.ShapeRing
 	case shape == 1 && s.nodes > 2:
@@ -489,7 +462,7 @@ func (s *swarm) drawPartition(at, duration time.Duration) {
 		}
 	case shape == 4:
 		p.Shape, p.Groups = spec.ShapeGroups, [][]spec.Target{order[:half], order[half:]}
-		p.Every = s.between(50*time.Millisecond, time.Second)
+		p.Every = s.Between(50*time.Millisecond, time.Second)
 	default:
 		p.Shape, p.Groups = spec.ShapeGroups, [][]spec.Target{order[:half], order[half:]}
 	}
@@ -499,39 +472,25 @@ func (s *swarm) drawPartition(at, duration time.Duration) {
 // drawKeep chooses at random how many of a node's unsynced writes survive its crash: none, 1, 2, 3
 // or all.
 func (s *swarm) drawKeep() spec.Keep {
-	return []spec.Keep{spec.KeepNone, spec.KeepNone, 1, 2, 3, spec.KeepAll}[s.below(6)]
-}
-
-// add appends an action, such as a crash, to the schedule of faults that is being generated. The
-// action is to happen at the given time.
-func (s *swarm) add(at time.Duration, action spec.Action) {
-	s.entries = append(s.entries, spec.Entry{At: at, Action: action})
+	return s.Pick(spec.KeepNone, spec.KeepNone, 1, 2, 3, spec.KeepAll)
 }
 
 // drawNode returns a random node.
-func (s *swarm) drawNode() protocols.NodeID { return protocols.NodeID(1 + s.below(s.nodes)) }
+func (s *swarm) drawNode() protocols.NodeID { return protocols.NodeID(1 + s.Below(s.nodes)) }
+
+// toServer maps any node to a server, so that a fault can be aimed at a server. It returns id if
+// that node is a server, and the ID of some server if it is an application that only uses the
+// cluster.
+func (s *swarm) toServer(id protocols.NodeID) protocols.NodeID {
+	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Lab.Applications) + 1
+}
 
 // shuffleNodes returns all nodes in a random order.
 func (s *swarm) shuffleNodes() []protocols.NodeID {
 	order := s.run.Cluster.IDs()
 	for i := len(order) - 1; i > 0; i-- {
-		j := s.below(i + 1)
+		j := s.Below(i + 1)
 		order[i], order[j] = order[j], order[i]
 	}
 	return order
-}
-
-// below returns a random number from 0 to n-1.
-func (s *swarm) below(n int) int { return int(network.Below(&s.random, uint64(n))) }
-
-// logUniform draws a duration from a range in which each order of magnitude is equally likely.
-func (s *swarm) logUniform(low, high time.Duration) time.Duration {
-	low <<= s.below(max(1, bits.Len64(uint64(high/low))))
-	return s.between(low, min(2*low, high))
-}
-
-// between returns a uniformly random duration from low to high. It rounds down to microseconds, so
-// that the generated schedule of faults is easy to read.
-func (s *swarm) between(low, high time.Duration) time.Duration {
-	return network.Between(&s.random, low, max(low, high)).Truncate(time.Microsecond)
 }

@@ -12,7 +12,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/internal/generate"
+	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
@@ -37,7 +37,7 @@ const livenessKey = "a verdict on liveness"
 // A generated run ends with a long healthy period, so that a slow recovery is no false alarm. Most
 // clusters recover at once, so the run is first executed without most of that period. Only if that
 // fails is it executed in full, and then only the full run counts.
-func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generator, seed uint64, report *Report) error {
+func (s *sweeper) runGenerated(ctx context.Context, generator *plan.Generator, seed uint64, report *Report) error {
 	drawn, err := generator.Draw(seed)
 	if err != nil {
 		return err

@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -39,7 +38,7 @@ func mustSweep(t *testing.T, r *runner.Runner, options Options) *Report {
 // drawRuns returns the generated runs of a protocol for the seeds from 1 to count.
 func drawRuns(t *testing.T, r *runner.Runner, protocol string, count uint64, overrides ...string) (all []*spec.Scenario) {
 	t.Helper()
-	generator, err := generate.New(r, protocol, overrides)
+	generator, err := r.NewGenerator(protocol, overrides)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +112,7 @@ func TestOverridesDecideWhatIsExpected(t *testing.T) {
 			}
 		}
 	}
-	if _, err := generate.New(r, "raft", []string{"timeline.0.at=1s"}); err == nil {
+	if _, err := r.NewGenerator("raft", []string{"timeline.0.at=1s"}); err == nil {
 		t.Error("an override of the timeline is accepted, although the timeline is replaced")
 	}
 }
@@ -128,7 +127,7 @@ func TestGeneratedRunsExpectNoWriteToOutliveItsCopies(t *testing.T) {
 			"parameters.conflicts=logical", "parameters.sloppy=off", "parameters.writeback=on", "swarm.faults=[disk]") {
 			run, losesLastCopy := &scenario.Runs[0], false
 			for _, entry := range run.Timeline {
-				if disk, _ := entry.Action.(spec.DiskFault); disk.ReplacesDisk() || disk.CorruptsData() {
+				if disk, _ := entry.Action.(spec.DiskFault); disk.LosesData() {
 					losses++
 					losesLastCopy = losesLastCopy || w == "1" || !disk.IfRecoverable
 				}

@@ -11,7 +11,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/spec"
 )
 
@@ -81,7 +80,7 @@ func TestDrawsFitTheOverrides(t *testing.T) {
 			}
 		}
 	}
-	generator, err := generate.New(r, "raft", []string{"cluster.nodes=3", "swarm.faults=[]"})
+	generator, err := r.NewGenerator("raft", []string{"cluster.nodes=3", "swarm.faults=[]"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/internal/generate"
 )
 
 // The test executes only the runs that have a mutant's application, because the others take most of
@@ -20,7 +19,7 @@ func TestGeneratedRunsFindBugsOfApplications(t *testing.T) {
 		},
 		"zookeeper": {"registry-unwatched": "balancer", "zookeeper-latest-probe-only": "lock", "zookeeper-expiry-postponed": "lock"},
 	} {
-		generator, err := generate.New(r, protocol, nil)
+		generator, err := r.NewGenerator(protocol, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 )
 
@@ -23,7 +22,7 @@ func NewSeries(r *runner.Runner, protocol, mutant string) *Series {
 // Add executes the run that Run would generate for the seed and the overrides. It returns the run's failure, or nil. The
 // error says why the overrides or the mutant are invalid.
 func (s *Series) Add(ctx context.Context, seed uint64, overrides []string) (*Failure, error) {
-	generator, err := generate.New(s.sweeper.runner, s.protocol, overrides)
+	generator, err := s.sweeper.runner.NewGenerator(s.protocol, overrides)
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func (s *shrinker) withNodes(count int) (run spec.Run, ok bool) {
 	isGone := func(id protocols.NodeID) bool { return int(id) > count }
 	losesData := func(e spec.Entry) bool {
 		disk, _ := e.Action.(spec.DiskFault)
-		return disk.ReplacesDisk() || disk.CorruptsData()
+		return disk.LosesData()
 	}
 	if len(s.run.Applications) > 0 || s.run.Capabilities().IsOpaque || len(s.run.Links.Between) > 0 || s.run.IsAnchored() || slices.ContainsFunc(s.run.Timeline, losesData) {
 		return run, false

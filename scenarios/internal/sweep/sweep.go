@@ -16,7 +16,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/hint"
-	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -140,7 +139,7 @@ func Validate(r *runner.Runner, options Options) error {
 		}
 	}
 	for _, name := range options.Protocols {
-		generator, err := generate.New(r, name, options.Overrides)
+		generator, err := r.NewGenerator(name, options.Overrides)
 		if err != nil {
 			return err
 		}
@@ -232,7 +231,7 @@ func (s *sweeper) addTargets() error {
 		}})
 	}
 	for _, name := range s.options.Protocols {
-		generator, err := generate.New(s.runner, name, s.options.Overrides)
+		generator, err := s.runner.NewGenerator(name, s.options.Overrides)
 		if err != nil {
 			return err
 		}

@@ -5,19 +5,18 @@ import (
 	"strings"
 
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
 // MarkRequiredExpectations marks as required each expected result of scenario that the user gave
 // with --set. A command must check a required expectation or refuse to run; it may not skip it.
 func (e *Env) MarkRequiredExpectations(scenario *spec.Scenario, sets []string) {
-	if !slices.ContainsFunc(sets, runner.OverridesExpectation) {
+	if !slices.ContainsFunc(sets, spec.OverridesExpectation) {
 		return
 	}
-	text, others := scenario.Text, slices.DeleteFunc(slices.Clone(sets), runner.OverridesExpectation)
+	text, others := scenario.Text, slices.DeleteFunc(slices.Clone(sets), spec.OverridesExpectation)
 	original, _ := e.Parse(scenario.Name, strings.NewReader(text), others...) // The scenario may be invalid without those overrides; original is then nil.
-	runner.MarkRequired(scenario, original, sets)
+	spec.MarkRequired(scenario, original, sets)
 }
 
 // PrintUnchecked says which of a scenario's expected results were not checked, and why. It prints

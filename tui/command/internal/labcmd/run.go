@@ -75,7 +75,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	s := &labcli.Simulation{
 		Scenario: scenario, Options: runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine},
 		OutputFlags: flags.OutputFlags, SaveFolder: labcli.SaveFolderOf(scenario, flags.seed), RepeatCommand: repeat, StepArguments: stepArgs,
-		AcceptsUnknown: isGenerated && !slices.ContainsFunc(flags.sets, runner.OverridesExpectation),
+		AcceptsUnknown: isGenerated && !slices.ContainsFunc(flags.sets, spec.OverridesExpectation),
 	}
 	if err := l.Hosting.Echo(s); err != nil {
 		return err

@@ -166,7 +166,7 @@ func (l *lab) testProgram(ctx context.Context, flags testFlags) error {
 	}
 	stepArguments := []string{file, "--seed", seed, "--mode", string(mode), "--set", "protocol.log=true"}
 	for _, override := range flags.sets {
-		if runner.OverridesExpectation(override) { // Random faults waive some expectations, unless the command line has them.
+		if spec.OverridesExpectation(override) { // Random faults waive some expectations, unless the command line has them.
 			stepArguments = append(stepArguments, "--set", override)
 		}
 	}

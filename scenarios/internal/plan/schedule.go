@@ -1,4 +1,4 @@
-package generate
+package plan
 
 import (
 	"maps"
@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/liveness"
 	"quorumlab/checker/property"
-	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -107,7 +106,7 @@ func (d *draft) drawSchedule() {
 // and pipelining, each of the two takes a round trip for each entry.
 func (d *draft) allowForBacklog(entries int) {
 	if !d.isOverloaded { // Such a run has no limit.
-		d.liveness = max(d.liveness, 2*time.Duration(entries)*plan.CommitLatency(d.delayMax, d.fsyncMax))
+		d.liveness = max(d.liveness, 2*time.Duration(entries)*CommitLatency(d.delayMax, d.fsyncMax))
 	}
 }
 
@@ -158,7 +157,7 @@ func (d *draft) expect(run *spec.Run) {
 	if !d.isRestricted && !d.IsFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) || d.IsFixed(latencyPaths...) {
 		waived = slices.Concat(waived, d.guarantees.Conditional)
 	}
-	if d.SafetyOnlyOverride() != "" {
+	if d.IsSafetyOnly {
 		waived = slices.Concat(waived, d.progressProperties())
 	}
 	if d.isOverloaded {
@@ -174,7 +173,7 @@ func (d *draft) expect(run *spec.Run) {
 		waived = slices.Concat(waived, []string{property.Convergence}) // The other applications write until the end.
 	}
 	if slices.Contains(waived, property.Linearizable) {
-		waived = slices.Concat(waived, d.runner.NoteRulesOf(d.Protocol))
+		waived = slices.Concat(waived, noteRulesOf(d.planner.lab, d.Protocol))
 	}
 	for _, name := range d.guarantees.Extra {
 		expected[name] = expect.Holds
@@ -182,7 +181,7 @@ func (d *draft) expect(run *spec.Run) {
 	if delete(expected, property.Convergence); d.can.Convergence && !slices.Contains(waived, property.Convergence) {
 		expected[property.Convergence] = expect.Holds
 	}
-	if d.isOverloaded || d.SafetyOnlyOverride() != "" || slices.Contains(waived, property.Liveness) { // Requests may then pile up.
+	if d.isOverloaded || d.IsSafetyOnly || slices.Contains(waived, property.Liveness) { // Requests may then pile up.
 		delete(expected, property.BoundedCost)
 	}
 	for _, name := range waived {

@@ -1,4 +1,4 @@
-package generate
+package plan
 
 import (
 	"cmp"
@@ -11,7 +11,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -22,7 +21,7 @@ type configuration struct {
 	config protocols.Config
 	// node is the first server. It is nil if the protocol has rejected config.
 	node protocols.Node
-	// parameters holds the parameters that the scenario sets. Random faults may edit the others.
+	// parameters holds the parameters that the scenario sets. The others have their defaults.
 	parameters map[string]string
 	// applications holds the names of the nodes that run applications, by kind.
 	applications spec.Applications
@@ -101,7 +100,7 @@ func (d *draft) drawApplications() {
 			}
 		}
 	}
-	d.combined, _ = d.runner.ProtocolOf(&spec.Run{Protocol: d.Protocol.Name, Applications: d.applications})
+	d.combined, _ = d.planner.vocabulary.Protocol(&spec.Run{Protocol: d.Protocol.Name, Applications: d.applications})
 }
 
 // drawNodes draws the number of servers, how many of them vote at first, and the length of a tick.
@@ -163,8 +162,7 @@ func (d *draft) drawParameters() {
 		if own := d.Protocol.Lab.SweepTransferValues[p.Name]; own != "" && d.specialty == distantNode {
 			values = strings.Fields(own)
 		}
-		keepsDefault := d.specialty == hugeValues && d.applications == nil // In tiny parts, a snapshot would outlast the run.
-		if keepsDefault {
+		if d.specialty == hugeValues && d.applications == nil { // In tiny parts, a snapshot would outlast the run.
 			values = []string{p.Default}
 		}
 		if own := d.Protocol.Lab.SweepLightValues[p.Name]; own != "" && (d.isLong() || d.specialty == rollout) {
@@ -172,9 +170,7 @@ func (d *draft) drawParameters() {
 		}
 		fixed, isFixed := d.Values["parameters."+p.Name]
 		value := cmp.Or(fixed, d.Pick(values...))
-		// Random faults give other values to the parameters that a scenario does not set. That must
-		// not happen to one that decides the guarantees.
-		if isFixed || keepsDefault || value != p.Default || p.Choices != nil || p.Fixed {
+		if isFixed || value != p.Default || p.Choices != nil || p.Fixed { // A reader of the run wants to see what decides the guarantees.
 			d.parameters[p.Name] = value
 		}
 	}
@@ -198,12 +194,12 @@ func (d *draft) drawLinks() spec.Mapping {
 		return links
 	}
 	if d.Protocol.Links == protocols.Datagram && d.OneIn(2) {
-		links = append(links, "loss", plan.Percent(d.Pick(0, 0, 1, 5)))
-		links = append(links, "duplicate", plan.Percent(d.Pick(0, 5, 30)))
-		links = append(links, "reorder", plan.Percent(d.Pick(0, 5, 30)))
+		links = append(links, "loss", Percent(d.Pick(0, 0, 1, 5)))
+		links = append(links, "duplicate", Percent(d.Pick(0, 5, 30)))
+		links = append(links, "reorder", Percent(d.Pick(0, 5, 30)))
 	}
 	if d.OneIn(4) {
-		links = append(links, "client-loss", plan.Percent(d.Pick(1, 5)))
+		links = append(links, "client-loss", Percent(d.Pick(1, 5)))
 	}
 	return links
 }

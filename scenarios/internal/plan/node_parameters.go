@@ -1,9 +1,8 @@
-package generate
+package plan
 
 import (
 	"maps"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
@@ -90,10 +89,6 @@ func (d *draft) drawRollout(run *spec.Run) {
 	add := func(at time.Duration, action spec.Action) {
 		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: action})
 	}
-	// Another edit would undo the operator's, and so might another change of the members.
-	run.Timeline = slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool {
-		return e.Action.Kind() == sim.FaultEdit || e.Action.Kind() == sim.FaultMembership
-	})
 	versions, failed := d.rollout.Versions, spec.Target{}
 	if d.rollout.Replaced != 0 && d.hasOwnFaults() {
 		failed.Node = d.rollout.Replaced

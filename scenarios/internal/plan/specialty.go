@@ -1,9 +1,8 @@
-package generate
+package plan
 
 import (
 	"time"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/sim"
@@ -103,14 +102,14 @@ var specialties = [...]specialtyRules{
 // drawSpecialty draws the specialty of the run.
 func (d *draft) drawSpecialty() {
 	random := sim.Stream(d.Seed, "specialty "+d.Protocol.Name, 0)
-	drawn := int(network.Below(&random, specialtyRuns))
+	drawn := random.Below(specialtyRuns)
 	for kind := range specialties {
 		if drawn -= specialties[kind].runs; drawn < 0 {
 			d.specialty = specialty(kind)
 			break
 		}
 	}
-	if network.Below(&random, denseRuns) == 0 && d.Protocol.Lab.SweepApplications == nil {
+	if random.OneIn(denseRuns) && d.Protocol.Lab.SweepApplications == nil {
 		d.specialty = dense
 	}
 	if d.specialty == rollout && (d.Protocol.Lab.SweepRollouts == nil || len(d.Overrides) > 0) { // Overrides are meant for the usual runs.

@@ -1,21 +1,17 @@
-package generate
+package plan
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
-	"quorumlab/checker/property"
-	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
-// writeSwarm writes the section `swarm`, from which the nemesis draws the faults.
+// writeSwarm writes the section `swarm`, from which the faults are drawn. The latencies have been drawn to fit the timeouts.
 func (d *draft) writeSwarm() {
 	var kinds []string
 	for _, kind := range sim.FaultClasses() {
@@ -27,7 +23,7 @@ func (d *draft) writeSwarm() {
 	lengthMax := d.timeout * d.Pick[time.Duration](1, 2, 3, 4, 6)
 	nodes := len(d.config.Nodes)
 	section := spec.Mapping{
-		"faults", kinds, "from", d.timeout, "until", d.faultsEnd,
+		"faults", kinds, "from", d.timeout, "until", d.faultsEnd, "fixed-timing", true,
 		"every",
 		[]time.Duration{max(gapMax/10, time.Millisecond), gapMax},
 		"last",
@@ -47,86 +43,47 @@ func (d *draft) allows(kind sim.FaultClass) bool {
 		return false
 	case !d.can.Tolerates(string(kind)):
 		return false
+	case d.specialty == rollout && (kind == sim.FaultEdit || kind == sim.FaultMembership): // Either might undo the operator's work.
+		return false
 	case kind == sim.FaultEdit: // Crashes bring edits too, but only this kind changes the tick.
 		return d.isOverloaded
 	}
 	return true
 }
 
-// One run in slowRuns is offered to the nemesis as a slow run, of which it accepts one in four.
-const slowRuns = 16
-
-// drawFaults replaces run with one whose faults and operations are written out. It reports whether
-// that is a slow run, which has high latencies and timeouts in place of faults, and must keep its
-// leader.
-func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
-	before := *run
-	allowsDrift := !d.IsFixed("swarm.faults") || slices.Contains(before.Swarm.Faults, sim.FaultClock)
-	d.fitSwarm(&before.Swarm)
-	// A snapshot of many keys takes more round trips than a slow run lasts.
-	if d.OneIn(slowRuns) && len(d.Overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() && !d.hasManyKeys() && !d.isLong() && d.specialty != rollout {
-		short := before
-		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
-		if slow, ok := d.runner.SlowSwarm(short, d.Seed); ok {
-			*run = slow
-			d.limitLoad(run)
-			delete(run.Expect.Properties, property.BoundedCost) // Its sessions outlive the periods in which growth is measured.
-			return true
-		}
-	}
-	d.choosePatterns(&before)
-	changesQuorums := d.mayChangeQuorums() && !d.hasOwnFaults() && d.OneIn(3) && before.Swarm.Patterns == nil
+// outlineFaults settles which faults are to be drawn, and schedules those that the run has of its own.
+func (d *draft) outlineFaults(o *Outline) {
+	run, settings := &o.Run, &o.Run.Swarm
+	allowsDrift := !d.IsFixed("swarm.faults") || slices.Contains(settings.Faults, sim.FaultClock)
+	d.fitSwarm(settings)
+	d.choosePatterns(run)
+	changesQuorums := d.mayChangeQuorums() && !d.hasOwnFaults() && d.OneIn(3) && settings.Patterns == nil
 	if pattern := specialties[d.ownFaults].pattern; pattern != "" {
-		before.Swarm.Patterns = []string{pattern}
-		before.Swarm.From = 0
+		settings.Patterns, settings.From = []string{pattern}, 0
 		if d.ownFaults == dense || d.ownFaults == damagedLog {
-			before.Swarm.Length.Max, before.Swarm.MaxDown = 3*d.timeout, len(d.config.Nodes) // A pattern takes its times from this length.
+			settings.Length.Max, settings.MaxDown = 3*d.timeout, len(d.config.Nodes) // A pattern takes its times from this length.
 		}
 	} else if d.hasOwnFaults() {
-		before.Swarm.Faults = nil
+		settings.Faults = nil
 	} else if !d.IsFixed("swarm.faults") {
-		before.Swarm.Faults = weighFaults(before.Swarm.Faults, changesQuorums)
+		settings.Faults = weighFaults(settings.Faults, changesQuorums)
 	}
-	if changesQuorums {
-		before.Swarm.Every.Max = max(before.Swarm.Every.Max, 4*d.timeout)
-	}
-	settled := before
-	settled.Parameters = d.config.Parameters // The nemesis would draw other timeouts, and fit its patterns to those.
-	*run = d.runner.DrawFaults(settled, d.Seed)
-	// The nemesis varies these for scenarios that fix them. Here they were drawn to fit the timeouts.
-	before.Links.Default.Bandwidth = run.Links.Default.Bandwidth // An overload may have set it.
-	run.Links, run.Cluster.Disk, run.Parameters = before.Links, before.Cluster.Disk, before.Parameters
-	run.Expect, run.Sometimes = before.Expect, nil
-	d.limitDataLoss(run)
-	d.limitLoad(run)
+	d.drawRollout(run) // An edit at time 0 comes first, to precede the first start.
+	d.drawTuning(run)
 	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && allowsDrift {
 		d.drawDrift(run)
 	}
 	if changesQuorums {
+		settings.Every.Max = max(settings.Every.Max, 4*d.timeout)
 		d.drawChangingQuorums(run)
 	}
-	d.drawRollout(run)
-	d.drawTuning(run)
-	d.runner.FitDataLoss(run, d.combined, d.guarantees)
-	run.Unchecked = nil // What has been waived was the generator's expectation, not the user's.
-	d.drawSuccessors(run)
-	d.limitWaiting(run)
-	if run.Liveness > 0 && d.probesEnd < run.Until && d.runner.NeedsFinalReads(run) { // An overloaded cluster need not answer.
-		d.runner.AddFinalReads(run, d.probesEnd)
-	}
+	// Replication promises nothing once the only copy is gone. A protocol that can neither repair a disk nor halt does not handle its loss at all.
+	hasOneCopy, mayRepair := len(d.config.Voters()) == 1 && !d.Protocol.Sharded, d.can.DiskRepair || d.applications != nil
+	o.KeepsData, o.HaltsAtDataLoss = hasOneCopy || !mayRepair && !d.can.DiskLoss, !mayRepair && !d.Protocol.Sharded
+	o.KeepsConfiguration, o.VariesSuccessors, o.WaitingEnd = d.specialty == rollout, true, d.probesEnd
 	if d.interruptsEveryTransfer() && !d.IsFixed("liveness") {
 		run.Liveness = 0
 	}
-	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(sortKey(a), sortKey(b)) })
-	return false
-}
-
-// sortKey returns the time by which an entry is sorted. An edit at time 0 comes first, to precede the first start.
-func sortKey(entry spec.Entry) time.Duration {
-	if entry.At == 0 && entry.Action.Kind() == sim.FaultEdit {
-		return -1
-	}
-	return entry.At
 }
 
 // One run in patternRuns has patterns in place of independent faults. Of an adapted library only the outcome
@@ -136,14 +93,14 @@ const patternRuns, libraryPatternRuns = 4, 2
 
 // choosePatterns may give run patterns of faults. It sets their times, also if the user has chosen them.
 func (d *draft) choosePatterns(run *spec.Run) {
-	runs := uint64(patternRuns)
+	runs := patternRuns
 	_, isLibrary := protocols.As[protocols.OpaqueNode](d.node)
 	if isLibrary {
 		runs = libraryPatternRuns
 	}
 	settings := &run.Swarm
 	random := sim.Stream(d.Seed, "patterns "+d.Protocol.Name, 0)
-	switch lot := network.Below(&random, runs); {
+	switch lot := random.Below(runs); {
 	case !d.mayChoosePatterns() || d.hasGrayFailures || d.hasOwnFaults():
 	case lot == 1 && d.isNewProtocol() && swarm.CheckPattern(swarm.SelectiveRounds, run, d.combined) == nil:
 		settings.Patterns = []string{swarm.SelectiveRounds}
@@ -174,7 +131,7 @@ func (d *draft) choosePatterns(run *spec.Run) {
 // mayChoosePatterns reports whether the cluster and the overrides leave room for a pattern. A list of faults only limits the choice.
 func (d *draft) mayChoosePatterns() bool {
 	fixesTimes := slices.ContainsFunc(d.Overrides, func(override string) bool {
-		return plan.SetsAny(override, "swarm", "until") && !plan.SetsAny(override, "swarm.faults")
+		return SetsAny(override, "swarm", "until") && !SetsAny(override, "swarm.faults")
 	})
 	return len(d.config.Nodes) > 2 && !fixesTimes && (!d.isRestricted || d.guarantees.LimitsFaults())
 }
@@ -190,7 +147,7 @@ func (d *draft) isDrawn(kind sim.FaultClass) bool {
 // isNewProtocol reports whether the protocol is neither an adapted library, nor a built-in one with rules for its steps.
 func (d *draft) isNewProtocol() bool {
 	_, isLibrary := protocols.As[protocols.OpaqueNode](d.node)
-	return !isLibrary && !d.runner.ReliesOnStepRules(d.Protocol)
+	return !isLibrary && !d.planner.lab.ReliesOnStepRules(d.Protocol)
 }
 
 // hasSmallChunks reports whether the run sends snapshots in many small chunks.
@@ -225,16 +182,6 @@ func (d *draft) allowForLargeSnapshot(run *spec.Run) {
 	}
 }
 
-// drawSuccessors changes the successor in some of run's handovers. The operator then leaves the choice
-// to the leader, or names the node that already leads.
-func (d *draft) drawSuccessors(run *spec.Run) {
-	for i, entry := range run.Timeline {
-		if _, ok := entry.Action.(spec.Handover); ok && d.OneIn(4) {
-			run.Timeline[i].Action = spec.Handover{To: spec.Target{Role: d.Pick(spec.AnyNode, spec.AnyNode, spec.AnyNode, spec.Leader)}}
-		}
-	}
-}
-
 // weighFaults returns the list from which the nemesis draws the kinds of fault, given the allowed
 // ones. The kinds that make nodes lose messages or state expose most bugs, and are listed twice. If
 // the run has changing quorums, only the kinds that go with them are listed.
@@ -250,30 +197,6 @@ func weighFaults(allowed []sim.FaultClass, changesQuorums bool) (kinds []sim.Fau
 		}
 	}
 	return kinds
-}
-
-// limitDataLoss adapts run to a protocol that cannot repair a disk that has lost data. If its nodes
-// halt then, as they must, no progress is required. If it has no way to halt, it does not handle
-// such disks at all, and the faults are removed. They are also removed from a cluster with one
-// voter, since replication promises nothing once the only copy is gone.
-func (d *draft) limitDataLoss(run *spec.Run) {
-	if len(d.config.Voters()) == 1 && !d.Protocol.Sharded {
-		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
-	}
-	if d.can.DiskRepair || d.applications != nil || d.can.DiskLoss && d.Protocol.Sharded {
-		return
-	}
-	if !d.can.DiskLoss {
-		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
-	} else if slices.ContainsFunc(run.Timeline, losesData) && !d.IsFixed("liveness") {
-		run.Liveness = 0
-	}
-}
-
-// losesData reports whether an entry destroys data on a disk.
-func losesData(entry spec.Entry) bool {
-	fault, _ := entry.Action.(spec.DiskFault)
-	return fault.ReplacesDisk() || fault.CorruptsData()
 }
 
 // leaseExpiryTimeouts is the length of the period of faults in a run about leases, in failure timeouts.

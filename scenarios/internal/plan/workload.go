@@ -1,4 +1,4 @@
-package generate
+package plan
 
 import (
 	"fmt"
@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
@@ -46,7 +45,7 @@ func (d *draft) writeWorkload() {
 	if places == nil {
 		return // The applications are the workload.
 	}
-	clientTimeout := 4*plan.CommitLatency(d.delayMax, d.fsyncMax) + d.timeout
+	clientTimeout := 4*CommitLatency(d.delayMax, d.fsyncMax) + d.timeout
 	if d.applications != nil {
 		clientTimeout *= 4 // An application retries by itself.
 	}
@@ -153,7 +152,7 @@ func (d *draft) stream(clients []string, from, until, interval time.Duration, o 
 		stream = append(stream, "size", o.size)
 	}
 	if o.alsoRead > 0 {
-		stream = append(stream, "also-read", plan.Percent(o.alsoRead))
+		stream = append(stream, "also-read", Percent(o.alsoRead))
 	}
 	return stream
 }
@@ -167,7 +166,7 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		streams = append(streams, d.stream(clients, from, until, interval, o))
 	}
 	// The interval gives the cluster from 2 to 24 operations in each timeout, if its latency allows.
-	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/d.Pick[time.Duration](2, 4, 8, 8, 16, 24), plan.CommitLatency(d.delayMax, d.fsyncMax))
+	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/d.Pick[time.Duration](2, 4, 8, 8, 16, 24), CommitLatency(d.delayMax, d.fsyncMax))
 	if d.isLong() { // A leak needs time more than load.
 		interval = max(interval, d.steadyInterval(len(loaders)))
 	}
@@ -231,7 +230,7 @@ func (d *draft) drawProbes(probes []string, usual operations, areLarge bool) []s
 // steadyInterval returns the time between two operations of each of so many clients, at which a node that
 // takes a round trip for each entry still gains on the leader.
 func (d *draft) steadyInterval(clients int) time.Duration {
-	return time.Duration(max(1, clients)) * max(d.timeout/6, 2*plan.CommitLatency(d.delayMax, d.fsyncMax))
+	return time.Duration(max(1, clients)) * max(d.timeout/6, 2*CommitLatency(d.delayMax, d.fsyncMax))
 }
 
 // drawOperations returns the usual operations of the clients. There are few keys, so that operations conflict. It writes
@@ -249,7 +248,7 @@ func (d *draft) drawOperations() operations {
 		return operations{keys: d.Pick(2, 3, 6), transaction: 1}
 	case isMultiKey && (hasTransactions || d.applications != nil):
 		count := d.Pick(2, 3, 4, 6)
-		d.Set("initial", plan.NumberedKeys("k", count, 20))
+		d.Set("initial", NumberedKeys("k", count, 20))
 		o := operations{keys: count, transfer: 2, read: 1}
 		if count > 2 && d.OneIn(2) {
 			o.alsoRead = 50
@@ -263,7 +262,7 @@ func (d *draft) drawOperations() operations {
 		} else if d.ownFaults == distantNode { // The transfer must end well within the time for recovery.
 			count /= 2
 		}
-		d.Set("initial", plan.NumberedKeys("old", count, value))
+		d.Set("initial", NumberedKeys("old", count, value))
 	} else if d.OneIn(4) && d.can.InitialValues {
 		d.Set("initial", spec.Mapping{"k1", "first"})
 	}
@@ -275,21 +274,4 @@ func (d *draft) drawOperations() operations {
 	o := d.Pick(even, even, operations{read: 3, write: 1}, operations{read: 1, write: 3}, operations{read: 3, write: 2, cas: 2, delete: 1})
 	o.keys = keys
 	return o
-}
-
-// limitLoad leaves out requests at even distances, if the protocol's service takes only so many.
-func (d *draft) limitLoad(run *spec.Run) {
-	service := d.Protocol.Lab.Service
-	if service == nil || service.MaxLoad == 0 || d.IsFixed("workload", "clients") {
-		return
-	}
-	isProbe := func(o spec.Operation) bool { return strings.HasPrefix(run.Clients[o.Client-1].Name, probePrefix) }
-	total, seen := len(slices.DeleteFunc(slices.Clone(run.Script), isProbe)), 0
-	run.Script = slices.DeleteFunc(run.Script, func(o spec.Operation) bool {
-		if isProbe(o) {
-			return false
-		}
-		seen++
-		return seen*service.MaxLoad/total == (seen-1)*service.MaxLoad/total
-	})
 }

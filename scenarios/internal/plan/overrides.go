@@ -1,4 +1,4 @@
-package generate
+package plan
 
 import (
 	"errors"
@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
-	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -18,7 +17,7 @@ import (
 
 // latencyPaths lists the paths of a scenario that decide whether links and disks are fast and reliable
 // enough for the protocol's timeouts.
-var latencyPaths = []string{"links", "cluster.disk", "cluster.tick", "cluster.clocks"}
+var latencyPaths = []string{"links", "cluster.disk", "cluster.tick", "cluster.clocks", "swarm.fixed-timing"}
 
 // recoveryPaths lists the other paths that decide whether a cluster can recover, and show that it has,
 // before the run ends.
@@ -33,8 +32,8 @@ func (g *Generator) SafetyOnlyOverride() string {
 	}
 	for _, override := range g.fixed.Overrides {
 		// An edit may give a node a tick that does not suit the timeouts of the others.
-		hasEdits := plan.SetsAny(override, "swarm.faults") && strings.Contains(override, string(sim.FaultEdit))
-		if hasEdits || plan.SetsAny(override, latencyPaths...) || plan.SetsAny(override, recoveryPaths...) || g.own.MaySlow != nil && g.own.MaySlow(g.fixed, override) {
+		hasEdits := SetsAny(override, "swarm.faults") && strings.Contains(override, string(sim.FaultEdit))
+		if hasEdits || SetsAny(override, latencyPaths...) || SetsAny(override, recoveryPaths...) || g.own.MaySlow != nil && g.own.MaySlow(g.fixed, override) {
 			return override
 		}
 	}
@@ -59,58 +58,20 @@ func (d *draft) progressProperties() []string {
 	return names
 }
 
-// These constants limit how often a run is drawn again because it does not fit the overrides.
-const (
-	// maxRunDraws is enough to find the rarest size of a cluster.
-	maxRunDraws = 1000
-	// maxEqualErrors is the number of draws after which an error that has never varied is taken to
-	// be independent of them.
-	maxEqualErrors = 30
-)
-
-// Draw returns the run of a seed, which must be executed with the same seed. If the run contradicts
-// an override, for example because it lacks a node that the override names, it is drawn again. Draw
-// returns an error if an override is invalid or no run fits it, or if the protocol accepts no
-// configuration.
-func (g *Generator) Draw(seed uint64) (*plan.Run, error) {
-	random := sim.Stream(seed, "generate "+g.protocol.Name, 0)
-	var firstProblem *spec.Problem
-	hasVaried := false
-	for attempt := 1; ; attempt++ {
-		d := g.newDraft(seed)
-		d.Attempt, d.Random = attempt, random
-		run, err := d.drawRun()
-		problem, isProblem := errors.AsType[*spec.Problem](err)
-		if !isProblem || len(g.fixed.Overrides) == 0 {
-			return run, err
-		}
-		if firstProblem == nil {
-			firstProblem = problem
-		}
-		hasVaried = hasVaried || problem.Message != firstProblem.Message
-		if attempt == maxRunDraws || attempt == maxEqualErrors && !hasVaried {
-			return nil, d.blameOverrides(err)
-		}
-		random = d.Random
+// explain returns the error for a draft that cannot be built. Only its text can show where the problem is. The user has never
+// seen that, so the error names the overrides without which the problem does not occur.
+func (d *Draft) explain() error {
+	parse := func(overrides []string) error {
+		_, err := spec.Parse("generated:"+d.Protocol.Name, []byte(d.document.YAML()), *d.planner.vocabulary, overrides...)
+		return err
 	}
-}
-
-func (g *Generator) newDraft(seed uint64) *draft {
-	return &draft{Generator: g, Draft: &plan.Draft{Fixed: g.fixed, Lab: g.runner, Protocol: g.protocol, Seed: seed, IsSafetyOnly: g.SafetyOnlyOverride() != ""}}
-}
-
-// blameOverrides rewrites an error of the parser that points into the generated text, which the user
-// never sees. The result names the overrides without which that problem does not occur.
-func (d *draft) blameOverrides(err error) error {
-	problem, _ := errors.AsType[*spec.Problem](err)
-	if strings.HasPrefix(problem.File, "--set ") {
+	problem, _ := errors.AsType[*spec.Problem](parse(d.Overrides))
+	if strings.HasPrefix(problem.File, "--set ") || len(d.Overrides) == 0 {
 		return problem
 	}
 	var culprits []string
 	for i, override := range d.Overrides {
-		others := slices.Delete(slices.Clone(d.Overrides), i, i+1)
-		_, err := d.Parse(others)
-		remaining, _ := errors.AsType[spec.Problems](err)
+		remaining, _ := errors.AsType[spec.Problems](parse(slices.Delete(slices.Clone(d.Overrides), i, i+1)))
 		if !slices.ContainsFunc(remaining, func(p *spec.Problem) bool { return *p == *problem }) {
 			culprits = append(culprits, override)
 		}

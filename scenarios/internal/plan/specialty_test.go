@@ -1,4 +1,4 @@
-package generate_test
+package plan_test
 
 import (
 	"slices"
@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/checker/property"
 	"quorumlab/scenarios/builtin"
-	"quorumlab/scenarios/internal/generate"
+	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/internal/sweep"
 	"quorumlab/scenarios/runner"
 )
@@ -18,7 +18,7 @@ func TestSpecialtiesExposeTheirBugs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g, err := generate.New(r, "raft", nil)
+	g, err := r.NewGenerator("raft", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,8 +30,8 @@ func TestSpecialtiesExposeTheirBugs(t *testing.T) {
 		return len(report.Failed) > 0
 	}
 	for mutant, seeds := range map[string][]uint64{
-		"raft-leader-never-gives-way": g.SeedsOf(generate.GrayNode, maxRuns),
-		"raft-lease-without-drift":    g.SeedsOf(generate.LeaseExpiry, maxRuns),
+		"raft-leader-never-gives-way": g.SeedsOf(plan.GrayNode, maxRuns),
+		"raft-lease-without-drift":    g.SeedsOf(plan.LeaseExpiry, maxRuns),
 	} {
 		if at := slices.IndexFunc(seeds, func(seed uint64) bool { return fails(seed, mutant) }); at < 0 {
 			t.Errorf("%s: %d runs have passed", mutant, maxRuns)
@@ -47,11 +47,11 @@ func TestRunsWithManyKeysAreNotSlow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g, err := generate.New(r, "raft", nil)
+	g, err := r.NewGenerator("raft", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, seed := range g.SeedsOf(generate.ManyKeys, 300) {
+	for _, seed := range g.SeedsOf(plan.ManyKeys, 300) {
 		run, err := g.Draw(seed)
 		if err != nil {
 			t.Fatal(err)

@@ -1,10 +1,9 @@
-package generate_test
+package plan_test
 
 import (
 	"testing"
 
 	"quorumlab/scenarios/builtin"
-	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 )
 
@@ -19,7 +18,7 @@ func TestValuesThatDependOnOthersAreDrawn(t *testing.T) {
 		"primarybackup": {"wait=alive", "wait=1", "wait=2"},
 		"quorumstore":   {"r=local_quorum", "r=each_quorum", "w=local_quorum", "w=each_quorum", "n=a:3,b:2", "n=3"},
 	} {
-		g, err := generate.New(r, protocol, nil)
+		g, err := r.NewGenerator(protocol, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,10 +1,9 @@
-package generate_test
+package plan_test
 
 import (
 	"testing"
 
 	"quorumlab/scenarios/builtin"
-	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -15,7 +14,7 @@ func TestProbesDoNotDelete(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g, err := generate.New(r, "zab", nil)
+	g, err := r.NewGenerator("zab", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
