@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"quorumlab/checker/effort"
 	"quorumlab/reports/guides"
 )
 
@@ -38,6 +39,7 @@ func readingOrder(t *testing.T, pages map[string][]byte) []string {
 }
 
 func TestEachDocumentIsInTheContents(t *testing.T) {
+	effort.SkipUnlessWhole(t, "../..")
 	source := os.DirFS("../..")
 	pages, err := guides.Pages(source, nil)
 	if err != nil {

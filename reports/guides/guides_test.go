@@ -10,11 +10,13 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"quorumlab/checker/effort"
 	"quorumlab/reports/guides"
 )
 
 // TestLinks publishes the real documents, and follows every link of every page.
 func TestLinks(t *testing.T) {
+	effort.SkipUnlessWhole(t, "../..")
 	pages, err := guides.Pages(os.DirFS("../.."), nil)
 	if err != nil {
 		t.Fatal(err)

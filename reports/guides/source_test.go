@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"quorumlab/checker/effort"
 	"quorumlab/reports/guides"
 	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/spec"
@@ -13,6 +14,7 @@ import (
 
 // Each function that a built-in lesson lists is declared in its file, and its URL leads to a page and an anchor.
 func TestLessonsLeadToCode(t *testing.T) {
+	effort.SkipUnlessWhole(t, "../..")
 	lab, err := builtin.NewLab()
 	if err != nil {
 		t.Fatal(err)

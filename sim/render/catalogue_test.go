@@ -15,6 +15,8 @@ import (
 	"testing"
 	"text/template"
 
+	"quorumlab/checker/effort"
+
 	"github.com/goccy/go-yaml"
 	goi18n "github.com/nicksnyder/go-i18n/v2/i18n"
 )
@@ -94,6 +96,7 @@ func TestCodeAndCatalogueAgree(t *testing.T) {
 			t.Errorf("%v: %s is given the arguments %v, but has the placeholders %v", position, id, args, want)
 		}
 	})
+	effort.SkipUnlessWhole(t, "../..")
 	for _, id := range slices.Sorted(maps.Keys(english)) {
 		used := literals[id]
 		for i, c := range id {

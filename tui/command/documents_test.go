@@ -31,6 +31,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/checker/effort"
 	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -74,6 +75,7 @@ type fencedBlock struct {
 // TestDocuments runs the commands, and checks the code, links and names, of every document. It is
 // not parallel, because it changes the working directory.
 func TestDocuments(t *testing.T) {
+	effort.SkipUnlessWhole(t, "../..")
 	repo := openRepository(t)
 	for _, folder := range topFolders {
 		if !slices.Contains(repo.paths, folder+"/README.md") {

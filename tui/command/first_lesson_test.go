@@ -1,11 +1,16 @@
 package command
 
-import "testing"
+import (
+	"testing"
+
+	"quorumlab/checker/effort"
+)
 
 // TestFirstLesson goes from the start to the second lesson using only the hints on the screen: it
 // makes a prediction, reaches a violation and prevents it. At four seconds for each key, that must
 // take less than two minutes.
 func TestFirstLesson(t *testing.T) {
+	effort.SkipUnlessWhole(t, "../..")
 	term := onTmux(t, 80, 24, nil, "quorumlab step")
 	term.shows(`<terminal.contents.title>`, `<terminal.contents.start-here>`)
 	keys := 0

@@ -94,6 +94,7 @@ func TestDependenciesHaveReasons(t *testing.T) {
 
 // TestDocumentsAreWithinTwoLinks checks that a reader can find each document from the README.
 func TestDocumentsAreWithinTwoLinks(t *testing.T) {
+	effort.SkipUnlessWhole(t, "../..")
 	repo := openRepository(t)
 	found := []string{"README.md"}
 	for range 2 {

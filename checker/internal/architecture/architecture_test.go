@@ -9,6 +9,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"quorumlab/checker/effort"
 	"quorumlab/checker/internal/architecture"
 )
 
@@ -158,6 +159,7 @@ func TestUnreadable(t *testing.T) {
 
 // TestTable checks that the table has no duplicate rows, and none for a folder that does not exist.
 func TestTable(t *testing.T) {
+	effort.SkipUnlessWhole(t, "../../..")
 	var folders []string
 	for _, row := range architecture.Rows() {
 		if slices.Contains(folders, row.Folder) {
