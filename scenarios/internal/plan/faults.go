@@ -36,7 +36,7 @@ func (d *draft) writeSwarm() {
 	d.Set("swarm", section)
 }
 
-// allows reports whether the nemesis may draw faults of the given kind.
+// allows reports whether the swarm may draw faults of the given kind.
 func (d *draft) allows(kind sim.FaultClass) bool {
 	switch {
 	case d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(kind)):
@@ -79,7 +79,8 @@ func (d *draft) outlineFaults(o *Outline) {
 	}
 	// Replication promises nothing once the only copy is gone. A protocol that can neither repair a disk nor halt does not handle its loss at all.
 	hasOneCopy, mayRepair := len(d.config.Voters()) == 1 && !d.Protocol.Sharded, d.can.DiskRepair || d.applications != nil
-	o.KeepsData, o.HaltsAtDataLoss = hasOneCopy || !mayRepair && !d.can.DiskLoss, !mayRepair && !d.Protocol.Sharded
+	o.KeepsData = hasOneCopy || !mayRepair && !d.can.DiskLoss
+	o.HaltsAtDataLoss = !mayRepair && !d.Protocol.Sharded && !d.IsFixed("liveness")
 	o.KeepsConfiguration, o.VariesSuccessors, o.WaitingEnd = d.specialty == rollout, true, d.probesEnd
 	if d.interruptsEveryTransfer() && !d.IsFixed("liveness") {
 		run.Liveness = 0
@@ -182,7 +183,7 @@ func (d *draft) allowForLargeSnapshot(run *spec.Run) {
 	}
 }
 
-// weighFaults returns the list from which the nemesis draws the kinds of fault, given the allowed
+// weighFaults returns the list from which the swarm draws the kinds of fault, given the allowed
 // ones. The kinds that make nodes lose messages or state expose most bugs, and are listed twice. If
 // the run has changing quorums, only the kinds that go with them are listed.
 func weighFaults(allowed []sim.FaultClass, changesQuorums bool) (kinds []sim.FaultClass) {

@@ -87,9 +87,9 @@ func (d *Draft) explain() error {
 // them frequent. Many more would keep every link and node out of service, and make each step slow.
 const maxOverlappingFaults = 8
 
-// fitSwarm adapts the settings of the nemesis to the overrides.
+// fitSwarm adapts the settings of the swarm to the overrides.
 func (d *draft) fitSwarm(swarm *spec.Swarm) {
-	if d.guarantees.NeedsClocks { // The nemesis would let clocks jump; see drawDrift for what is safe.
+	if d.guarantees.NeedsClocks { // The swarm would let clocks jump; see drawDrift for what is safe.
 		swarm.Faults = slices.DeleteFunc(slices.Clone(swarm.Faults), func(kind sim.FaultClass) bool { return kind == sim.FaultClock })
 	}
 	if d.IsFixed("swarm.every") && !d.IsFixed("swarm.last") {

@@ -15,8 +15,8 @@ import (
 // therefore follows another at once, so that each quorum has just enough nodes and differs from the
 // one before. At the moment of a change, one node may restart or lose its disk.
 
-// changingQuorumFaults lists the kinds of fault that the nemesis adds to changing quorums. None of
-// them stops a node, so the nemesis need not know which nodes are down.
+// changingQuorumFaults lists the kinds of fault that the swarm adds to changing quorums. None of
+// them stops a node, so the swarm need not know which nodes are down.
 var changingQuorumFaults = []sim.FaultClass{sim.FaultHold, sim.FaultLinks, sim.FaultSlow, sim.FaultMembership, sim.FaultHandover}
 
 // mayChangeQuorums reports whether the run may have partitions and crashes besides those that the

@@ -61,7 +61,7 @@ type specialtyRules struct {
 	allows func(*draft) bool
 	// timeouts is the length of the period of faults, in failure timeouts, unless the run is long.
 	timeouts time.Duration
-	// pattern names the faults, in the table of package swarm. Without one, the nemesis draws none.
+	// pattern names the faults, in the table of package swarm. Without one, the swarm draws none.
 	pattern string
 }
 
