@@ -5,7 +5,6 @@ package clustertest
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -44,12 +43,7 @@ func New[N protocols.Node](t TB, setup sim.Setup, size int, seed uint64) *Cluste
 		c.IDs = append(c.IDs, id+1)
 		setup.Names = append(setup.Names, fmt.Sprint("n", id+1))
 	}
-	parameters := map[string]string{}
-	for _, p := range setup.Protocol.Parameters {
-		parameters[p.Name] = p.Default
-	}
-	maps.Copy(parameters, setup.Parameters)
-	setup.Parameters = parameters
+	setup.Parameters = Config(setup.Protocol, size, setup.Tick, setup.Parameters).Parameters
 	world, err := sim.NewWorld(&setup)
 	c.must(err)
 	links := network.Conditions{Delay: network.UniformDelay(time.Millisecond, 8*time.Millisecond)}

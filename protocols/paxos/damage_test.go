@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"testing"
 
+	"quorumlab/checker/clustertest"
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
@@ -38,7 +39,7 @@ type damagedCluster struct {
 	config protocols.Config
 	nodes  []*Node // nil: down
 	disks  []sim.Disk
-	flying []envelope
+	flying []clustertest.Envelope
 	out    protocols.Effects
 	asked  uint64
 	// careless: what is damaged or lost may be nowhere else.
@@ -96,7 +97,7 @@ func (w *damagedCluster) step(p int, event protocols.Event) {
 					w.t.Fatalf("seed %d: node %d says %T: %s", w.seed, n.Self, x.Message, missing)
 				}
 			}
-			w.flying = append(w.flying, envelope{x.To, protocols.Received{From: n.Self, Message: x.Message}})
+			w.flying = append(w.flying, clustertest.Envelope{To: x.To, Event: protocols.Received{From: n.Self, Message: x.Message}})
 		case protocols.Persist:
 			w.disks[p].Pending = append(w.disks[p].Pending, x)
 		case protocols.Note:
@@ -314,7 +315,7 @@ func (w *damagedCluster) deliver(arrives, again bool) {
 		w.flying = slices.Delete(w.flying, at, at+1)
 	}
 	if arrives {
-		w.step(int(l.to)-1, l.event)
+		w.step(int(l.To)-1, l.Event)
 	}
 }
 

@@ -18,26 +18,26 @@ func TestDivergedLog(t *testing.T) {
 			here, there := newClusterAt(t, 7, sets), newClusterAt(t, 8, sets)
 			write := func(c *cluster, to int, value string) {
 				for request := 1; request <= to; request++ {
-					c.step(1, protocols.Requested{Client: 1, Request: uint64(request), Command: kv.Command{Op: kv.Put, Key: fmt.Sprint(request), Value: value}})
-					c.drain()
+					c.Step(1, protocols.Requested{Client: 1, Request: uint64(request), Command: kv.Command{Op: kv.Put, Key: fmt.Sprint(request), Value: value}})
+					c.Drain()
 				}
 				c.tick(1) // the last slot is announced as chosen
-				c.drain()
+				c.Drain()
 			}
 			write(here, c.here, "here")
 			write(there, c.there, "there")
-			here.nodes[3] = there.nodes[3]
+			here.Nodes[3] = there.Nodes[3]
 			wait := func() {
 				for range 3 {
 					here.tick(1)
 					here.tick(3)
-					here.drain()
+					here.Drain()
 				}
 			}
 			wait()
 			write(here, c.here+20, "here")
 			wait() // A large reply is repeated only after a heartbeat.
-			one, three := here.nodes[1], here.nodes[3]
+			one, three := here.Nodes[1], here.Nodes[3]
 			if three.DivergedFrom != 0 || three.Chosen != one.Chosen || three.Lineage != one.Lineage || !reflect.DeepEqual(three.Sessions.Snapshot(), one.Sessions.Snapshot()) {
 				t.Errorf("node 3 is apart from node %d, with %d slots chosen of %d", three.DivergedFrom, three.Chosen, one.Chosen)
 			}

@@ -5,18 +5,19 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/clustertest"
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/kv"
 )
 
 func (c *cluster) tick(id protocols.NodeID) {
-	c.step(id, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	c.Step(id, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 }
 
 // openWindows gives node 1 the windows of a leader that has measured very fast links.
 func (c *cluster) openWindows() {
-	n := c.nodes[1]
+	n := c.Nodes[1]
 	n.Writes.Window.Limit = 1 << 30
 	for i := range n.Proposer.Peers {
 		n.Proposer.Peers[i].Window.Limit = 1 << 30
@@ -28,14 +29,14 @@ func (c *cluster) openWindows() {
 func TestCommandWithoutSessionIsExecutedOnce(t *testing.T) {
 	for id := protocols.NodeID(1); id <= 2; id++ {
 		c := newCluster(t, nil)
-		c.step(id, protocols.Requested{Command: kv.Command{Op: kv.Add, Key: "k", Value: "1"}})
+		c.Step(id, protocols.Requested{Command: kv.Command{Op: kv.Add, Key: "k", Value: "1"}})
 		for range 3 {
 			c.tick(id)
 		}
-		c.drain()
+		c.Drain()
 		c.tick(1)
-		c.drain()
-		if got := c.nodes[1].Sessions.Machine.(*kv.KV).Values["k"]; got != "1" {
+		c.Drain()
+		if got := c.Nodes[1].Sessions.Machine.(*kv.KV).Values["k"]; got != "1" {
 			t.Errorf("asked of node %d it was executed so that the sum is %q", id, got)
 		}
 	}
@@ -47,32 +48,20 @@ func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
 	for _, test := range []struct{ bytes, submits, accepts int }{{4 << 20, 1, 2}, {10, 4, 18}} {
 		c := newCluster(t, nil)
 		command := kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", test.bytes)}
-		count := func() (submits, accepts int) {
-			for _, l := range c.queue {
-				received, _ := l.event.(protocols.Received)
-				switch received.Message.(type) {
-				case Forward:
-					submits++
-				case Accept:
-					accepts++
-				}
-			}
-			return submits, accepts
-		}
-		c.step(2, protocols.Requested{Client: 1, Request: 1, Command: command})
+		c.Step(2, protocols.Requested{Client: 1, Request: 1, Command: command})
 		for range 10 {
 			c.tick(2)
 		}
-		if submits, _ := count(); submits != test.submits {
+		if submits := len(sentOf[Forward](c)); submits != test.submits {
 			t.Errorf("%d bytes are forwarded %d times, want %d", test.bytes, submits, test.submits)
 		}
-		c.queue = nil
-		c.step(1, protocols.Requested{Client: 1, Request: 1, Command: command})
+		c.Queue = nil
+		c.Step(1, protocols.Requested{Client: 1, Request: 1, Command: command})
 		for range 10 {
-			c.nodes[1].Proposer.Silence = make([]uint64, 3)
+			c.Nodes[1].Proposer.Silence = make([]uint64, 3)
 			c.tick(1)
 		}
-		if _, accepts := count(); accepts != test.accepts {
+		if accepts := len(sentOf[Accept](c)); accepts != test.accepts {
 			t.Errorf("%d bytes are proposed in %d messages, want %d", test.bytes, accepts, test.accepts)
 		}
 	}
@@ -85,20 +74,20 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 	c.openWindows()
 	value := strings.Repeat("v", 1<<20)
 	for i := range 100 {
-		c.step(1, protocols.Requested{
+		c.Step(1, protocols.Requested{
 			Client: protocols.ClientID(i + 1), Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: value},
 		})
 	}
-	if open := len(c.nodes[1].Proposer.Open); open != 8 {
+	if open := len(c.Nodes[1].Proposer.Open); open != 8 {
 		t.Errorf("%d MiB are in flight", open)
 	}
 	most := 0
-	for at := 0; at < len(c.queue); at++ {
-		c.step(c.queue[at].to, c.queue[at].event)
-		most = max(most, len(c.nodes[2].Log.Entries))
+	for at := 0; at < len(c.Queue); at++ {
+		c.Step(c.Queue[at].To, c.Queue[at].Event)
+		most = max(most, len(c.Nodes[2].Log.Entries))
 	}
-	if c.nodes[2].Chosen < 100 || most > 60 {
-		t.Errorf("%d are chosen, and up to %d MiB were in the log", c.nodes[2].Chosen, most)
+	if c.Nodes[2].Chosen < 100 || most > 60 {
+		t.Errorf("%d are chosen, and up to %d MiB were in the log", c.Nodes[2].Chosen, most)
 	}
 }
 
@@ -118,24 +107,24 @@ func TestExpensiveSlotsAreNotRetained(t *testing.T) {
 func TestOutdatedSnapshotIsReleased(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
 	served := func(first uint64) uint64 {
-		c.step(1, protocols.Received{From: 3, Message: LearnRequest{From: first}})
-		defer c.drain()
-		if len(c.queue) == 0 {
+		c.Step(1, protocols.Received{From: 3, Message: LearnRequest{From: first}})
+		defer c.Drain()
+		if len(c.Queue) == 0 {
 			return 0
 		}
-		message := c.queue[0].event.(protocols.Received).Message
+		message := c.Queue[0].Event.(protocols.Received).Message
 		if learn, isRetained := message.(Learn); isRetained { // The slots that follow a fresh transfer are kept.
 			return learn.Chosen
 		}
 		return message.(SnapshotPart).Slot
 	}
 	for slot := uint64(1); slot <= 3; slot++ {
-		c.step(1, protocols.Requested{Client: 1, Request: slot, Command: kv.Command{Op: kv.Put, Key: "k"}})
-		c.drain()
+		c.Step(1, protocols.Requested{Client: 1, Request: slot, Command: kv.Command{Op: kv.Put, Key: "k"}})
+		c.Drain()
 		got := served(slot)
 		for range 2 {
 			c.tick(1)
-			c.drain()
+			c.Drain()
 			got = max(got, served(slot))
 		}
 		if got != slot {
@@ -149,8 +138,8 @@ func TestOutdatedSnapshotIsReleased(t *testing.T) {
 func TestTransfer(t *testing.T) {
 	c := newCluster(t, nil)
 	refusal := func(at, to protocols.NodeID) string {
-		c.step(at, protocols.Requested{Client: 9, Request: 1, Command: protocols.TransferLeadership{To: to}})
-		for _, effect := range c.out {
+		c.Step(at, protocols.Requested{Client: 9, Request: 1, Command: protocols.TransferLeadership{To: to}})
+		for _, effect := range c.Out {
 			if reply, ok := effect.(protocols.Reply); ok {
 				return reply.Refusal
 			}
@@ -164,13 +153,13 @@ func TestTransfer(t *testing.T) {
 		t.Errorf("node 9 is to lead: %q", got)
 	}
 	c.tick(1)
-	c.drain()
-	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: "v"}})
+	c.Drain()
+	c.Step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: "v"}})
 	if got := refusal(1, 3); got != "" {
 		t.Errorf("node 3 is to lead: %q", got)
 	}
-	c.drain()
-	if n := c.nodes[3]; !n.isLeader() || n.Chosen != 1 {
+	c.Drain()
+	if n := c.Nodes[3]; !n.isLeader() || n.Chosen != 1 {
 		t.Errorf("node 3 is %v, and %d are chosen", n.Proposer.Stage, n.Chosen)
 	}
 }
@@ -179,15 +168,13 @@ func TestTransfer(t *testing.T) {
 // whose author knew fewer nodes.
 func TestSnapshotOfFewerNodes(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
-	c.nodes[1].Disks[2] = 7
-	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k"}})
-	c.drain()
-	config := protocols.Config{Self: 2, Nodes: []protocols.NodeID{2, 3, 4, 5}, Members: []protocols.NodeID{2, 3}, Tick: 100, Parameters: map[string]string{}, Machine: kv.NewKV()}
-	for _, p := range Protocol().Parameters {
-		config.Parameters[p.Name] = p.Default
-	}
-	c.nodes[1].Configurations[0] = c.nodes[1].newConfiguration(1, 0, []protocols.NodeID{2, 3})
-	snapshot := c.nodes[1].takeSnapshot()
+	c.Nodes[1].Disks[2] = 7
+	c.Step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k"}})
+	c.Drain()
+	config := clustertest.Config(Protocol(), 0, 100, nil)
+	config.Self, config.Nodes, config.Members = 2, []protocols.NodeID{2, 3, 4, 5}, []protocols.NodeID{2, 3}
+	c.Nodes[1].Configurations[0] = c.Nodes[1].newConfiguration(1, 0, []protocols.NodeID{2, 3})
+	snapshot := c.Nodes[1].takeSnapshot()
 	node, err := Protocol().New(config)
 	if err != nil {
 		t.Fatal(err)

@@ -29,7 +29,7 @@ func TestJournalOfALaggingNodeStaysWithinItsDeclaredLength(t *testing.T) {
 	const interval, retained, lateSlot = 10, 8, 13
 	parameters := map[string]string{"snapshot": strconv.Itoa(interval), "retain": strconv.Itoa(retained)}
 	c := newCluster(t, parameters)
-	n := c.nodes[2]
+	n := c.Nodes[2]
 	c.receive(2, 1, Accept{Ballot: n.Promised, First: lateSlot, Values: []protocols.Record{Noop{}}})
 	var lengths []int
 	for slot := uint64(1); slot < 5*interval; slot++ {

@@ -13,8 +13,8 @@ import (
 
 // sentOf returns the messages of type M in flight.
 func sentOf[M protocols.Message](c *cluster) (sent []M) {
-	for _, e := range c.queue {
-		received, _ := e.event.(protocols.Received)
+	for _, e := range c.Queue {
+		received, _ := e.Event.(protocols.Received)
 		if m, ok := received.Message.(M); ok {
 			sent = append(sent, m)
 		}
@@ -23,7 +23,7 @@ func sentOf[M protocols.Message](c *cluster) (sent []M) {
 }
 
 func (c *cluster) receive(to, from protocols.NodeID, m protocols.Message) {
-	c.step(to, protocols.Received{From: from, Message: m})
+	c.Step(to, protocols.Received{From: from, Message: m})
 }
 
 func put(bytes int) kv.Command {
@@ -35,13 +35,13 @@ func TestWriteThatMeetsAFullQueueIsForwardedAgain(t *testing.T) {
 	for i := range uint64(maxQueueLength + 100) {
 		c.receive(1, 3, Forward{Request: i, Command: put(1)})
 	}
-	c.step(2, protocols.Requested{Client: 1, Request: 1, Command: put(1)})
-	if length := len(c.nodes[1].Proposer.Queue); length != maxQueueLength {
+	c.Step(2, protocols.Requested{Client: 1, Request: 1, Command: put(1)})
+	if length := len(c.Nodes[1].Proposer.Queue); length != maxQueueLength {
 		t.Fatalf("the queue has %d commands", length)
 	}
 	for _, want := range []int{1, 1, 0} {
-		c.drain()
-		if got := c.nodes[2].Writes.Len(); got != want {
+		c.Drain()
+		if got := c.Nodes[2].Writes.Len(); got != want {
 			t.Fatalf("%d writes wait, want %d", got, want)
 		}
 		c.tick(2)
@@ -50,7 +50,7 @@ func TestWriteThatMeetsAFullQueueIsForwardedAgain(t *testing.T) {
 
 func TestAcceptorIgnoresProposalsFarAhead(t *testing.T) {
 	c := newCluster(t, nil)
-	n := c.nodes[2]
+	n := c.Nodes[2]
 	for _, slot := range []uint64{n.maxAcceptAhead() + 1, n.maxAcceptAhead()} {
 		c.receive(2, 1, Accept{Ballot: n.Promised, First: slot, Values: []protocols.Record{Noop{}}})
 		want := slot == n.maxAcceptAhead()
@@ -62,17 +62,17 @@ func TestAcceptorIgnoresProposalsFarAhead(t *testing.T) {
 
 func TestReplyToAForgottenRoundGrantsNoLease(t *testing.T) {
 	c := newCluster(t, map[string]string{"reads": "lease"})
-	n := c.nodes[1]
+	n := c.Nodes[1]
 	n.Options.HolderLease = time.Second
 	c.tick(1)
 	forgotten := n.Proposer.Round
-	c.now += time.Minute
+	c.Now += time.Minute
 	for range maxTrackedRounds {
 		c.tick(1)
 	}
 	for _, round := range []uint64{forgotten, forgotten + 1} {
 		c.receive(1, 2, HeartbeatReply{Ballot: n.Promised, Round: round})
-		if got := n.holdsLease(c.now); got != (round > forgotten) {
+		if got := n.holdsLease(c.Now); got != (round > forgotten) {
 			t.Errorf("after the reply to round %d of %d, holdsLease is %t", round, n.Proposer.Round, got)
 		}
 	}
@@ -80,15 +80,15 @@ func TestReplyToAForgottenRoundGrantsNoLease(t *testing.T) {
 
 func TestLargeReplyIsRepeatedOnlyAfterItHasLeftTheLink(t *testing.T) {
 	c := newCluster(t, nil)
-	n := c.nodes[2]
-	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: put(5000)})
-	c.drain()
+	n := c.Nodes[2]
+	c.Step(1, protocols.Requested{Client: 1, Request: 1, Command: put(5000)})
+	c.Drain()
 	value := Command{Command: put(5000)}
 	c.receive(2, 1, Accept{Ballot: n.Promised, First: 2, Values: []protocols.Record{value, value}})
-	c.drain()
+	c.Drain()
 	ballot := n.Promised.After(3)
 	c.receive(2, 3, Prepare{Ballot: ballot, From: 4}) // This puts the promise on disk.
-	c.drain()
+	c.Drain()
 	askAndExpect := func(copies int) {
 		t.Helper()
 		for i := range uint64(20) {
@@ -117,23 +117,23 @@ func TestLargeReplyIsRepeatedOnlyAfterItHasLeftTheLink(t *testing.T) {
 // once made the window of a thin link so large that the heartbeats waited for several timeouts.
 func TestSnapshotDoesNotWidenTheWindow(t *testing.T) {
 	c := newCluster(t, nil)
-	c.unreachable = 3
+	c.Unreachable = 3
 	c.write(200)
-	leader := c.nodes[1]
+	leader := c.Nodes[1]
 	peer := &leader.Proposer.Peers[2]
 	snapshot, capacity := leader.Chosen-1, peer.Window.Capacity()
 	if peer.Next >= snapshot {
 		t.Fatalf("the window has not held back any slot: %d of %d are sent", peer.Next-1, leader.Chosen)
 	}
-	c.unreachable = 0
+	c.Unreachable = 0
 	c.receive(1, 3, HeartbeatReply{Ballot: leader.Proposer.Ballot, Round: leader.Proposer.Round, Received: snapshot})
 	if got := peer.Window.Capacity(); got != capacity {
 		t.Errorf("the window has grown from %d to %d bytes", capacity, got)
 	}
-	if len(c.queue) != 1 {
-		t.Fatalf("the leader has sent %d messages, want one", len(c.queue))
+	if len(c.Queue) != 1 {
+		t.Fatalf("the leader has sent %d messages, want one", len(c.Queue))
 	}
-	if first := c.queue[0].event.(protocols.Received).Message.(Accept).First; first != snapshot+1 {
+	if first := c.Queue[0].Event.(protocols.Received).Message.(Accept).First; first != snapshot+1 {
 		t.Errorf("the leader goes on with slot %d, but the node has all up to %d", first, snapshot)
 	}
 }

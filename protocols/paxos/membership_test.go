@@ -24,15 +24,15 @@ func TestRepairedWaitsForEveryConfiguration(t *testing.T) {
 // A service makes no other change while it waits, so its request must not be dropped like that of a client.
 func TestSlowChangeOfAServiceIsAnswered(t *testing.T) {
 	c := newCluster(t, map[string]string{"alpha": "1"})
-	n := c.nodes[1]
-	c.step(1, protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}})
+	n := c.Nodes[1]
+	c.Step(1, protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}})
 	for range 16 * n.Options.ElectionTimeout {
 		n.clientsOnTick(0, &protocols.Effects{})
 	}
 	if n.Writes.Len() != 1 {
 		t.Fatalf("these requests wait: %v", n.Writes)
 	}
-	c.drain()
+	c.Drain()
 	if n.Writes.Len() != 0 || len(n.latestConfiguration().Members) != 2 {
 		t.Errorf("the members are %v, and these requests wait: %v", n.latestConfiguration().Members, n.Writes)
 	}
@@ -41,10 +41,10 @@ func TestSlowChangeOfAServiceIsAnswered(t *testing.T) {
 // The service's change lists all members, so it would undo an operator's change that it has not seen.
 func TestChangeOfAServiceDoesNotUndoAnother(t *testing.T) {
 	c := newCluster(t, map[string]string{"alpha": "1"})
-	n := c.nodes[1]
-	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}})
-	c.step(1, protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2, 3}}})
-	c.drain()
+	n := c.Nodes[1]
+	c.Step(1, protocols.Requested{Client: 1, Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}})
+	c.Step(1, protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2, 3}}})
+	c.Drain()
 	n.clientsOnTick(0, &protocols.Effects{})
 	if n.Writes.Len() != 0 || len(n.latestConfiguration().Members) != 2 {
 		t.Errorf("the members are %v, and these requests wait: %v", n.latestConfiguration().Members, n.Writes)
@@ -53,12 +53,12 @@ func TestChangeOfAServiceDoesNotUndoAnother(t *testing.T) {
 
 func TestReelectedLeaderForgetsALostChangeOfItsService(t *testing.T) {
 	c := newCluster(t, nil)
-	n := c.nodes[1]
+	n := c.Nodes[1]
 	change := protocols.Requested{Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}}
 	n.Writes.Sent = []pending.Write{{Requested: change, IsSent: true}}
 	n.stepDown("the test says so", &protocols.Effects{})
-	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
-	c.drain()
+	c.Step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
+	c.Drain()
 	if !n.isLeader() || n.Writes.Len() > 0 {
 		t.Errorf("it leads: %t, and these requests wait: %v", n.isLeader(), n.Writes)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/clustertest"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/internal/flow"
@@ -29,37 +30,37 @@ func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
 		command.Commands = append(command.Commands, kv.Command{Op: kv.Put, Key: fmt.Sprint("k", i), Value: strings.Repeat("v", 1<<20-100)})
 	}
 	for i := range 8 {
-		c.step(1, protocols.Requested{Client: protocols.ClientID(i + 1), Request: 1, Command: command})
+		c.Step(1, protocols.Requested{Client: protocols.ClientID(i + 1), Request: 1, Command: command})
 	}
 	deliver := func(silent protocols.NodeID) {
-		for at := 0; at < len(c.queue); at++ {
-			if received, ok := c.queue[at].event.(protocols.Received); ok {
+		for at := 0; at < len(c.Queue); at++ {
+			if received, ok := c.Queue[at].Event.(protocols.Received); ok {
 				_, vote := received.Message.(Accepted)
-				if vote && silent == 0 || c.queue[at].to == silent || received.From == silent || len(codec.Canonical(received.Message)) > maxFrameBytes {
+				if vote && silent == 0 || c.Queue[at].To == silent || received.From == silent || len(codec.Canonical(received.Message)) > maxFrameBytes {
 					continue
 				}
 			}
-			c.step(c.queue[at].to, c.queue[at].event)
+			c.Step(c.Queue[at].To, c.Queue[at].Event)
 		}
-		c.queue = c.queue[:0]
+		c.Queue = c.Queue[:0]
 	}
 	deliver(0)
-	if c.nodes[1].Chosen != 0 || c.nodes[2].Log.nextSlot() != 4 || c.nodes[3].Log.nextSlot() != 4 {
-		t.Fatalf("%d are chosen, %d and %d accepted", c.nodes[1].Chosen, c.nodes[2].Log.nextSlot()-1, c.nodes[3].Log.nextSlot()-1)
+	if c.Nodes[1].Chosen != 0 || c.Nodes[2].Log.nextSlot() != 4 || c.Nodes[3].Log.nextSlot() != 4 {
+		t.Fatalf("%d are chosen, %d and %d accepted", c.Nodes[1].Chosen, c.Nodes[2].Log.nextSlot()-1, c.Nodes[3].Log.nextSlot()-1)
 	}
-	for round := 0; !c.nodes[2].isLeader(); round++ {
+	for round := 0; !c.Nodes[2].isLeader(); round++ {
 		if round == 40 {
-			t.Fatalf("nobody is elected: node 2 is %v", c.nodes[2].Proposer.Stage)
+			t.Fatalf("nobody is elected: node 2 is %v", c.Nodes[2].Proposer.Stage)
 		}
-		c.step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
-		c.step(3, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
-		if c.nodes[2].ElectionTimerSet {
-			c.step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
+		c.Step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		c.Step(3, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		if c.Nodes[2].ElectionTimerSet {
+			c.Step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 		}
 		deliver(1)
 	}
-	if c.nodes[2].Chosen != 3 {
-		t.Errorf("%d are chosen, want 3", c.nodes[2].Chosen)
+	if c.Nodes[2].Chosen != 3 {
+		t.Errorf("%d are chosen, want 3", c.Nodes[2].Chosen)
 	}
 }
 
@@ -167,7 +168,7 @@ type promiseCluster struct {
 	nodes  [6]*Node
 	disks  [6]protocols.Disk
 	writes [6][]protocols.Persist // under way
-	flying []envelope
+	flying []clustertest.Envelope
 	out    protocols.Effects
 	// cast is what was ever voted for, by slot and ballot.
 	cast   map[uint64]map[Ballot]protocols.Record
@@ -219,7 +220,7 @@ func (s *promiseCluster) step(id protocols.NodeID, event protocols.Event) {
 		switch x := effect.(type) {
 		case protocols.Send:
 			s.checkSent(id, x.Message)
-			s.flying = append(s.flying, envelope{x.To, protocols.Received{From: id, Message: x.Message}})
+			s.flying = append(s.flying, clustertest.Envelope{To: x.To, Event: protocols.Received{From: id, Message: x.Message}})
 		case protocols.Persist:
 			s.writes[id] = append(s.writes[id], x)
 		}
@@ -362,6 +363,6 @@ func (s *promiseCluster) deliver(arrives, again bool) {
 		s.flying = s.flying[:len(s.flying)-1]
 	}
 	if arrives {
-		s.step(l.to, l.event)
+		s.step(l.To, l.Event)
 	}
 }

@@ -13,10 +13,10 @@ import (
 
 // campaign makes node 2 prepare a ballot. No other node gets to know that.
 func (c *cluster) campaign() *Node {
-	n := c.nodes[2]
+	n := c.Nodes[2]
 	c.receive(2, 1, Handover{Ballot: n.Promised})
-	c.step(2, protocols.Persisted{Mark: n.Storage.Mark})
-	c.queue = nil
+	c.Step(2, protocols.Persisted{Mark: n.Storage.Mark})
+	c.Queue = nil
 	return n
 }
 
@@ -24,9 +24,9 @@ func (c *cluster) campaign() *Node {
 func (c *cluster) write(count int) {
 	for range count {
 		command := put(200)
-		command.Key = fmt.Sprint(c.nodes[1].Chosen)
-		c.step(1, protocols.Requested{Request: 1, Command: command})
-		c.drain()
+		command.Key = fmt.Sprint(c.Nodes[1].Chosen)
+		c.Step(1, protocols.Requested{Request: 1, Command: command})
+		c.Drain()
 	}
 }
 
@@ -64,23 +64,23 @@ func TestNextRecordBoundsADamagedVote(t *testing.T) {
 
 func TestIdleLeaderClosesTheSlotsOfLostVotes(t *testing.T) {
 	c := newCluster(t, nil)
-	c.nodes[3].LostVotes = VoteBound{2, 5}
+	c.Nodes[3].LostVotes = VoteBound{2, 5}
 	for range 2 {
 		c.tick(1)
-		c.drain()
+		c.Drain()
 	}
-	if !c.nodes[3].Repaired() {
+	if !c.Nodes[3].Repaired() {
 		t.Error("node 3 still counts in no quorum")
 	}
 }
 
 func TestNodeWithANewDiskStartsNoBallot(t *testing.T) {
 	c := newCluster(t, map[string]string{"proposers": "all"})
-	n := c.nodes[2]
+	n := c.Nodes[2]
 	n.Incarnation.Disk++
 	n.Leader = 0
-	c.step(2, protocols.Requested{Command: put(1)})
-	c.step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
+	c.Step(2, protocols.Requested{Command: put(1)})
+	c.Step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 	if c.campaign().Proposer.Stage >= Preparing {
 		t.Error("the node may use a ballot twice")
 	}
@@ -88,35 +88,35 @@ func TestNodeWithANewDiskStartsNoBallot(t *testing.T) {
 
 func TestLeaderAsksAReadmittedAcceptorToPromiseAgain(t *testing.T) {
 	c := newCluster(t, nil)
-	c.nodes[3].Incarnation.Disk = 7
+	c.Nodes[3].Incarnation.Disk = 7
 	for range 4 {
 		c.tick(1)
-		c.drain()
+		c.Drain()
 	}
-	if disks := c.nodes[1].Proposer.Disks; disks[2] != 7 {
+	if disks := c.Nodes[1].Proposer.Disks; disks[2] != 7 {
 		t.Errorf("the leader has promises of the disks %v", disks)
 	}
 }
 
 func TestPaddingEndsWhenAQuorumHasEchoedIt(t *testing.T) {
 	c := newCluster(t, nil)
-	c.receive(1, 2, HeartbeatReply{Ballot: c.nodes[1].Promised, StarvedBytes: 600})
+	c.receive(1, 2, HeartbeatReply{Ballot: c.Nodes[1].Promised, StarvedBytes: 600})
 	for _, want := range []int{600, 0} {
 		c.tick(1)
 		if got := len(sentOf[Heartbeat](c)[0].Padding); got != want {
 			t.Errorf("a heartbeat has %d bytes of padding, want %d", got, want)
 		}
-		c.drain()
+		c.Drain()
 	}
 }
 
 func TestChangeOfMembersIsValidatedAndExecutedOnce(t *testing.T) {
 	c := newCluster(t, nil)
-	n := c.nodes[1]
+	n := c.Nodes[1]
 	change := func(client protocols.ClientID, members ...protocols.NodeID) protocols.Effects {
-		defer c.drain()
-		c.step(1, protocols.Requested{Client: client, Request: 1, Command: protocols.Reconfigure{Members: members}})
-		return slices.Clone(c.out)
+		defer c.Drain()
+		c.Step(1, protocols.Requested{Client: client, Request: 1, Command: protocols.Reconfigure{Members: members}})
+		return slices.Clone(c.Out)
 	}
 	change(1, 1, 2)
 	change(2, 1, 2, 3)
@@ -136,17 +136,17 @@ func TestChangeOfMembersIsValidatedAndExecutedOnce(t *testing.T) {
 func TestForwardedWriteIsNotRefusedWhenItsSessionHasEnded(t *testing.T) {
 	c := newCluster(t, nil)
 	request := protocols.Requested{Client: 1, Request: 1, Command: put(1)}
-	c.step(2, request)
-	c.nodes[2].Sessions.Ended = []kv.EndedSession{{Client: 1, Request: 1}} // A snapshot may say so.
-	if c.step(2, request); len(c.out) > 0 {
-		t.Errorf("the write may have been executed, but its retry leads to %+v", c.out)
+	c.Step(2, request)
+	c.Nodes[2].Sessions.Ended = []kv.EndedSession{{Client: 1, Request: 1}} // A snapshot may say so.
+	if c.Step(2, request); len(c.Out) > 0 {
+		t.Errorf("the write may have been executed, but its retry leads to %+v", c.Out)
 	}
 }
 
 func TestLogIsKeptWhileTheReceiverOfASnapshotAdvances(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
-	n := c.nodes[1]
-	c.unreachable = 3
+	n := c.Nodes[1]
+	c.Unreachable = 3
 	c.write(1)
 	c.receive(1, 3, SnapshotRequest{Slot: 9, Part: 2}) // It gets the current snapshot instead.
 	for _, slot := range []uint64{2, 3, 4, 5, 5, 5} {
@@ -157,7 +157,7 @@ func TestLogIsKeptWhileTheReceiverOfASnapshotAdvances(t *testing.T) {
 		c.receive(1, 3, LearnRequest{From: slot})
 		for range n.receiverTimeout() / 2 {
 			c.tick(1)
-			c.drain()
+			c.Drain()
 		}
 	}
 	c.write(1)
@@ -176,7 +176,7 @@ func TestLogIsReleasedWhenTheReceiverOfASnapshotHasCaughtUp(t *testing.T) {
 	c.write(1)
 	c.receive(1, 3, SnapshotRequest{Slot: 9, Part: 2})
 	c.write(20)
-	if entries := len(c.nodes[1].Log.Entries); entries > 2 {
+	if entries := len(c.Nodes[1].Log.Entries); entries > 2 {
 		t.Errorf("the receiver accepts every proposal, but %d slots are kept for it", entries)
 	}
 }
@@ -186,14 +186,14 @@ func TestDivergedCandidateWaitsForASnapshotDespiteLostRequests(t *testing.T) {
 	c.write(3)
 	n := c.campaign()
 	c.receive(2, 1, Learn{First: 4, Ballots: []Ballot{5}, Values: []protocols.Record{Noop{}}, Lineage: n.Lineage + 1})
-	if c.receive(2, 1, LearnRequest{From: 1}); len(c.out) > 0 {
-		t.Fatalf("a diverged node answers with %+v", c.out)
+	if c.receive(2, 1, LearnRequest{From: 1}); len(c.Out) > 0 {
+		t.Fatalf("a diverged node answers with %+v", c.Out)
 	}
 	for range 50 {
-		c.queue = nil
+		c.Queue = nil
 		c.tick(2)
 		c.tick(2)
-		c.step(1, c.queue[0].event)
+		c.Step(1, c.Queue[0].Event)
 		for _, part := range sentOf[SnapshotPart](c) {
 			c.receive(2, 1, part)
 		}
@@ -213,7 +213,7 @@ func TestUncommittedEntriesAreTheOpenVotes(t *testing.T) {
 
 func TestChosenValuesShowThatTheLeaderIsAlive(t *testing.T) {
 	c := newCluster(t, nil)
-	n := c.nodes[2]
+	n := c.Nodes[2]
 	for slot := range 2 * n.Options.ElectionTimeout {
 		c.receive(2, 1, Learn{First: slot + 2, Ballots: []Ballot{n.Promised}, Values: []protocols.Record{Noop{}}})
 		c.tick(2)
@@ -225,11 +225,11 @@ func TestChosenValuesShowThatTheLeaderIsAlive(t *testing.T) {
 
 func TestSkippedChangeOfMembersIsNotAcknowledged(t *testing.T) {
 	c := newCluster(t, nil)
-	n := c.nodes[2]
+	n := c.Nodes[2]
 	change := protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}
-	c.step(2, protocols.Requested{Client: 1, Request: 1, Command: change})
-	n.execute(0, &Command{Client: 1, Request: 2, Command: put(1)}, &c.out)
-	n.execute(0, &Command{Client: 1, Request: 1, Command: change}, &c.out)
+	c.Step(2, protocols.Requested{Client: 1, Request: 1, Command: change})
+	n.execute(0, &Command{Client: 1, Request: 2, Command: put(1)}, &c.Out)
+	n.execute(0, &Command{Client: 1, Request: 1, Command: change}, &c.Out)
 	if len(n.AppliedChanges) > 0 {
 		t.Errorf("a later request has overtaken the change, but its client waits for success: %+v", n.AppliedChanges)
 	}

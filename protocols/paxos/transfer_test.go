@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/clustertest"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/statemachine"
 )
@@ -26,76 +27,71 @@ func (m *texts) Restore(s map[int]string) { m.byNumber = maps.Clone(s) }
 // differ in each transfer, as on a real node. isLost says which messages from and to n3 are lost.
 func transferTime(t *testing.T, isLost func(*cluster, protocols.Message) bool) time.Duration {
 	const commands, tick = 1500, 100 * time.Millisecond
-	parameters, _ := protocols.ParameterValues(Protocol(), map[string]string{"prevote": "off", "electionTimeout": "10"})
-	c := &cluster{}
-	all := []protocols.NodeID{1, 2, 3}
+	config := clustertest.Config(Protocol(), 3, tick, map[string]string{"prevote": "off", "electionTimeout": "10"})
+	var machines []protocols.StateMachine
 	var state *texts // It ends as that of n3.
-	for _, id := range all {
+	for _, id := range config.Nodes {
 		state = &texts{map[int]string{}}
-		machine := &statemachine.Machine[int, bool, map[int]string]{State: state, Nonce: uint64(id) << 32}
-		node, err := Protocol().New(protocols.Config{Self: id, Nodes: all, Tick: tick, Parameters: parameters, Machine: machine})
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.nodes[id] = node.(*Node)
-		c.step(id, protocols.Recovered{})
+		machines = append(machines, &statemachine.Machine[int, bool, map[int]string]{State: state, Nonce: uint64(id) << 32})
 	}
+	c := &cluster{}
+	c.Boot(t, Protocol(), config, machines...)
 	tickAll := func() {
-		for _, id := range all {
-			c.step(id, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		for _, id := range config.Nodes {
+			c.tick(id)
 		}
 	}
 	deliver := func(isLost func(*cluster, protocols.Message) bool) {
-		queue := c.queue
-		c.queue = nil
-		var waiting []envelope // The link to n3 carries one part in each call.
+		queue := c.Queue
+		c.Queue = nil
+		var waiting []clustertest.Envelope // The link to n3 carries one part in each call.
 		isLinkBusy := false
 		for _, e := range queue {
-			r, isMessage := e.event.(protocols.Received)
-			if isMessage && e.to == 3 && isLinkBusy {
+			r, isMessage := e.Event.(protocols.Received)
+			if isMessage && e.To == 3 && isLinkBusy {
 				waiting = append(waiting, e)
 				continue
 			}
 			_, isPart := r.Message.(SnapshotPart)
 			isLinkBusy = isLinkBusy || isPart
-			if !isMessage || e.to != 3 && r.From != 3 || !isLost(c, r.Message) {
-				c.step(e.to, e.event)
+			if !isMessage || e.To != 3 && r.From != 3 || !isLost(c, r.Message) {
+				c.Step(e.To, e.Event)
 			}
 		}
-		c.queue = append(waiting, c.queue...)
+		c.Queue = append(waiting, c.Queue...)
 	}
-	for i := 0; i < 100 && !c.nodes[1].isLeader(); i++ {
-		c.drain()
+	for i := 0; i < 100 && !c.Nodes[1].isLeader(); i++ {
+		c.Drain()
 		tickAll()
-		c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
-		c.drain()
+		c.Step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
+		c.Drain()
 	}
 	// A leader that has taken over by a transfer has never found its predecessor silent, and is not the first node.
 	for range 3 {
 		tickAll()
-		c.drain()
+		c.Drain()
 	}
-	c.step(1, protocols.Requested{Client: 9, Request: 1, Command: protocols.TransferLeadership{To: 2}})
-	for i := 0; i < 20 && !c.nodes[2].isLeader(); i++ {
-		c.drain()
-		c.step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
-		c.drain()
+	c.Step(1, protocols.Requested{Client: 9, Request: 1, Command: protocols.TransferLeadership{To: 2}})
+	for i := 0; i < 20 && !c.Nodes[2].isLeader(); i++ {
+		c.Drain()
+		c.Step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
+		c.Drain()
 		tickAll()
-		c.drain()
+		c.Drain()
 	}
 	for i := range commands {
-		c.step(2, protocols.Requested{Client: 1, Request: uint64(i + 1), Command: statemachine.Command[int]{Value: i}})
-		for len(c.queue) > 0 {
+		c.Step(2, protocols.Requested{Client: 1, Request: uint64(i + 1), Command: statemachine.Command[int]{Value: i}})
+		for len(c.Queue) > 0 {
 			deliver(func(*cluster, protocols.Message) bool { return true })
 		}
 	}
-	for ; c.now < time.Minute && len(state.byNumber) < commands; c.now += tick / 2 {
+	for ; c.Now < time.Minute && len(state.byNumber) < commands; c.Now += tick / 2 {
 		tickAll()
 		for range 2 {
 			deliver(isLost)
 		}
 	}
-	return c.now
+	return c.Now
 }
 
 func TestTransferContinuesAfterAnOutage(t *testing.T) {
@@ -104,7 +100,7 @@ func TestTransferContinuesAfterAnOutage(t *testing.T) {
 	if undisturbed <= healthy || undisturbed > 2*healthy {
 		t.Fatalf("the transfer takes %v, but is meant to meet one outage", undisturbed)
 	}
-	took := transferTime(t, func(c *cluster, _ protocols.Message) bool { return c.now%(healthy+outage) >= healthy })
+	took := transferTime(t, func(c *cluster, _ protocols.Message) bool { return c.Now%(healthy+outage) >= healthy })
 	if took > undisturbed+2*outage {
 		t.Errorf("the transfer takes %v, against %v without the outage", took, undisturbed)
 	}
@@ -115,8 +111,8 @@ func TestReceiverAsksForTheFirstPartOfANewSeries(t *testing.T) {
 	undisturbed := transferTime(t, func(*cluster, protocols.Message) bool { return false })
 	var hasForgotten, hasLost bool
 	took := transferTime(t, func(c *cluster, m protocols.Message) bool {
-		if c.now >= forgetAt && !hasForgotten {
-			c.nodes[2].Outgoing, hasForgotten = OutgoingSnapshot{}, true
+		if c.Now >= forgetAt && !hasForgotten {
+			c.Nodes[2].Outgoing, hasForgotten = OutgoingSnapshot{}, true
 		}
 		if part, ok := m.(SnapshotPart); ok && part.Chunk.Position == 1 && hasForgotten && !hasLost {
 			hasLost = true

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/clustertest"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec/codectest"
 	"quorumlab/protocols/kv"
@@ -456,10 +457,7 @@ func TestWrongParametersAreNamed(t *testing.T) {
 		{"snapshot_every", "-1", "snapshot_every"},
 		{"replication", "none", "reads"},
 	} {
-		config := protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Machine: kv.NewKV(), Tick: 1, Parameters: set{}}
-		for _, p := range Protocol().Parameters {
-			config.Parameters[p.Name] = p.Default
-		}
+		config := clustertest.Config(Protocol(), 1, 1, nil)
 		if _, err := Protocol().New(config); err != nil {
 			t.Fatalf("the defaults: %v", err)
 		}

@@ -15,7 +15,7 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 	c := newCluster(t, nil)
 	hold := func(node protocols.NodeID, key string, request uint64) {
 		stamp := Stamp{Time: int64(request), Node: 1, Client: 1, Request: request}
-		c.nodes[node].Cells[key] = Cell{Versions: []Version{{Stamp: stamp, Value: key}}}
+		c.Nodes[node].Cells[key] = Cell{Versions: []Version{{Stamp: stamp, Value: key}}}
 	}
 	for i := range uint64(1000) {
 		for node := range protocols.NodeID(3) {
@@ -24,11 +24,11 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 	}
 	hold(1, "key 7", 5000) // newer at 1
 	hold(2, "only at 2", 6000)
-	c.nodes[1].LastPeer = 1 // the next is 2
-	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+	c.Nodes[1].LastPeer = 1 // the next is 2
+	c.Step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
 	var messages, ranges, entries int
-	for at := 0; at < len(c.queue); at++ {
-		if received, is := c.queue[at].event.(protocols.Received); is {
+	for at := 0; at < len(c.Queue); at++ {
+		if received, is := c.Queue[at].Event.(protocols.Received); is {
 			messages++
 			switch m := received.Message.(type) {
 			case Digest:
@@ -37,11 +37,11 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 				entries += len(m.Entries)
 			}
 		}
-		c.step(c.queue[at].to, c.queue[at].event)
+		c.Step(c.Queue[at].To, c.Queue[at].Event)
 	}
-	c.queue = c.queue[:0]
+	c.Queue = c.Queue[:0]
 	for _, node := range []protocols.NodeID{1, 2} {
-		n := c.nodes[node]
+		n := c.Nodes[node]
 		if got := n.Cells["key 7"].Versions[0].Stamp.Time; got != 5000 {
 			t.Errorf("node %d holds key 7 of %d", node, got)
 		}
@@ -53,7 +53,7 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 	if messages > 6 || ranges > 1+2*3*treeFan || entries > 20 {
 		t.Errorf("%d messages, %d hashes, %d entries", messages, ranges, entries)
 	}
-	if len(c.nodes[3].Cells) != 1000 {
+	if len(c.Nodes[3].Cells) != 1000 {
 		t.Error("a third node took part")
 	}
 }
@@ -62,13 +62,13 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 // direction.
 func TestEqualReplicasAgreeAtTheRoot(t *testing.T) {
 	c := newCluster(t, nil)
-	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x", Value: "1"}})
-	c.drain()
-	c.steps = 0
-	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
-	c.drain()
-	if c.steps != 3 { // the timer, Digest, Agreed
-		t.Errorf("%d steps", c.steps)
+	c.Step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x", Value: "1"}})
+	c.Drain()
+	c.Steps = 0
+	c.Step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+	c.Drain()
+	if c.Steps != 3 { // the timer, Digest, Agreed
+		t.Errorf("%d steps", c.Steps)
 	}
 }
 
@@ -78,15 +78,15 @@ func TestManyDifferencesAreShippedInRounds(t *testing.T) {
 	c := newCluster(t, nil)
 	for i := range uint64(3000) {
 		stamp := Stamp{Time: 1, Node: 1, Client: 1, Request: i + 1}
-		c.nodes[1].Cells[fmt.Sprint("key ", i)] = Cell{Versions: []Version{{Stamp: stamp}}}
+		c.Nodes[1].Cells[fmt.Sprint("key ", i)] = Cell{Versions: []Version{{Stamp: stamp}}}
 	}
 	rounds := 0
-	for len(c.nodes[2].Cells) < 3000 && rounds < 100 {
-		c.nodes[1].LastPeer = 1
-		c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
-		before := len(c.nodes[2].Cells)
-		c.drain()
-		if got := len(c.nodes[2].Cells) - before; got > 2*maxShippedEntries {
+	for len(c.Nodes[2].Cells) < 3000 && rounds < 100 {
+		c.Nodes[1].LastPeer = 1
+		c.Step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+		before := len(c.Nodes[2].Cells)
+		c.Drain()
+		if got := len(c.Nodes[2].Cells) - before; got > 2*maxShippedEntries {
 			t.Fatalf("%d keys in one round", got)
 		}
 		rounds++
@@ -100,14 +100,14 @@ func TestRepairCopiesAllLeaves(t *testing.T) {
 	const keys = 3 * maxShippedEntries
 	c := newCluster(t, nil)
 	for i := range keys {
-		c.nodes[2].Cells[fmt.Sprint("key ", i)] = Cell{Versions: []Version{{Stamp: Stamp{Time: 1, Node: 1}}}}
+		c.Nodes[2].Cells[fmt.Sprint("key ", i)] = Cell{Versions: []Version{{Stamp: Stamp{Time: 1, Node: 1}}}}
 	}
-	c.nodes[2].DroppedTime = 7
-	n := c.nodes[1]
+	c.Nodes[2].DroppedTime = 7
+	n := c.Nodes[1]
 	n.Damaged = true
 	for range 2 { // Each pass takes one tick.
-		c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
-		c.drain()
+		c.Step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+		c.Drain()
 	}
 	if n.Damaged || len(n.Cells) != keys || n.DroppedTime != 7 {
 		t.Errorf("damaged: %t, with %d keys and the dropped time %d", n.Damaged, len(n.Cells), n.DroppedTime)
@@ -118,22 +118,22 @@ func TestLargeValuesAreShippedAFewAtATime(t *testing.T) {
 	c := newCluster(t, nil)
 	version := Version{Stamp: Stamp{Time: 1, Node: 1}, Value: strings.Repeat("x", maxShippedBytes/4)}
 	for i := range 20 {
-		c.nodes[1].Cells[fmt.Sprint("key ", i)] = Cell{Versions: []Version{version}}
+		c.Nodes[1].Cells[fmt.Sprint("key ", i)] = Cell{Versions: []Version{version}}
 	}
-	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
-	c.drain()
-	if got := len(c.nodes[2].Cells); got == 0 || got > 4 {
+	c.Step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+	c.Drain()
+	if got := len(c.Nodes[2].Cells); got == 0 || got > 4 {
 		t.Errorf("%d keys in one message", got)
 	}
 }
 
 func TestExpiredTombstoneReachesAReplicaWithTheValue(t *testing.T) {
 	c := newCluster(t, map[string]string{"tombstone_age": "0"})
-	c.nodes[1].Cells["x"] = Cell{Versions: []Version{{Stamp: Stamp{Time: 1, Node: 1}, Value: "deleted"}}}
-	c.nodes[2].Cells["x"] = Cell{Versions: []Version{{Stamp: Stamp{Time: 2, Node: 1}, Deleted: true}}}
-	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
-	c.drain()
-	if result, _ := readResult(c.nodes[1].Cells["x"].Versions); result.Found {
+	c.Nodes[1].Cells["x"] = Cell{Versions: []Version{{Stamp: Stamp{Time: 1, Node: 1}, Value: "deleted"}}}
+	c.Nodes[2].Cells["x"] = Cell{Versions: []Version{{Stamp: Stamp{Time: 2, Node: 1}, Deleted: true}}}
+	c.Step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+	c.Drain()
+	if result, _ := readResult(c.Nodes[1].Cells["x"].Versions); result.Found {
 		t.Error("the replicas still differ")
 	}
 }

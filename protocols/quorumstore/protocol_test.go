@@ -1,30 +1,20 @@
 package quorumstore
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"quorumlab/checker/clustertest"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec/codectest"
 	"quorumlab/protocols/kv"
 )
 
-// configOf returns a node's configuration with default parameters, overridden by those in given.
-func configOf(self protocols.NodeID, nodes int, given map[string]string) protocols.Config {
-	config := protocols.Config{
-		Self: self, Machine: kv.NewKV(), Tick: 100 * time.Millisecond, Parameters: map[string]string{},
-	}
-	for i := range nodes {
-		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
-	}
-	for _, p := range parameters() {
-		config.Parameters[p.Name] = p.Default
-	}
-	maps.Copy(config.Parameters, given)
-	return config
+// configOf returns the first node's configuration with default parameters, overridden by those in given.
+func configOf(nodes int, given map[string]string) protocols.Config {
+	return clustertest.Config(Protocol(), nodes, 100*time.Millisecond, given)
 }
 
 func TestWrongParametersAreNamed(t *testing.T) {
@@ -44,7 +34,7 @@ func TestWrongParametersAreNamed(t *testing.T) {
 		{map[string]string{"conflicts": "last"}, `parameter conflicts is "last", must be one of [logical lww siblings]`},
 		{map[string]string{"sync_every": "-1"}, `parameter sync_every is "-1", must be a whole number from 0`},
 	} {
-		if _, err := Protocol().New(configOf(1, 3, test.given)); err == nil || err.Error() != test.want {
+		if _, err := Protocol().New(configOf(3, test.given)); err == nil || err.Error() != test.want {
 			t.Errorf("%v: %v, want %s", test.given, err, test.want)
 		}
 	}
@@ -53,7 +43,7 @@ func TestWrongParametersAreNamed(t *testing.T) {
 		"tick is 0s, must be more":  func(c *protocols.Config) { c.Tick = 0 },
 		"must be a kv.KV, not a <n": func(c *protocols.Config) { c.Machine = nil },
 	} {
-		config := configOf(1, 3, nil)
+		config := configOf(3, nil)
 		spoil(&config)
 		if _, err := Protocol().New(config); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%v, want %s", err, name)
@@ -63,7 +53,7 @@ func TestWrongParametersAreNamed(t *testing.T) {
 
 // TestMembersKeepKeys checks that only members store keys, while other nodes only coordinate.
 func TestMembersKeepKeys(t *testing.T) {
-	config := configOf(1, 4, nil)
+	config := configOf(4, nil)
 	config.Members = []protocols.NodeID{2, 3, 4}
 	made, err := Protocol().New(config)
 	if err != nil {
@@ -78,7 +68,7 @@ func TestMembersKeepKeys(t *testing.T) {
 // TestWhatNeedsConsensusIsRefused checks that commands which need consensus are refused as
 // unsupported, and change nothing.
 func TestWhatNeedsConsensusIsRefused(t *testing.T) {
-	made, err := Protocol().New(configOf(1, 3, nil))
+	made, err := Protocol().New(configOf(3, nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +91,7 @@ func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Protocol().Types) 
 
 // A real node whose disk was replaced may number its requests too low: see package bootstrap.
 func TestWriteThatReplicasWouldDiscardIsNotAcknowledged(t *testing.T) {
-	config := configOf(1, 1, map[string]string{"n": "1", "r": "1", "w": "1", "conflicts": "siblings"})
+	config := configOf(1, map[string]string{"n": "1", "r": "1", "w": "1", "conflicts": "siblings"})
 	var disk protocols.Disk
 	isAcknowledged := func(request uint64) (hasReply bool) {
 		node, err := Protocol().New(config)
@@ -138,7 +128,7 @@ func TestWriteThatReplicasWouldDiscardIsNotAcknowledged(t *testing.T) {
 
 func TestNewDiskTakesNoWriteThatItsEarlierOnesCouldSupersede(t *testing.T) {
 	for conflicts, want := range map[string]bool{"siblings": true, "lww": false} {
-		node, err := Protocol().New(configOf(1, 3, map[string]string{"n": "3", "r": "1", "w": "1", "conflicts": conflicts}))
+		node, err := Protocol().New(configOf(3, map[string]string{"n": "3", "r": "1", "w": "1", "conflicts": conflicts}))
 		if err != nil {
 			t.Fatal(err)
 		}

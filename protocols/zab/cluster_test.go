@@ -2,7 +2,6 @@ package zab
 
 import (
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -45,12 +44,7 @@ const testTick = 100 * time.Millisecond
 
 // testConfig returns the configuration of a cluster of three. The map set overrides default parameters.
 func testConfig(set map[string]string) protocols.Config {
-	parameters := map[string]string{}
-	for _, p := range Protocol().Parameters {
-		parameters[p.Name] = p.Default
-	}
-	maps.Copy(parameters, set)
-	return protocols.Config{Nodes: []protocols.NodeID{1, 2, 3}, Tick: testTick, Parameters: parameters}
+	return clustertest.Config(Protocol(), 3, testTick, set)
 }
 
 // newTestCluster returns a cluster of size nodes, none of which is started. If no members are given, all nodes vote.

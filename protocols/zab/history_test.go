@@ -15,13 +15,13 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 	value := strings.Repeat("v", 1<<20)
 	maxSeen := 0
 	for i := range 100 {
-		e.step(2, protocols.Requested{
+		e.Step(2, protocols.Requested{
 			Client: protocols.ClientID(i + 1), Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: value},
 		})
-		e.drain()
-		maxSeen = max(maxSeen, len(e.nodes[2].History.Entries))
+		e.Drain()
+		maxSeen = max(maxSeen, len(e.Nodes[2].History.Entries))
 	}
-	if h := &e.nodes[2].History; maxSeen > 48 || h.First < 50 || h.nextIndex() < 101 {
+	if h := &e.Nodes[2].History; maxSeen > 48 || h.First < 50 || h.nextIndex() < 101 {
 		t.Errorf("up to %d MiB were in the log, which goes from %d to %d", maxSeen, h.First, h.nextIndex())
 	}
 }
@@ -32,12 +32,12 @@ func TestLogShorterThanTheStateIsKept(t *testing.T) {
 	e := newEnsemble(t)
 	put := func(key, value string, times int) {
 		for range times {
-			e.step(3, protocols.Requested{Request: uint64(e.steps), Command: kv.Command{Op: kv.Put, Key: key, Value: value}})
-			e.drain()
+			e.Step(3, protocols.Requested{Request: uint64(e.Steps), Command: kv.Command{Op: kv.Put, Key: key, Value: value}})
+			e.Drain()
 		}
 	}
-	e.nodes[3].Sessions.Machine = kv.NewJournal() // its snapshots know their size
-	h := &e.nodes[3].History
+	e.Nodes[3].Sessions.Machine = kv.NewJournal() // its snapshots know their size
+	h := &e.Nodes[3].History
 	put("large", strings.Repeat("v", 1<<20), 40) // enough for a snapshot
 	before := h.Last()
 	if put("small", "v", 2000); h.Base > before {

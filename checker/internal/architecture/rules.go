@@ -149,7 +149,7 @@ checker/internal/depgraph pure: checker/internal/cycles checker/verdict
 checker/internal/architecture: golang.org/x/tools/go/packages
 checker/internal/mutate:
 checker/effort tests:
-checker/clustertest tests: network sim checker/invariant checker/verdict
+checker/clustertest tests: protocols/kv network sim checker/invariant checker/verdict
 checker/history/elements pure:
 checker/history pure: protocols/codec checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
 checker/history/linearizability: checker/history checker/verdict github.com/anishathalye/porcupine
