@@ -7,11 +7,9 @@ import (
 	"strconv"
 	"testing"
 
-	"quorumlab/checker/clustertest"
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/sim"
 )
 
 // TestRandomDiskDamage crashes nodes, corrupts records and replaces disks at random, and checks
@@ -33,15 +31,8 @@ func TestRandomDiskDamage(t *testing.T) {
 
 // damagedCluster is a Paxos cluster whose disks the test corrupts and replaces.
 type damagedCluster struct {
-	t      *testing.T
-	seed   uint64
-	random *rand.Rand
-	config protocols.Config
-	nodes  []*Node // nil: down
-	disks  []sim.Disk
-	flying []clustertest.Envelope
-	out    protocols.Effects
-	asked  uint64
+	diskCluster
+	asked uint64
 	// careless: what is damaged or lost may be nowhere else.
 	careless bool
 	// executed is what any node executed, by slot.
@@ -52,64 +43,23 @@ type damagedCluster struct {
 
 func newDamagedCluster(t *testing.T, seed uint64) *damagedCluster {
 	w := &damagedCluster{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 2)), executed: map[uint64]protocols.Record{}}
-	w.careless = seed%2 == 1
-	size := 3 + 2*w.random.IntN(2)
-	w.config = protocols.Config{Tick: 100, Parameters: map[string]string{}}
-	for _, p := range Protocol().Parameters {
-		w.config.Parameters[p.Name] = p.Default
-	}
-	w.config.Parameters["prevote"] = []string{"on", "off"}[w.random.IntN(2)]
-	w.config.Parameters["alpha"] = []string{"1", "5", "64"}[w.random.IntN(3)]
-	w.config.Parameters["snapshot"] = []string{"3", "10", "1000"}[w.random.IntN(3)]
-	w.config.Parameters["retain"] = []string{"0", "4", "200"}[w.random.IntN(3)]
-	for id := range size {
-		w.config.Nodes = append(w.config.Nodes, protocols.NodeID(id+1))
-	}
-	w.nodes, w.disks = make([]*Node, size), make([]sim.Disk, size)
+	w.careless, w.check = seed%2 == 1, w.checkDelivery
+	w.configure(3+2*w.random.IntN(2), map[string]string{
+		"prevote":  []string{"on", "off"}[w.random.IntN(2)],
+		"alpha":    []string{"1", "5", "64"}[w.random.IntN(3)],
+		"snapshot": []string{"3", "10", "1000"}[w.random.IntN(3)],
+		"retain":   []string{"0", "4", "200"}[w.random.IntN(3)],
+	})
 	for p := range w.nodes {
 		w.boot(p)
 	}
 	return w
 }
 
-func (w *damagedCluster) boot(p int) {
-	w.config.Self, w.config.Machine = w.config.Nodes[p], kv.NewKV()
-	node, err := Protocol().New(w.config)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.nodes[p] = node.(*Node)
-	w.step(p, protocols.Recovered{Disk: w.disks[p].Image()})
-}
-
-func (w *damagedCluster) step(p int, event protocols.Event) {
-	n := w.nodes[p]
-	if n == nil {
-		return
-	}
-	w.out = w.out[:0]
-	n.Step(0, event, &w.out)
-	for _, effect := range w.out {
-		switch x := effect.(type) {
-		case protocols.Send:
-			if claim, ok := x.Message.(protocols.DurableClaim); ok {
-				if missing := claim.CheckDurable(w.disks[p].Durable); !missing.IsZero() {
-					w.t.Fatalf("seed %d: node %d says %T: %s", w.seed, n.Self, x.Message, missing)
-				}
-			}
-			w.flying = append(w.flying, clustertest.Envelope{To: x.To, Event: protocols.Received{From: n.Self, Message: x.Message}})
-		case protocols.Persist:
-			w.disks[p].Pending = append(w.disks[p].Pending, x)
-		case protocols.Note:
-			w.checkDelivery(n, &x)
-		}
-	}
-}
-
 // checkDelivery fails the test if a node executes a value that differs from the one that any node
 // executed in that slot.
-func (w *damagedCluster) checkDelivery(n *Node, note *protocols.Note) {
-	if note.Kind == protocols.Delivered {
+func (w *damagedCluster) checkDelivery(n *Node, effect protocols.Effect) {
+	if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Delivered {
 		if before, known := w.executed[note.Slot]; known && !equal(before, note.Value) {
 			w.t.Fatalf("seed %d: in slot %d node %d executes %v, and before %v was", w.seed, note.Slot, n.Self, note.Value, before)
 		}
@@ -204,13 +154,9 @@ func (w *damagedCluster) hasUsableQuorum(without int) bool {
 	restarted := make([]*Node, len(w.disks))
 	best := 0
 	for p := range w.disks {
-		w.config.Self, w.config.Machine = w.config.Nodes[p], kv.NewKV()
-		node, err := Protocol().New(w.config)
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		node.Step(0, protocols.Recovered{Disk: w.disks[p].Image()}, &protocols.Effects{})
-		if restarted[p] = node.(*Node); p != without && (best == without || restarted[p].Chosen > restarted[best].Chosen) {
+		restarted[p] = w.newNode(p)
+		restarted[p].Step(0, protocols.Recovered{Disk: w.disks[p].Image()}, &protocols.Effects{})
+		if p != without && (best == without || restarted[p].Chosen > restarted[best].Chosen) {
 			best = p
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/checker/clustertest"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/internal/flow"
@@ -73,9 +72,9 @@ func TestPromisesInParts(t *testing.T) {
 		for range 400 {
 			s.randomStep()
 		}
-		for round := 0; s.nodes[1].Proposer.Stage != Established; round++ {
+		for round := 0; s.nodes[candidate].Proposer.Stage != Established; round++ {
 			if round == 2000 {
-				t.Fatalf("seed %d: node 1 is %v", seed, s.nodes[1].Proposer.Stage)
+				t.Fatalf("seed %d: node 1 is %v", seed, s.nodes[candidate].Proposer.Stage)
 			}
 			s.runWithoutFaults()
 		}
@@ -110,20 +109,17 @@ func TestPromiseCountsWhenAllPartsArrived(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newPromiseCluster(t, 1)
-			for s.nodes[1].Proposer.Stage != Preparing {
-				s.sync(1)
-				s.tick()
-			}
-			for len(s.writes[1]) > 0 {
-				s.sync(1)
+			s.prepare()
+			for len(s.disks[candidate].Pending) > 0 {
+				s.sync(candidate)
 			}
 			for _, part := range test.parts {
 				if part.Ballot == 0 {
-					part.Ballot = s.nodes[1].Proposer.Ballot
+					part.Ballot = s.nodes[candidate].Proposer.Ballot
 				}
-				s.step(1, protocols.Received{From: 2, Message: part})
+				s.step(candidate, protocols.Received{From: 2, Message: part})
 			}
-			if counts := s.nodes[1].Proposer.Responders&bit(1) != 0; counts != test.counts {
+			if counts := s.nodes[candidate].Proposer.Responders&bit(1) != 0; counts != test.counts {
 				t.Errorf("it counts: %v, want %v", counts, test.counts)
 			}
 		})
@@ -134,42 +130,35 @@ func TestPromiseCountsWhenAllPartsArrived(t *testing.T) {
 // a promise keep arriving.
 func TestArrivingPartsExtendTheAttempt(t *testing.T) {
 	s := newPromiseCluster(t, 1)
-	for s.nodes[1].Proposer.Stage != Preparing {
-		s.sync(1)
-		s.tick()
-	}
-	ballot := s.nodes[1].Proposer.Ballot
-	for len(s.writes[1]) > 0 {
-		s.sync(1)
+	s.prepare()
+	ballot := s.nodes[candidate].Proposer.Ballot
+	for len(s.disks[candidate].Pending) > 0 {
+		s.sync(candidate)
 	}
 	for part := range uint64(5) {
-		for range s.nodes[1].Proposer.Timeout - 1 {
+		for range s.nodes[candidate].Proposer.Timeout - 1 {
 			s.tick()
 		}
-		s.step(1, protocols.Received{From: 2, Message: Promise{Ballot: ballot, First: part + 1, Next: part + 2}})
+		s.step(candidate, protocols.Received{From: 2, Message: Promise{Ballot: ballot, First: part + 1, Next: part + 2}})
 	}
-	if proposer := s.nodes[1].Proposer; proposer.Ballot != ballot {
+	if proposer := s.nodes[candidate].Proposer; proposer.Ballot != ballot {
 		t.Errorf("ballot %v was given up for %v", ballot, proposer.Ballot)
 	}
-	for range s.nodes[1].Proposer.Timeout + 1 {
+	for range s.nodes[candidate].Proposer.Timeout + 1 {
 		s.tick()
 	}
-	if proposer := s.nodes[1].Proposer; proposer.Ballot == ballot {
+	if proposer := s.nodes[candidate].Proposer; proposer.Ballot == ballot {
 		t.Errorf("ballot %v is not given up, though nothing comes any more", ballot)
 	}
 }
 
+// candidate is the position of node 1.
+const candidate = 0
+
 // promiseCluster is five acceptors with votes on their disks, and the messages in flight between
 // them. Only node 1 tries to lead.
 type promiseCluster struct {
-	t      *testing.T
-	random *rand.Rand
-	config protocols.Config
-	nodes  [6]*Node
-	disks  [6]protocols.Disk
-	writes [6][]protocols.Persist // under way
-	flying []clustertest.Envelope
-	out    protocols.Effects
+	diskCluster
 	// cast is what was ever voted for, by slot and ballot.
 	cast   map[uint64]map[Ballot]protocols.Record
 	stage  Stage
@@ -179,53 +168,28 @@ type promiseCluster struct {
 }
 
 func newPromiseCluster(t *testing.T, seed uint64) *promiseCluster {
-	s := &promiseCluster{t: t, random: rand.New(rand.NewPCG(seed, 1)), cast: map[uint64]map[Ballot]protocols.Record{}}
-	s.config = protocols.Config{Nodes: []protocols.NodeID{1, 2, 3, 4, 5}, Tick: 100, Parameters: map[string]string{}}
-	for _, p := range Protocol().Parameters {
-		s.config.Parameters[p.Name] = p.Default
-	}
-	s.config.Parameters["prevote"] = "off"
+	s := &promiseCluster{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 1)), cast: map[uint64]map[Ballot]protocols.Record{}}
+	s.check = s.checkSent
+	s.configure(5, map[string]string{"prevote": "off"})
 	large := strings.Repeat("v", 200<<10)
-	for id := protocols.NodeID(1); id <= 5; id++ {
-		s.apply(id, protocols.SetMeta{Meta: Meta{
+	for p := range s.nodes {
+		s.apply(p, protocols.SetMeta{Meta: Meta{
 			Promised: protocols.NewBallot(4, 5), Boots: 1,
 		}})
 		for slot := uint64(1); slot <= 12; slot++ {
 			if ballot := protocols.NewBallot(1+s.random.Uint64N(4), 5); s.random.IntN(4) > 0 {
 				command := kv.Command{Op: kv.Put, Key: fmt.Sprint(slot, " in ", ballot), Value: large[int(slot+ballot.Count())%2*len(large):]}
-				s.apply(id, protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: Command{Command: command}}})
+				s.apply(p, protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: Command{Command: command}}})
 			}
 		}
-		s.boot(id)
+		s.boot(p)
 	}
 	return s
 }
 
-func (s *promiseCluster) boot(id protocols.NodeID) {
-	s.config.Self, s.config.Machine = id, kv.NewKV()
-	node, err := Protocol().New(s.config)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.nodes[id], s.writes[id] = node.(*Node), nil
-	disk := s.disks[id]
-	disk.Log = append([]protocols.Record(nil), disk.Log...)
-	s.step(id, protocols.Recovered{Disk: disk})
-}
-
-func (s *promiseCluster) step(id protocols.NodeID, event protocols.Event) {
-	s.out = s.out[:0]
-	s.nodes[id].Step(0, event, &s.out)
-	for _, effect := range s.out {
-		switch x := effect.(type) {
-		case protocols.Send:
-			s.checkSent(id, x.Message)
-			s.flying = append(s.flying, clustertest.Envelope{To: x.To, Event: protocols.Received{From: id, Message: x.Message}})
-		case protocols.Persist:
-			s.writes[id] = append(s.writes[id], x)
-		}
-	}
-	if proposer := &s.nodes[1].Proposer; id == 1 && (proposer.Stage != s.stage || proposer.Ballot != s.ballot) {
+func (s *promiseCluster) step(p int, event protocols.Event) {
+	s.diskCluster.step(p, event)
+	if proposer := &s.nodes[candidate].Proposer; p == candidate && (proposer.Stage != s.stage || proposer.Ballot != s.ballot) {
 		if s.stage, s.ballot = proposer.Stage, proposer.Ballot; proposer.Stage >= Recovering {
 			s.checkP2c()
 		}
@@ -233,28 +197,24 @@ func (s *promiseCluster) step(id protocols.NodeID, event protocols.Event) {
 }
 
 // checkSent checks a message that a node sends.
-func (s *promiseCluster) checkSent(id protocols.NodeID, message protocols.Message) {
-	if claim, ok := message.(protocols.DurableClaim); ok {
-		if missing := claim.CheckDurable(s.disks[id]); !missing.IsZero() {
-			s.t.Fatalf("node %d says %T: %s", id, message, missing)
-		}
-	}
+func (s *promiseCluster) checkSent(n *Node, effect protocols.Effect) {
+	send, _ := effect.(protocols.Send)
 	var votes []Vote
-	if m, ok := message.(Promise); ok {
+	if m, ok := send.Message.(Promise); ok {
 		votes = m.Accepted
 		if m.First > 1 || m.Next != 0 {
 			s.parts++
 		}
 	}
 	if len(votes) > 0 && sizeOfVotes(votes[:len(votes)-1]) >= flow.MaxBatchBytes {
-		s.t.Fatalf("node %d tells %d votes at once", id, len(votes))
+		s.t.Fatalf("node %d tells %d votes at once", n.Self, len(votes))
 	}
 }
 
 // checkP2c checks that in each slot a candidate with a quorum proposes the value of the highest
 // vote on the disks of that quorum, or of a higher vote (Lamport's invariant P2c).
 func (s *promiseCluster) checkP2c() {
-	n := s.nodes[1]
+	n := s.nodes[candidate]
 	proposed := map[uint64]protocols.Record{}
 	for _, vote := range n.Proposer.Inherited {
 		proposed[vote.Slot] = vote.Value
@@ -267,7 +227,7 @@ func (s *promiseCluster) checkP2c() {
 		if n.Proposer.Responders&bit(p) == 0 || n.Proposer.Disks[p] != 0 {
 			continue
 		}
-		for _, record := range s.disks[p+1].Log {
+		for _, record := range s.disks[p].Durable.Log {
 			if vote := record.(Vote); vote.Slot > n.Chosen && vote.Ballot < n.Proposer.Ballot {
 				highest[vote.Slot] = max(highest[vote.Slot], vote.Ballot)
 			}
@@ -285,8 +245,8 @@ func (s *promiseCluster) checkP2c() {
 }
 
 // apply makes a write, and remembers the vote that it is.
-func (s *promiseCluster) apply(id protocols.NodeID, write protocols.Write) {
-	s.disks[id].Apply(write)
+func (s *promiseCluster) apply(p int, write protocols.Write) {
+	s.disks[p].Durable.Apply(write)
 	if a, ok := write.(protocols.Append); ok {
 		vote := a.Record.(Vote)
 		if s.cast[vote.Slot] == nil {
@@ -298,23 +258,23 @@ func (s *promiseCluster) apply(id protocols.NodeID, write protocols.Write) {
 
 // randomStep lets one thing happen.
 func (s *promiseCluster) randomStep() {
-	id := protocols.NodeID(1 + s.random.IntN(5))
+	p := s.random.IntN(5)
 	switch s.random.IntN(40) {
 	case 0:
 		s.tick()
 	case 1, 2:
-		if id != 1 {
-			s.boot(id)
+		if p != candidate {
+			s.boot(p)
 			s.restarts++
 		}
 	case 3:
-		if id == 5 && s.losses == 0 && s.nodes[1].Proposer.Stage < Recovering {
-			s.disks[id] = protocols.Disk{Serial: 1}
-			s.boot(id)
+		if p == 4 && s.losses == 0 && s.nodes[candidate].Proposer.Stage < Recovering {
+			s.disks[p].Durable = protocols.Disk{Serial: 1}
+			s.boot(p)
 			s.losses++
 		}
 	case 4, 5, 6, 7, 8, 9:
-		s.sync(id)
+		s.sync(p)
 	default:
 		s.deliver(s.random.IntN(10) > 0, s.random.IntN(10) == 0)
 	}
@@ -325,31 +285,31 @@ func (s *promiseCluster) runWithoutFaults() {
 	for range len(s.flying) {
 		s.deliver(true, false)
 	}
-	for id := range s.nodes[1:] {
-		s.sync(protocols.NodeID(id + 1))
+	for p := range s.nodes {
+		s.sync(p)
 	}
 	s.tick()
 }
 
 func (s *promiseCluster) tick() {
-	for id := range s.nodes[1:] {
-		s.step(protocols.NodeID(id+1), protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	for p := range s.nodes {
+		s.step(p, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 	}
-	if s.nodes[1].ElectionTimerSet {
-		s.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
+	if s.nodes[candidate].ElectionTimerSet {
+		s.step(candidate, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 	}
 }
 
-func (s *promiseCluster) sync(id protocols.NodeID) {
-	if len(s.writes[id]) == 0 {
+func (s *promiseCluster) sync(p int) {
+	if len(s.disks[p].Pending) == 0 {
 		return
 	}
-	persist := s.writes[id][0]
-	s.writes[id] = s.writes[id][1:]
+	persist := s.disks[p].Pending[0]
+	s.disks[p].Pending = s.disks[p].Pending[1:]
 	for _, write := range persist.Writes {
-		s.apply(id, write)
+		s.apply(p, write)
 	}
-	s.step(id, protocols.Persisted{Mark: persist.Mark})
+	s.step(p, protocols.Persisted{Mark: persist.Mark})
 }
 
 func (s *promiseCluster) deliver(arrives, again bool) {
@@ -363,6 +323,14 @@ func (s *promiseCluster) deliver(arrives, again bool) {
 		s.flying = s.flying[:len(s.flying)-1]
 	}
 	if arrives {
-		s.step(l.To, l.Event)
+		s.step(int(l.To)-1, l.Event)
+	}
+}
+
+// prepare runs the cluster until the candidate asks for promises.
+func (s *promiseCluster) prepare() {
+	for s.nodes[candidate].Proposer.Stage != Preparing {
+		s.sync(candidate)
+		s.tick()
 	}
 }
