@@ -2,6 +2,7 @@ package zab
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -127,11 +128,9 @@ func (p *nodeDriver) join(epoch Epoch) {
 // sent returns the messages of type M that the node sent in its last step.
 func sent[M any](p *nodeDriver) []M {
 	var found []M
-	for _, effect := range p.out {
-		if e, ok := effect.(protocols.Send); ok {
-			if m, ok := e.Message.(M); ok {
-				found = append(found, m)
-			}
+	for _, e := range effectsOf[protocols.Send](p) {
+		if m, ok := e.Message.(M); ok {
+			found = append(found, m)
 		}
 	}
 	return found
@@ -139,39 +138,27 @@ func sent[M any](p *nodeDriver) []M {
 
 func (p *nodeDriver) expectSent(want protocols.Message) {
 	p.t.Helper()
-	for _, effect := range p.out {
-		if e, ok := effect.(protocols.Send); ok && reflect.DeepEqual(e.Message, want) {
-			return
-		}
+	if !slices.ContainsFunc(sent[protocols.Message](p), func(m protocols.Message) bool { return reflect.DeepEqual(m, want) }) {
+		p.t.Fatalf("%#v was not sent, but %#v", want, p.out)
 	}
-	p.t.Fatalf("%#v was not sent, but %#v", want, p.out)
 }
 
 func (p *nodeDriver) expectReply(want protocols.Reply) {
 	p.t.Helper()
-	for _, effect := range p.out {
-		if effect == protocols.Effect(want) {
-			return
-		}
+	if !slices.Contains(effectsOf[protocols.Reply](p), want) {
+		p.t.Fatalf("no reply %#v, but %#v", want, p.out)
 	}
-	p.t.Fatalf("no reply %#v, but %#v", want, p.out)
 }
 
 // hasNote reports whether the node's last step emitted a note of the given kind.
 func (p *nodeDriver) hasNote(kind protocols.NoteKind) bool {
-	for _, effect := range p.out {
-		if e, ok := effect.(protocols.Note); ok && e.Kind == kind {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(effectsOf[protocols.Note](p), func(note protocols.Note) bool { return note.Kind == kind })
 }
 
-// replies returns the replies to clients from the node's last step.
-func replies(p *nodeDriver) []protocols.Reply {
-	var found []protocols.Reply
+// effectsOf returns the effects of type E of the node's last step.
+func effectsOf[E protocols.Effect](p *nodeDriver) (found []E) {
 	for _, effect := range p.out {
-		if e, ok := effect.(protocols.Reply); ok {
+		if e, ok := effect.(E); ok {
 			found = append(found, e)
 		}
 	}

@@ -171,7 +171,7 @@ func TestHandOverEndsInElection(t *testing.T) {
 	p.step(protocols.Requested{Client: 3, Request: 1, Command: increment{}})
 	p.step(protocols.Disconnected{Peer: 2})
 	want := protocols.Reply{Client: 3, Request: 1, Refusal: protocols.NoQuorum}
-	if got := replies(p); len(got) != 1 || got[0] != want || p.node.Role != Looking {
+	if got := effectsOf[protocols.Reply](p); len(got) != 1 || got[0] != want || p.node.Role != Looking {
 		t.Fatalf("answered %v: what was sent may have been done, what waited was not", got)
 	}
 }

@@ -160,11 +160,7 @@ func TestGroupCommit(t *testing.T) {
 	persists := 0
 	for i := range 10 {
 		p.step(protocols.Requested{Client: protocols.ClientID(i + 1), Request: 1, Command: increment{}})
-		for _, effect := range p.out {
-			if _, ok := effect.(protocols.Persist); ok {
-				persists++
-			}
-		}
+		persists += len(effectsOf[protocols.Persist](p))
 	}
 	if persists != 1 || len(p.persist.Writes) != 1 {
 		t.Fatalf("%d writes begun while one is in flight", persists)
@@ -179,7 +175,7 @@ func TestGroupCommit(t *testing.T) {
 	}
 	p.finishWrite()
 	p.expectSent(Commit{Epoch: 1, Zxid: makeZxid(1, 10)})
-	if got := replies(p); len(got) != 9 || got[8].Result != 10 {
+	if got := effectsOf[protocols.Reply](p); len(got) != 9 || got[8].Result != 10 {
 		t.Fatalf("answered %v", got)
 	}
 }
@@ -194,7 +190,7 @@ func TestRetryIsExecutedOnce(t *testing.T) {
 	p.receive(1, Ack{Epoch: 1, Zxid: makeZxid(1, 2)})
 	p.expectReply(protocols.Reply{Client: 5, Request: 1, Result: 1})
 	p.finishWrite()
-	if got := replies(p); !p.hasNote(protocols.Delivered) || got != nil {
+	if got := effectsOf[protocols.Reply](p); !p.hasNote(protocols.Delivered) || got != nil {
 		t.Fatalf("the second transaction is answered with %v", got)
 	}
 	p.step(protocols.Requested{Client: 5, Request: 1, Command: increment{}}) // and after
@@ -218,7 +214,7 @@ func TestReadNeedsARoundBegunAfterIt(t *testing.T) {
 	p.receive(1, Pong{Epoch: 1, Round: first})
 	p.expectReply(protocols.Reply{Client: 1, Request: 1, Result: 0})
 	p.expectSent(Ping{Epoch: 1, Round: first + 1})
-	if len(replies(p)) != 1 || sent[ReadIndexReply](p) != nil {
+	if len(effectsOf[protocols.Reply](p)) != 1 || sent[ReadIndexReply](p) != nil {
 		t.Fatalf("a round begun before a read confirms it: %v", p.out)
 	}
 	p.receive(1, Pong{Epoch: 1, Round: first + 1})
@@ -247,7 +243,7 @@ func TestRequestsWhenLeaderIsLost(t *testing.T) {
 			p.step(protocols.Requested{Client: 2, Request: 1, Command: readCount{}})
 			p.step(protocols.Disconnected{Peer: 4 - p.node.Self})
 			want := protocols.Reply{Client: 2, Request: 1, Refusal: protocols.NoQuorum}
-			if got := replies(p); len(got) != 1 || got[0] != want {
+			if got := effectsOf[protocols.Reply](p); len(got) != 1 || got[0] != want {
 				t.Fatalf("answered %v: a write's outcome is unknown, a read did nothing", got)
 			}
 			p.step(protocols.Requested{Client: 3, Request: 1, Command: increment{}})

@@ -154,7 +154,7 @@ func TestOneReconfigurationAtATime(t *testing.T) {
 	p.step(protocols.Requested{Client: 2, Request: 1, Command: members(1, 2, 3)})
 	p.expectReply(protocols.Reply{Client: 2, Request: 1, Refusal: protocols.Conflict})
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: members(1, 3)})
-	if len(replies(p)) != 0 {
+	if len(effectsOf[protocols.Reply](p)) != 0 {
 		t.Fatalf("the retry of a pending change is answered: %v", p.out)
 	}
 	p.receive(1, Request{Epoch: 1, Client: 1, Request: 1, Command: members(1, 3)})

@@ -106,9 +106,9 @@ func TestExecutedRequestIsNeverRefused(t *testing.T) {
 	p.step(protocols.Requested{Client: executed.Client, Request: executed.Request, Command: increment{}})
 	p.receive(3, Propose{Epoch: 1, Transaction: executed})
 	p.receive(3, Commit{Epoch: 1, Zxid: executed.Zxid})
-	got := replies(p)
+	got := effectsOf[protocols.Reply](p)
 	p.receive(3, RequestRefused{Epoch: 1, Client: executed.Client, Request: executed.Request, Refusal: protocols.Conflict})
-	if got = append(got, replies(p)...); len(got) != 1 || got[0].Refusal != "" {
+	if got = append(got, effectsOf[protocols.Reply](p)...); len(got) != 1 || got[0].Refusal != "" {
 		t.Errorf("the replies are %v", got)
 	}
 }
@@ -203,7 +203,7 @@ func TestRepairAcrossTheSnapshotSurvivesARestart(t *testing.T) {
 func TestStandingBacklogIsAnOverload(t *testing.T) {
 	p := newFollower(t)
 	client := protocols.ClientID(0)
-	for counter := uint32(1); len(replies(p)) == 0; counter++ {
+	for counter := uint32(1); len(effectsOf[protocols.Reply](p)) == 0; counter++ {
 		if p.now > time.Second {
 			t.Fatal("every write still waits for 300 ms")
 		}
@@ -218,7 +218,7 @@ func TestStandingBacklogIsAnOverload(t *testing.T) {
 		p.now += testTick
 		p.fireTick()
 	}
-	if got := replies(p); got[0].Refusal != protocols.Busy {
+	if got := effectsOf[protocols.Reply](p); got[0].Refusal != protocols.Busy {
 		t.Errorf("the replies are %v", got)
 	}
 }

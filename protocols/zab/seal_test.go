@@ -70,8 +70,8 @@ func TestFollowerBreaksItsSealBeforeItDelivers(t *testing.T) {
 	p.receive(3, Commit{Epoch: 2, Zxid: makeZxid(2, 1)})
 	p.step(protocols.Requested{Client: 5, Request: 1, Command: readCount{}})
 	p.receive(3, ReadIndexReply{Epoch: 2, Number: 1, Zxid: makeZxid(2, 1)})
-	if p.count() != 2 || len(replies(p)) > 0 {
-		t.Fatalf("before the write, the count is %d and the replies are %v", p.count(), replies(p))
+	if p.count() != 2 || len(effectsOf[protocols.Reply](p)) > 0 {
+		t.Fatalf("before the write, the count is %d and the replies are %v", p.count(), effectsOf[protocols.Reply](p))
 	}
 	p.finishWrite()
 	p.expectReply(protocols.Reply{Client: 5, Request: 1, Result: 3})

@@ -22,7 +22,7 @@ func TestRetryAfterSessionExpiry(t *testing.T) {
 	p.finishWrite()
 	p.finishWrite()
 	p.receive(1, Ack{Epoch: 1, Zxid: makeZxid(1, 3)})
-	if got := slices.DeleteFunc(replies(p), func(r protocols.Reply) bool { return r.Client != 5 }); len(got) != 1 || got[0].Result != 1 {
+	if got := slices.DeleteFunc(effectsOf[protocols.Reply](p), func(r protocols.Reply) bool { return r.Client != 5 }); len(got) != 1 || got[0].Result != 1 {
 		t.Fatalf("the replies are %+v", got)
 	}
 	p.step(protocols.Requested{Client: 5, Request: 1, Command: increment{}})

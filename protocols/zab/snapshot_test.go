@@ -59,8 +59,8 @@ func TestNoSnapshotBeforeLeading(t *testing.T) {
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: increment{}})
 	p.finishWrite()
 	p.receive(1, Ack{Epoch: 2, Zxid: makeZxid(2, 1)})
-	if len(p.persist.Writes) != 2 || len(replies(p)) != 1 { // They are the checkpoint and the snapshot.
-		t.Fatalf("after a write there go to disk %v, and %v is answered", p.persist.Writes, replies(p))
+	if len(p.persist.Writes) != 2 || len(effectsOf[protocols.Reply](p)) != 1 { // They are the checkpoint and the snapshot.
+		t.Fatalf("after a write there go to disk %v, and %v is answered", p.persist.Writes, effectsOf[protocols.Reply](p))
 	}
 }
 
