@@ -13,6 +13,14 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
+// replaceFolder makes the folder to a copy of from.
+func replaceFolder(t *testing.T, to, from string) {
+	t.Helper()
+	if err := errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(from))); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestOlderDisk: a node comes back with the disk that it had before its last start, beside
 // one that missed what was written since. The two are most of three, and must not go on: the
 // third has the writes.
@@ -23,21 +31,14 @@ func TestOlderDisk(t *testing.T) {
 			c := startCluster(t, "--protocol", protocol)
 			disk, older := filepath.Join(c.dir, "n1", "data"), t.TempDir()
 			c.mustRun("cluster", "stop", "1")
-			if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
-				t.Fatal(err)
-			}
+			replaceFolder(t, older, disk)
 			c.mustRun("cluster", "restart", "1")
 			c.awaitReady() // the others have heard of it
 			c.mustRun("cluster", "stop", "2")
 			c.put("x", "precious")
 			c.mustRun("cluster", "stop", "1")
 			c.mustRun("cluster", "stop", "3")
-			if err := os.RemoveAll(disk); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.CopyFS(disk, os.DirFS(older)); err != nil {
-				t.Fatal(err)
-			}
+			replaceFolder(t, disk, older)
 			c.mustRun("cluster", "restart", "1")
 			c.mustRun("cluster", "restart", "2")
 			if got, err := c.do(1500*time.Millisecond, kv.Command{Op: kv.Get, Key: "x"}); err == nil {
@@ -62,14 +63,10 @@ func TestCopyOfARunningDisk(t *testing.T) {
 			c.put("y", "1")
 			c.mustRun("cluster", "stop", "2")
 			disk, older := filepath.Join(c.dir, "n1", "data"), t.TempDir()
-			if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
-				t.Fatal(err)
-			}
+			replaceFolder(t, older, disk)
 			c.put("x", "precious") // by nodes 1 and 3
 			c.mustRun("cluster", "crash", "1")
-			if err := errors.Join(os.RemoveAll(disk), os.CopyFS(disk, os.DirFS(older))); err != nil {
-				t.Fatal(err)
-			}
+			replaceFolder(t, disk, older)
 			c.mustRun("cluster", "restart", "1")
 			c.mustRun("cluster", "restart", "2")
 			if got := c.get("x"); got != "precious" {
@@ -96,18 +93,14 @@ func TestOlderDiskIsNoticedLate(t *testing.T) {
 			c.mustRun("cluster", "stop", "1")
 			c.mustRun("cluster", "stop", "2")
 			disk, older := filepath.Join(c.dir, "n2", "data"), t.TempDir()
-			if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
-				t.Fatal(err)
-			}
+			replaceFolder(t, older, disk)
 			c.mustRun("cluster", "restart", "2")
 			for range 3 { // Nodes 2 and 3 accept these. The later writes record on disk that the first is committed.
 				c.mustRun("kv", "put", "x", "precious")
 			}
 			c.mustRun("cluster", "crash", "2")
 			c.mustRun("cluster", "crash", "3")
-			if err := errors.Join(os.RemoveAll(disk), os.CopyFS(disk, os.DirFS(older))); err != nil {
-				t.Fatal(err)
-			}
+			replaceFolder(t, disk, older)
 			c.mustRun("cluster", "restart", "2")
 			c.mustRun("cluster", "restart", "1")
 			c.mustRun("kv", "put", "y", "1")
@@ -135,9 +128,7 @@ func TestOlderDiskOfTheSameLife(t *testing.T) {
 	c.mustRun("cluster", "compare")
 	disk, older := filepath.Join(c.dir, "n2", "data"), t.TempDir()
 	c.mustRun("cluster", "pause", "2")
-	if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
-		t.Fatal(err)
-	}
+	replaceFolder(t, older, disk)
 	c.mustRun("cluster", "resume", "2")
 	c.mustRun("cluster", "crash", "3")
 	for range 3 { // the later ones tell node 1's disk that the first is chosen
@@ -145,9 +136,7 @@ func TestOlderDiskOfTheSameLife(t *testing.T) {
 	}
 	c.mustRun("cluster", "crash", "1")
 	c.mustRun("cluster", "crash", "2")
-	if err := errors.Join(os.RemoveAll(disk), os.CopyFS(disk, os.DirFS(older))); err != nil {
-		t.Fatal(err)
-	}
+	replaceFolder(t, disk, older)
 	c.mustRun("cluster", "restart", "3")
 	c.mustRun("cluster", "restart", "2")
 	c.leader()
