@@ -66,8 +66,6 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 		return txnmanager.RequestLabel("Prepare", &m.Request, f)
 	case Vote:
 		return txnmanager.VoteLabel(m.Vote)
-	case ProposePrepared:
-		return i18n.Plain("ProposePrepared")
 	case Phase1a:
 		return i18n.Plain("Phase1a " + m.Ballot.String())
 	case Phase1b:
@@ -80,12 +78,8 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 		return i18n.Plain("Nack " + m.Ballot.String())
 	case Decide:
 		return txnmanager.DecisionLabel("Decide", m.Decision)
-	case Done:
-		return i18n.Plain("Done")
-	case AskFinished:
-		return i18n.Plain("AskFinished")
-	case Finished:
-		return i18n.Plain("Finished")
+	case ProposePrepared, Done, AskFinished, Finished:
+		return i18n.Plain(protocols.MessageType(message))
 	}
 	return txnmanager.MessageLabel(message, f)
 }

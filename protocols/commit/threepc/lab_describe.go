@@ -86,18 +86,10 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 		return txnmanager.RequestLabel("CanCommit", &m.Request, f)
 	case Vote:
 		return txnmanager.VoteLabel(m.Vote)
-	case PreCommit:
-		return i18n.Plain("PreCommit")
-	case PreAbort:
-		return i18n.Plain("PreAbort")
 	case Ack:
 		return i18n.New("display.commit.state", "Name", "Ack", "State", describeState(m.State))
-	case DoCommit:
-		return i18n.Plain("DoCommit")
-	case DoAbort:
-		return i18n.Plain("DoAbort")
-	case Done:
-		return i18n.Plain("Done")
+	case PreCommit, PreAbort, DoCommit, DoAbort, Done:
+		return i18n.Plain(protocols.MessageType(message))
 	case Poll:
 		return i18n.New("display.commit.poll")
 	case Report:

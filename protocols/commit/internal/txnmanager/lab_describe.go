@@ -155,16 +155,8 @@ func MessageLabel(message protocols.Message, f display.Formatter) i18n.Message {
 		return RequestLabel("Execute", &m.Request, f)
 	case Executed:
 		return i18n.Plain("Executed " + strings.ToUpper(string(m.Vote)))
-	case Performed:
-		return i18n.Plain("Performed")
-	case Probe:
-		return i18n.Plain("Probe")
-	case ProbeReply:
-		return i18n.Plain("ProbeReply")
-	case AskOutcome:
-		return i18n.Plain("AskOutcome")
-	case AskOutcomeReply:
-		return i18n.Plain("AskOutcomeReply")
+	case Performed, Probe, ProbeReply, AskOutcome, AskOutcomeReply:
+		return i18n.Plain(protocols.MessageType(message))
 	}
 	return i18n.Message{}
 }
