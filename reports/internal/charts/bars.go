@@ -11,7 +11,7 @@ import (
 // scale. A bar is a stack of up to three parts: the first is solid, the second is hatched, and the
 // third is an empty outline.
 type Bars struct {
-	// X is the axis along the bars. It is never logarithmic.
+	// X is the axis along the bars. It is linear, and ends after the longest bar.
 	X Axis
 	// Parts names the parts of the bars for the legend, which omits a part that no bar has.
 	Parts []string
@@ -25,7 +25,7 @@ type Bars struct {
 type BarRow struct {
 	// Label is the text at the left of the row.
 	Label string
-	// Bars holds a bar for each column. If it is nil, the row is a heading for the rows below it.
+	// Bars holds a bar for each column.
 	Bars []Bar
 }
 
@@ -88,9 +88,6 @@ func (b *Bars) Draw(title string) []byte {
 		}
 	}
 	step, count := tickStep(longest, 6/len(b.Columns)+1)
-	if b.X.IsPercent {
-		step, count = 50, 2
-	}
 	labelWidth = min(labelWidth, labelWidthMax)
 	left := labelWidth + 3*margin
 	columnWidth := (chartWidth - left) / vg.Length(len(b.Columns))
@@ -102,11 +99,7 @@ func (b *Bars) Draw(title string) []byte {
 	return drawChart(title, legend, height, func(c draw.Canvas) {
 		for i, row := range b.Rows {
 			y := rowsTop - barRowHeight*(vg.Length(i)+0.5)
-			if row.Bars == nil {
-				drawText(c, headingFont, margin, y-1, alignLeft, row.Label)
-			} else {
-				drawText(c, textFont, left-2*margin, y, alignRight, shorten(textFont, row.Label, labelWidth))
-			}
+			drawText(c, textFont, left-2*margin, y, alignRight, shorten(textFont, row.Label, labelWidth))
 		}
 		for column, heading := range b.Columns {
 			box := area(c, left+columnWidth*vg.Length(column), 2*lineHeight, columnWidth-valueWidth-2*margin, rowsTop-2*lineHeight)
@@ -129,9 +122,6 @@ func (b *Bars) drawColumn(box draw.Canvas, column int, step float64, tickCount i
 		drawText(box, tickFont, x, box.Min.Y-11, alignCenter, formatTick(step*float64(i)))
 	}
 	for i, row := range b.Rows {
-		if row.Bars == nil {
-			continue
-		}
 		y, total := box.Max.Y-barRowHeight*(vg.Length(i)+0.5), 0.0
 		for part, length := range row.Bars[column].Lengths {
 			if length > 0 {

@@ -74,7 +74,7 @@ func TestChartsShowTheirTitleLegendAndAxes(t *testing.T) {
 	for _, chart := range []Chart{
 		&Lines{X: Axis{Label: "across"}, BandName: "second", Panels: []Panel{{Title: "name", Series: line, Bands: []Band{{From: 1, To: 2}}}, {}}},
 		&Bars{X: Axis{Label: "across"}, Parts: []string{"first", "second", "unused"}, Columns: []string{""}, Rows: []BarRow{
-			{Label: "heading"}, {Label: "name", Bars: []Bar{{Lengths: []float64{1, 2, 0}}}}, {Bars: []Bar{{}}},
+			{Label: "name", Bars: []Bar{{Lengths: []float64{1, 2, 0}}}}, {Bars: []Bar{{}}},
 		}},
 	} {
 		svg := string(chart.Draw("title"))
