@@ -232,10 +232,7 @@ func (r *Recording) measure() sample {
 	if s.deadline = int64(time.Second); r.Clock == history.LineNumbers {
 		s.deadline = math.MaxInt64 / 4 // Without times, no operation is late.
 	}
-	var faults []measure.Window
-	for _, f := range r.Faults {
-		faults = append(faults, measure.Window{From: f.From, To: f.To})
-	}
+	faults := mapOf(r.Faults, func(f history.Fault) measure.Window { return measure.Window{From: f.From, To: f.To} })
 	s.faultWindows = measure.FaultWindows(faults, s.deadline, s.end)
 	s.measureHistory()
 	var places []place

@@ -384,7 +384,7 @@ func TestChinese(t *testing.T) {
 	full := fullComparison(t)
 	r := *full.report
 	r.Lang = "zh"
-	plots := full.measurements.drawPlots(&r)
+	plots := r.drawPlots()
 	sections := r.sections(plots)
 	var page strings.Builder
 	if err := r.writeMarkdown(&page, sections); err != nil {

@@ -9,19 +9,6 @@ import (
 	"quorumlab/reports/internal/charts"
 )
 
-// plottedSamples returns the measurements to plot for the protocol configuration that row
-// describes, one sample for each random seed. They come from the runs with a network partition or,
-// if there are none, from the runs with the first kind of fault in row.Phases. row must point into
-// r.Rows.
-func (m *Measurements) plottedSamples(r *Report, row *RowReport) []sample {
-	for i := range r.Rows {
-		if &r.Rows[i] == row {
-			return find(m.rows[i].Phases, func(p *Phase) bool { return p.Name == row.mainPhase().Name }).samples
-		}
-	}
-	return nil
-}
-
 // timePanel returns one panel of a plot over time, with the given chart lines (series). The panel's
 // title is the name of the protocol configuration that row describes. The periods in which the
 // given run had a fault are shaded.
@@ -43,12 +30,12 @@ const (
 // latencyPlot returns a scatter plot of each operation's latency and outcome over time. It has a
 // panel for each protocol configuration in rows, which shows that configuration's first run. It
 // returns nil if there are only a few operations, or if they have no timestamps.
-func (m *Measurements) latencyPlot(r *Report, rows []*RowReport) *plot {
+func (r *Report) latencyPlot(rows []*RowReport) *plot {
 	chart := &charts.Lines{X: r.axis("time"), Y: r.logAxis("latency"), BandName: r.legend("fault")[0]}
 	var slowest []rowValue
 	operationsMax := 0
 	for _, row := range rows {
-		run := &m.plottedSamples(r, row)[0]
+		run := &row.mainPhase().samples[0]
 		var all []charts.Series
 		var latencies []float64
 		for i, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
@@ -77,23 +64,15 @@ func (m *Measurements) latencyPlot(r *Report, rows []*RowReport) *plot {
 // stalenessPlot returns the plot of the cumulative distribution of how out of date the stale reads
 // were. It has a line for each protocol configuration in rows that had stale reads. It returns nil
 // if there are too few for a distribution.
-func (m *Measurements) stalenessPlot(r *Report, rows []*RowReport) *plot {
+func (r *Report) stalenessPlot(rows []*RowReport) *plot {
 	var panel charts.Panel
 	var oldest []rowValue
 	readsMax := 0
 	for _, row := range rows {
-		var ages []int64
-		for _, s := range m.plottedSamples(r, row) {
-			for _, read := range s.reads {
-				if read.K > 0 && read.Age > 0 {
-					ages = append(ages, read.Age)
-				}
-			}
-		}
+		ages := staleAges(row.mainPhase().samples)
 		if len(ages) == 0 {
 			continue
 		}
-		slices.Sort(ages)
 		series := charts.Series{Name: r.translate(row.Title)}
 		for percent := range 101 {
 			age, _ := measure.Percentile(ages, 10*percent)

@@ -44,11 +44,8 @@ type item struct {
 }
 
 // itemsOf returns a bulleted list with one entry for each of the texts.
-func itemsOf(texts ...i18n.Message) (items []item) {
-	for _, text := range texts {
-		items = append(items, item{Text: text})
-	}
-	return items
+func itemsOf(texts ...i18n.Message) []item {
+	return mapOf(texts, func(text i18n.Message) item { return item{Text: text} })
 }
 
 // link is a hyperlink to another file in the report's folder.
@@ -97,10 +94,7 @@ func (r *Report) methodSections() []section {
 	}
 	designs := section{Columns: columns("design", "protocol", "parameters", "pacelc", "unsupported", "remarks")}
 	for _, row := range r.Rows {
-		var unsupported []i18n.Message
-		for _, kind := range row.Unsupported {
-			unsupported = append(unsupported, kindName(kind))
-		}
+		unsupported := mapOf(row.Unsupported, kindName)
 		designs.Rows = append(designs.Rows, []i18n.Message{
 			row.Title, i18n.Plain(row.Protocol), i18n.Plain(row.Parameters), i18n.Plain(row.PACELC.Label), i18n.List(unsupported...), i18n.Sentences(row.Explanations...),
 		})
@@ -127,7 +121,7 @@ const inputsID = "inputs"
 func (r *Report) violationSections() []section {
 	var all []section
 	for i := range r.Rows {
-		var models []string // These are the models of the last section.
+		var models []i18n.Message // These are the models of the last section.
 		for _, v := range r.Rows[i].Verdicts {
 			c := v.Counterexample
 			if c == nil {
@@ -137,22 +131,11 @@ func (r *Report) violationSections() []section {
 			if models == nil || all[last].Code != c.Command || !all[last].Text.Equal(c.Explanation) {
 				all, models = append(all, c.section()), nil
 			}
-			models = append(models, v.Model)
-			all[len(all)-1].Title = violationTitle(r.Rows[i].Title, models)
+			models = append(models, modelName(v.Model))
+			all[len(all)-1].Title = i18n.New("report.violation.title", "Row", r.Rows[i].Title, "Count", len(models), "Models", i18n.And(models...))
 		}
 	}
 	return all
-}
-
-// violationTitle returns the heading for a counterexample, which says that a protocol violates some
-// consistency models. The first argument is the display name of the protocol with its parameters,
-// and the second lists the names of the violated models.
-func violationTitle(configuration i18n.Message, models []string) i18n.Message {
-	var names []i18n.Message
-	for _, model := range models {
-		names = append(names, modelName(model))
-	}
-	return i18n.New("report.violation.title", "Row", configuration, "Count", len(names), "Models", i18n.And(names...))
 }
 
 // section returns the part of the report's page that explains the counterexample and links to its

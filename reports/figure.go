@@ -119,3 +119,12 @@ func sumOf[T any, N int | int64](list []T, valueOf func(T) N) (sum N) {
 	}
 	return sum
 }
+
+// mapOf returns convert(element) for each element of a list, or nil if it has none.
+func mapOf[T, U any](list []T, convert func(T) U) (converted []U) {
+	converted = slices.Grow(converted, len(list))
+	for _, element := range list {
+		converted = append(converted, convert(element))
+	}
+	return converted
+}

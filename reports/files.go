@@ -55,7 +55,7 @@ func (m *Measurements) write(ctx context.Context, lab *scenarios.Lab, r *Report,
 			return fmt.Errorf("%s: %w", m.rows[i].ID, err)
 		}
 	}
-	plots := m.drawPlots(r)
+	plots := r.drawPlots()
 	sections := r.sections(plots)
 	files := map[string]func(io.Writer) error{
 		"report.md":   func(w io.Writer) error { return r.writeMarkdown(w, sections) },

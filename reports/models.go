@@ -65,10 +65,7 @@ func definitionOf(model string) *invariant.Description {
 // the length of each search. It returns the results in the order of the models.
 func checkModels(ctx context.Context, h checker.MixedHistory, models []Model) []checker.ModelResult {
 	h.Search.MaxSteps, h.MaxSequentialSteps = maxLinearizableSteps, maxSequentialSteps
-	var names []string
-	for _, m := range models {
-		names = append(names, m.Name)
-	}
+	names := mapOf(models, func(m Model) string { return m.Name })
 	causal := slices.Index(names, property.Causal)
 	if causal < 0 || len(h.History) <= maxCausalOperations {
 		return h.CheckModels(ctx, names...)

@@ -24,7 +24,7 @@ func plotsOf(t *testing.T, ids ...string) []plot {
 	m := *full.measurements
 	m.rows = slices.DeleteFunc(slices.Clone(m.rows), func(row Row) bool { return !slices.Contains(ids, row.ID) })
 	r := m.Summarize("quorumlab report", "")
-	return m.drawPlots(r)
+	return r.drawPlots()
 }
 
 // countWords counts the words that a page shows at first outside its table. Two Chinese characters count as a word.
@@ -101,7 +101,7 @@ func TestPlotsHaveALegendAndAxesWithUnits(t *testing.T) {
 	for _, lang := range []string{"en", "zh"} {
 		r := *full.report
 		r.Lang = lang
-		plots := full.measurements.drawPlots(&r)
+		plots := r.drawPlots()
 		if len(plots) != 5 {
 			t.Errorf("%d plots", len(plots))
 		}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker/history"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports/internal/charts"
@@ -22,16 +21,16 @@ type plot struct {
 
 // drawPlots returns all plots of the report r in its language. It omits those that would show
 // nothing.
-func (m *Measurements) drawPlots(r *Report) (plots []plot) {
+func (r *Report) drawPlots() (plots []plot) {
 	stores, commit := r.groups()
 	overTime := stores
 	if len(stores) == 0 {
 		overTime = commit
 	}
 	for _, p := range []*plot{
-		m.stalenessPlot(r, stores),
+		r.stalenessPlot(stores),
 		r.visibilityPlot(stores),
-		m.latencyPlot(r, overTime),
+		r.latencyPlot(overTime),
 		r.costPlot(stores),
 		r.inDoubtPlot(commit),
 	} {
@@ -61,11 +60,8 @@ func (r *Report) logAxis(name string) charts.Axis {
 
 // legend returns translated labels for a chart's legend or columns, one for each name. The label
 // for the name "minority" has the translation ID "report.legend.minority".
-func (r *Report) legend(names ...string) (texts []string) {
-	for _, name := range names {
-		texts = append(texts, r.translate(i18n.New("report.legend."+name)))
-	}
-	return texts
+func (r *Report) legend(names ...string) []string {
+	return mapOf(names, func(name string) string { return r.translate(i18n.New("report.legend." + name)) })
 }
 
 // rowValue pairs a protocol configuration (a row of the report) with one of its measurements, such
@@ -98,51 +94,27 @@ func describeMillis(millis float64) i18n.Message {
 	return i18n.New("report.millis", "Value", formatBriefly(millis))
 }
 
-// readWriteBars returns a bar chart that compares one measurement for reads and for writes, with a
-// pair of bars for each protocol configuration in rows. It also returns the plotted values. axis
-// selects the label of the axis. valueOf returns the measurement, or nil if there is none.
-func (r *Report) readWriteBars(rows []*RowReport, axis string, valueOf func(*RowReport, history.Kind) *float64) (chart *charts.Bars, reads, writes []rowValue) {
-	chart = &charts.Bars{X: r.axis(axis), Parts: r.legend("read", "write"), Columns: []string{"", ""}}
-	for _, row := range rows {
-		bars := make([]charts.Bar, 2)
-		read, write := valueOf(row, history.Read), valueOf(row, history.Write)
-		if read != nil {
-			bars[0], reads = charts.Bar{Lengths: []float64{*read}, Text: formatBriefly(*read)}, append(reads, rowValue{row, *read})
-		}
-		if write != nil {
-			bars[1], writes = charts.Bar{Lengths: []float64{0, *write}, Text: formatBriefly(*write)}, append(writes, rowValue{row, *write})
-		}
-		if read != nil || write != nil {
-			chart.Rows = append(chart.Rows, charts.BarRow{Label: r.translate(row.Title), Bars: bars})
-		}
-	}
-	return chart, reads, writes
-}
-
-// spread returns the difference between the highest and the lowest of the values. It returns 0 if
-// all values are equal after rounding for a chart's labels.
-func spread(values []rowValue) (difference float64) {
-	for _, a := range values {
-		for _, b := range values {
-			if formatBriefly(a.value) != formatBriefly(b.value) {
-				difference = max(difference, a.value-b.value)
-			}
-		}
-	}
-	return difference
-}
-
 // costPlot returns a bar chart of how many messages a read and a write take in each of the compared
 // protocol configurations (rows). It returns nil if a write takes equally many in all of them.
 func (r *Report) costPlot(rows []*RowReport) *plot {
-	costKind := map[history.Kind]string{history.Read: cost.Read, history.Write: cost.Write}
-	chart, _, writes := r.readWriteBars(rows, "messages", func(row *RowReport, kind history.Kind) *float64 {
-		if c := find(row.Cost, func(c *CostReport) bool { return c.Kind == costKind[kind] }); c != nil {
-			return &c.Messages.Median
+	chart := &charts.Bars{X: r.axis("messages"), Parts: r.legend("read", "write"), Columns: []string{"", ""}}
+	var writes []rowValue
+	for _, row := range rows {
+		bars := make([]charts.Bar, 2)
+		for _, c := range row.Cost {
+			median := c.Messages.Median
+			if c.Kind == cost.Read {
+				bars[0] = charts.Bar{Lengths: []float64{median}, Text: formatBriefly(median)}
+			} else {
+				bars[1] = charts.Bar{Lengths: []float64{0, median}, Text: formatBriefly(median)}
+				writes = append(writes, rowValue{row, median})
+			}
 		}
-		return nil
-	})
-	if spread(writes) == 0 {
+		if len(row.Cost) > 0 {
+			chart.Rows = append(chart.Rows, charts.BarRow{Label: r.translate(row.Title), Bars: bars})
+		}
+	}
+	if !slices.ContainsFunc(writes, func(w rowValue) bool { return formatBriefly(w.value) != formatBriefly(writes[0].value) }) {
 		return nil
 	}
 	messages := func(v float64) i18n.Message { return i18n.New("report.messages", "Value", formatBriefly(v)) }

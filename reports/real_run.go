@@ -298,11 +298,8 @@ func sideShares(shares []measure.SideShare) (cells [4]measure.Share) {
 }
 
 // sideCells returns the cells of sideColumns.
-func sideCells(shares [4]measure.Share) (cells []i18n.Message) {
-	for _, share := range shares {
-		cells = append(cells, percentCell(share.Answered, share.Total))
-	}
-	return cells
+func sideCells(shares [4]measure.Share) []i18n.Message {
+	return mapOf(shares[:], func(share measure.Share) i18n.Message { return percentCell(share.Answered, share.Total) })
 }
 
 // partitionSections returns a table with a row for each partition that has split the nodes, or nil if none has.
@@ -314,7 +311,7 @@ func (run *RealRun) partitionSections(ops []measure.Operation) []section {
 	}
 	for _, f := range result.Faults {
 		if splitsCluster(f) && f.To > f.From {
-			shares := measure.Availability(slices.Values(ops), []measure.Window{{From: int64(f.From), To: int64(f.To)}}, int64(result.Run.Deadline), int64(result.Duration))
+			shares := measure.Availability(slices.Values(ops), []measure.Window{windowOf(f)}, int64(result.Run.Deadline), int64(result.Duration))
 			s.Rows = append(s.Rows, append([]i18n.Message{i18n.Plain(f.FormatGroups()), timeCell(f.From), timeCell(f.To)}, sideCells(sideShares(shares))...))
 		}
 	}

@@ -163,6 +163,8 @@ type PhaseReport struct {
 	// Verdicts holds the result in this situation for each of the consistency models in
 	// Report.Models. Linearizability is first.
 	Verdicts []verdict.Status `json:"verdicts"`
+
+	samples []sample
 }
 
 // SideReport holds what the clients at one place saw during a fault, such as those in a region, on the minority side of

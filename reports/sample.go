@@ -258,7 +258,7 @@ func (s *sample) setWindows(ready int64) {
 	if len(s.faults) == 0 {
 		return
 	}
-	s.during = measure.Window{From: int64(s.faults[0].From), To: int64(s.faults[0].To)}
+	s.during = windowOf(s.faults[0])
 	for _, f := range s.faults {
 		s.during.From, s.during.To = min(s.during.From, int64(f.From)), max(s.during.To, int64(f.To))
 	}
@@ -312,4 +312,8 @@ func (s *sample) measureNodes(result *runner.Result) {
 		s.lostWrites.UnsettledRuns = 1
 	}
 	s.replicaFigures = s.measureReplicas(truth)
+}
+
+func windowOf(f faultlog.FaultSpan) measure.Window {
+	return measure.Window{From: int64(f.From), To: int64(f.To)}
 }

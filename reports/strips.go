@@ -38,10 +38,7 @@ type Strip struct {
 
 // newStrip returns the strip for the requests of a place, and whether its last outage has ended.
 func (s *sample) newStrip(name string, requests []measure.Operation) (strip Strip, isOver bool) {
-	var faults []measure.Window
-	for _, f := range s.faults {
-		faults = append(faults, measure.Window{From: int64(f.From), To: int64(f.To)})
-	}
+	faults := mapOf(s.faults, windowOf)
 	strip.Place = name
 	strip.Outages, isOver = measure.Outages(requests, faults, s.deadline)
 	if last := len(strip.Outages) - 1; last >= 0 && !s.hasHealed() && s.workloadEnd-strip.Outages[last].To < s.longestPause(requests) {

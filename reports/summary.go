@@ -103,7 +103,7 @@ func (r *RowReport) explain() {
 func (r *Row) summarizePhase(phase *Phase, models []Model) PhaseReport {
 	samples := phase.samples
 	p := PhaseReport{
-		Name: phase.Name, Runs: len(samples), Sides: summarizePlaces(samples), Timeline: worstSample(samples).timeline(),
+		samples: samples, Name: phase.Name, Runs: len(samples), Sides: summarizePlaces(samples), Timeline: worstSample(samples).timeline(),
 		Staleness: summarizeStaleness(samples), InDoubt: summarizeInDoubt(samples), Replicas: summarizeReplicas(samples),
 	}
 	if r.isInComparison() {
@@ -147,10 +147,7 @@ func summarizePlaces(samples []sample) []SideReport {
 	}
 	sides := []SideReport{}
 	for _, name := range slices.SortedFunc(maps.Keys(visits), compareSides) {
-		var places []*place
-		for _, v := range visits[name] {
-			places = append(places, v.place)
-		}
+		places := mapOf(visits[name], func(v visit) *place { return v.place })
 		sides = append(sides, SideReport{
 			Side: name, Total: newAvailability(places), Kinds: summarizeKinds(places),
 			Outage: newFigure(visits[name], "ms", 0, func(v *visit) *float64 { return optionalMillis(v.outage(v.place), v.strip.Place != "") }),
@@ -228,7 +225,6 @@ func summarizeReplicas(samples []sample) *ReplicaReport {
 // summarizeStaleness counts the stale reads of several runs, and aggregates how outdated they were.
 // Each sample holds the measurements of one run.
 func summarizeStaleness(samples []sample) (r StalenessReport) {
-	var ages []int64
 	percentages := make([]*float64, len(samples))
 	for i := range samples {
 		s, stale := &samples[i], 0
@@ -236,18 +232,28 @@ func summarizeStaleness(samples []sample) (r StalenessReport) {
 			if read.K > 0 {
 				stale, r.MaxMissedWrites = stale+1, max(r.MaxMissedWrites, read.K)
 			}
-			if read.K > 0 && read.Age > 0 {
-				ages = append(ages, read.Age)
-			}
 		}
 		r.Reads, r.Stale = r.Reads+len(s.reads), r.Stale+stale
 		percentages[i] = mean(100*stale, len(s.reads))
 	}
 	r.Percent = newFigure(percentages, "%", 0, func(percent **float64) *float64 { return *percent })
 	r.PercentInFault = newFigure(samples, "%", 0, (*sample).stalePercent)
-	slices.Sort(ages)
+	ages := staleAges(samples)
 	r.AgeP50, r.AgeP99, r.AgeMax = percentileMillis(ages, 500), percentileMillis(ages, 990), percentileMillis(ages, 1000)
 	return r
+}
+
+// staleAges returns the known ages of the stale reads in ascending order.
+func staleAges(samples []sample) (ages []int64) {
+	for i := range samples {
+		for _, read := range samples[i].reads {
+			if read.K > 0 && read.Age > 0 {
+				ages = append(ages, read.Age)
+			}
+		}
+	}
+	slices.Sort(ages)
+	return ages
 }
 
 // stalePercent returns the percentage of stale reads among those that were due during the faults and answered, or nil.

@@ -12,11 +12,7 @@ import (
 // columns returns the translatable column titles for a table of a report. Each of names is looked
 // up in the translation catalog as "report.column.<name>".
 func columns(names ...string) []i18n.Message {
-	headers := make([]i18n.Message, len(names))
-	for i, name := range names {
-		headers[i] = i18n.New("report.column." + name)
-	}
-	return headers
+	return mapOf(names, func(name string) i18n.Message { return i18n.New("report.column." + name) })
 }
 
 // verdictCell returns a table cell with the symbol for a check's result, such as ✓ or ✗, followed
