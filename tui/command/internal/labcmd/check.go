@@ -232,11 +232,7 @@ func (l *lab) checkSmallModels(ctx context.Context, series scenarios.Series, opt
 // file of --trace cannot be written.
 func (l *lab) showLastModel(report *smallModelsReport, result *scenarios.CheckResult, models []protocols.CheckModel, flags checkFlags) error {
 	model, printer := report.add(models[0].Name, result, flags), &checkPrinter{lab: l, result: result, flags: flags}
-	written, err := l.writeCounterexample(result, flags.trace)
-	l.PrintResult(report, func() { printer.printWithName(model) })
-	if written && err == nil {
-		l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
-	}
+	err := printer.show(report, func() { printer.printWithName(model) })
 	if rest := cli.Map(models[1:], func(m protocols.CheckModel) string { return m.Name }); len(rest) > 0 {
 		l.Hint("%s", l.Text(i18n.New("command.check.models-left", "Names", i18n.List(rest...))))
 	}
@@ -278,27 +274,26 @@ func (l *lab) showCheck(result *scenarios.CheckResult, flags checkFlags) error {
 	if len(result.MissedSituations) > 0 && flags.resume != "" {
 		l.Hint("only what occurred after --continue counts; search in one go to be sure")
 	}
-	// Write the trace first: the reader of our output may exit, which ends this process.
-	written, err := l.writeCounterexample(result, flags.trace)
 	printer := &checkPrinter{lab: l, result: result, flags: flags}
 	report := newCheckReport(result, flags)
-	l.PrintResult(report, func() { printer.print(report) })
-	if written && err == nil {
-		l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
-	}
-	return err
+	return printer.show(report, func() { printer.print(report) })
 }
 
-// writeCounterexample writes the model checker's first counterexample to the named file, unless file
-// is "". It reports whether it tried to write one.
-func (l *lab) writeCounterexample(result *scenarios.CheckResult, file string) (written bool, err error) {
-	if file == "" {
-		return false, nil
+// show writes the first counterexample to the file of --trace, if that is given, and then prints report or calls printText.
+// The file comes first because the reader of the output may exit, which ends this process.
+func (c *checkPrinter) show(report any, printText func()) (err error) {
+	l, file := c.lab, c.flags.trace
+	var counterexample *explore.Trace
+	if file != "" {
+		if counterexample = c.result.Counterexample(); counterexample == nil {
+			l.Hint("nothing is violated, so no trace is written")
+		} else {
+			err = cli.CreateFile(file, counterexample.Write)
+		}
 	}
-	counterexample := result.Counterexample()
-	if counterexample == nil {
-		l.Hint("nothing is violated, so no trace is written")
-		return false, nil
+	l.PrintResult(report, printText)
+	if counterexample != nil && err == nil {
+		l.PrintRepeatCommand(cli.CommandLine("replay", file))
 	}
-	return true, cli.CreateFile(file, counterexample.Write)
+	return err
 }
