@@ -93,9 +93,6 @@ func (p Painter) Holds(text string) string { return p.withStyle("36", text) }
 // Violated returns text in bold yellow, the colour of violations, faults and errors.
 func (p Painter) Violated(text string) string { return p.withStyle("1;33", text) }
 
-// unknown returns text in magenta, the colour of an inconclusive verdict.
-func (p Painter) unknown(text string) string { return p.withStyle("35", text) }
-
 // ErrorTrackingWriter remembers the first error of a writer, so that results cannot get lost
 // unnoticed.
 type ErrorTrackingWriter struct {
@@ -132,5 +129,5 @@ func (p Painter) ForSymbol(symbol, text string) string {
 	case verdict.SymbolViolated, verdict.SymbolUnexpected:
 		return p.Violated(text)
 	}
-	return p.unknown(text)
+	return p.withStyle("35", text) // magenta
 }

@@ -184,9 +184,7 @@ func printAnswer(e *env, q *question.Question, answer *question.Answer) {
 func printResult(e *env, r *question.Result, repeatsBounds bool) {
 	fmt.Fprintln(e.Out, "\n"+e.Paint.Strong(e.Text(r.Headline())))
 	paragraph := func(prefix string, text i18n.Message) {
-		if !text.IsZero() {
-			labcli.PrintParagraph(e.Out, prefix, strings.Repeat(" ", tui.Columns(prefix)), e.Text(text))
-		}
+		e.PrintWrapped(prefix, strings.Repeat(" ", tui.Columns(prefix)), text)
 	}
 	paragraph("  ", r.Reason)
 	if repeatsBounds {

@@ -11,7 +11,6 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -33,20 +32,19 @@ func (e *Env) ShowProgress(m i18n.Message) { e.Progress.Show(e.Text(m)) }
 // was written too recently.
 func (e *Env) UpdateProgress(m i18n.Message) { e.Progress.Update(e.Text(m)) }
 
-// PrintParagraph prints m as an indented, word-wrapped paragraph. It prints nothing if m is empty.
-func (e *Env) PrintParagraph(m i18n.Message) {
+// PrintWrapped is the function PrintParagraph for a message. It prints nothing if m is empty.
+func (e *Env) PrintWrapped(firstPrefix, indent string, m i18n.Message) {
 	if !m.IsZero() {
-		PrintParagraph(e.Out, ItemIndent, ContinuationIndent, e.Text(m))
+		PrintParagraph(e.Out, firstPrefix, indent, e.Text(m))
 	}
 }
 
+// PrintParagraph prints m as an indented, word-wrapped paragraph. It prints nothing if m is empty.
+func (e *Env) PrintParagraph(m i18n.Message) { e.PrintWrapped(ItemIndent, ContinuationIndent, m) }
+
 // PrintDetail prints m as a word-wrapped paragraph that is indented further than the preceding
 // line, which it explains. It prints nothing if m is empty.
-func (e *Env) PrintDetail(m i18n.Message) {
-	if !m.IsZero() {
-		PrintParagraph(e.Out, ContinuationIndent, ContinuationIndent, e.Text(m))
-	}
-}
+func (e *Env) PrintDetail(m i18n.Message) { e.PrintWrapped(ContinuationIndent, ContinuationIndent, m) }
 
 // PrintConclusion prints the last line of a command's result, with the symbol and the colour for
 // the given status, such as ✓ for a pass.
@@ -205,19 +203,7 @@ func (e *Env) PrintEditCommand(f *scenarios.Failure, file string) {
 
 // PrintTable prints rows of messages in aligned columns. The first row is the header.
 func (e *Env) PrintTable(rows [][]i18n.Message) {
-	widths := make([]int, len(rows[0]))
-	for _, row := range rows {
-		for i, cell := range row {
-			widths[i] = max(widths[i], tui.Columns(e.Text(cell)))
-		}
-	}
-	for _, row := range rows {
-		var line strings.Builder
-		for i, text := range cli.Map(row, e.Text) {
-			line.WriteString(text + strings.Repeat(" ", widths[i]+2-tui.Columns(text)))
-		}
-		fmt.Fprintln(e.Out, strings.TrimRight(line.String(), " "))
-	}
+	PrintColumns(e.Out, cli.Map(rows, func(row []i18n.Message) []string { return cli.Map(row, e.Text) }))
 }
 
 // FromSeconds converts a number of seconds to a duration.

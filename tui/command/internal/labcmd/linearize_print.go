@@ -154,9 +154,7 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 	if isListed := l.printAnomalies(result); file.Explanation != "" && !isListed {
 		labcli.PrintParagraph(l.Out, "    ", "    ", l.abbreviateExplanation(result.Explanation))
 	}
-	if lines := locateCounterexample(result); !lines.IsZero() {
-		labcli.PrintParagraph(l.Out, "    ", "    ", l.Text(lines))
-	}
+	l.PrintWrapped("    ", "    ", locateCounterexample(result))
 	if file.Open > 0 {
 		l.Hint("%s: %s never completed", file.File, cli.Plural(file.Open, "operation"))
 	}

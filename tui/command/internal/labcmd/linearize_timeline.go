@@ -64,9 +64,7 @@ func (l *lab) printTimeline(t *timeline.Timeline, indent string, first int) {
 	labcli.PrintParagraph(l.Out, indent, indent, l.Text(i18n.Sentences(t.Legend(), t.Assumptions())))
 	for _, f := range t.Findings()[first:] {
 		fmt.Fprintln(l.Out, indent+l.Paint.ForStatus(f.Status, l.Text(f.Claim)))
-		if !f.Reason.IsZero() {
-			labcli.PrintParagraph(l.Out, indent+"  ", indent+"  ", l.Text(f.Reason))
-		}
+		l.PrintWrapped(indent+"  ", indent+"  ", f.Reason)
 	}
 }
 

@@ -291,35 +291,26 @@ func prepareReportFolder(folder string) (undo func(), err error) {
 // printAnswer prints the first screen of a report. It then prints any results that point to a bug in quorumlab, and
 // the scenario's expected results that were not checked.
 func (l *lab) printAnswer(report *reports.Report) {
-	paragraph := func(text i18n.Message) {
-		if !text.IsZero() {
-			labcli.PrintParagraph(l.Out, "", "", l.Text(text))
-		}
-	}
 	if report.Inputs != nil {
-		paragraph(report.Inputs.Title)
-		paragraph(report.DescribeAssumptions())
-		paragraph(report.Inputs.RoundTrips)
+		l.PrintWrapped("", "", report.Inputs.Title)
+		l.PrintWrapped("", "", report.DescribeAssumptions())
+		l.PrintWrapped("", "", report.Inputs.RoundTrips)
 		fmt.Fprintln(l.Out)
 	}
 	fmt.Fprintln(l.Out, l.Paint.Strong(l.Text(report.Answer)))
-	paragraph(report.Price)
+	l.PrintWrapped("", "", report.Price)
 	table := report.Table()
 	l.printAnswerTable(table)
-	paragraph(table.Note)
-	paragraph(table.Legend)
+	l.PrintWrapped("", "", table.Note)
+	l.PrintWrapped("", "", table.Legend)
 	for _, row := range report.Rows {
 		for _, cell := range row.OpenTargets() {
 			labcli.PrintParagraph(l.Out, cell.Status.Symbol()+" "+l.Text(row.Title)+": ", "    ", l.Text(cell.DescribeFinding()))
 		}
 	}
-	if prediction := report.Prediction(); !prediction.IsZero() {
-		labcli.PrintParagraph(l.Out, "", "    ", l.Text(prediction))
-	}
+	l.PrintWrapped("", "    ", report.Prediction())
 	for _, row := range report.Partition {
-		if !row.NotMeasured.IsZero() {
-			labcli.PrintParagraph(l.Out, l.Text(i18n.List(row.Title, i18n.New("report.measured.nothing")))+": ", "    ", l.Text(row.NotMeasured))
-		}
+		l.PrintWrapped(l.Text(i18n.List(row.Title, i18n.New("report.measured.nothing")))+": ", "    ", row.NotMeasured)
 	}
 	for _, bug := range report.Bugs {
 		labcli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug in quorumlab: "), "    ", l.Text(bug))

@@ -152,9 +152,7 @@ func (l *lab) printStage(r *assignment.StageResult) {
 	switch r.Status {
 	case verdict.Holds:
 		l.PrintWithSymbol(verdict.SymbolHolds, i18n.Plain(r.Stage), i18n.New("assignment.passed", "Title", r.Title, "Runs", runs))
-		if !r.Reason.IsZero() {
-			l.PrintDetail(r.Reason)
-		}
+		l.PrintDetail(r.Reason)
 		if l.Verbose && len(r.Unexercised) > 0 {
 			l.PrintDetail(i18n.New("assignment.unexercised", "Names", i18n.List(r.Unexercised...)))
 		}
