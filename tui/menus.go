@@ -12,16 +12,6 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// newMenuItem converts a menu entry that the debugger offers, such as crashing a certain node, into
-// a line of a terminal menu. Choosing the line performs that action.
-func (m *Model) newMenuItem(entry stepper.MenuEntry) menuItem {
-	return menuItem{
-		text:    strings.TrimSpace(m.render(entry.Label) + "  " + m.render(entry.Detail)),
-		refusal: entry.Refusal,
-		choose:  func() tea.Cmd { return m.do(entry.Command) },
-	}
-}
-
 // newBranchMenu returns the menu for switching between runs. It lists the scenario's runs, and the
 // variations of them that the user has created, for example by crashing a node.
 func newBranchMenu(m *Model) *menu {

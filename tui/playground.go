@@ -1,6 +1,8 @@
 package tui
 
 import (
+	"strings"
+
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/protocols/i18n"
@@ -13,7 +15,11 @@ import (
 func (m *Model) newEntryMenu(title i18n.Message, entries []stepper.MenuEntry) *menu {
 	u := &menu{title: title}
 	for i, entry := range entries {
-		u.items = append(u.items, m.newMenuItem(entry))
+		u.items = append(u.items, menuItem{
+			text:    strings.TrimSpace(m.render(entry.Label) + "  " + m.render(entry.Detail)),
+			refusal: entry.Refusal,
+			choose:  func() tea.Cmd { return m.do(entry.Command) },
+		})
 		if entry.IsCurrent {
 			u.cursor = i
 			u.items[i].choose = func() tea.Cmd { return nil }
