@@ -18,10 +18,7 @@ func CheckService(ctx context.Context, setup *sim.Setup, ops history.History, op
 
 func checkService(ctx context.Context, setup *sim.Setup, ops history.History, options history.Options) history.Result {
 	newModel := func() protocols.Model {
-		config := protocols.Config{Members: slices.Clone(setup.Members), Tick: setup.Tick, Parameters: setup.Parameters}
-		for i := range setup.Names {
-			config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
-		}
+		config := protocols.Config{Nodes: setup.NodeIDs(), Members: slices.Clone(setup.Members), Tick: setup.Tick, Parameters: setup.Parameters}
 		return setup.Protocol.Lab.Service.NewModel(config)
 	}
 	return history.CheckService(ctx, ops, newModel, record.DescribeValue, options)

@@ -48,6 +48,15 @@ type Setup struct {
 // members.
 func (s *Setup) Servers() int { return len(s.Names) - s.Protocol.Lab.Applications }
 
+// NodeIDs returns a new slice with the IDs of all nodes, in ascending order.
+func (s *Setup) NodeIDs() []protocols.NodeID {
+	ids := make([]protocols.NodeID, len(s.Names))
+	for i := range ids {
+		ids[i] = protocols.NodeID(i + 1)
+	}
+	return ids
+}
+
 // State is the state of the whole simulated system, as plain data.
 type State struct {
 	// Now is the simulated time. Only the scheduler advances it.
@@ -175,7 +184,7 @@ func (s *Setup) ParametersWith(own map[string]string) map[string]string {
 // setting on which all nodes must agree.
 func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) {
 	config := protocols.Config{
-		Self: id, Members: slices.Clone(s.Members), Tick: cmp.Or(edit.Tick, s.Tick), Parameters: s.ParametersWith(edit.Parameters),
+		Self: id, Nodes: s.NodeIDs(), Members: slices.Clone(s.Members), Tick: cmp.Or(edit.Tick, s.Tick), Parameters: s.ParametersWith(edit.Parameters),
 	}
 	switch {
 	case s.SkipConfigCheck && edit.Peers != nil:
@@ -191,9 +200,6 @@ func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) 
 		default:
 			return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
 		}
-	}
-	for i := range s.Names {
-		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
 	}
 	if s.NewStateMachine != nil {
 		config.Machine = s.NewStateMachine()
@@ -270,9 +276,11 @@ func (w *World) apply(step *Step) {
 
 // Capabilities returns what the cluster can do.
 func (s *Setup) Capabilities() protocols.Capabilities {
-	config := protocols.Config{Self: 1, Tick: s.Tick, Members: s.Members, Parameters: s.Parameters}
-	for id := range protocols.NodeID(len(s.Names)) {
-		config.Nodes = append(config.Nodes, id+1)
-	}
-	return s.Protocol.Capabilities(config)
+	return s.Protocol.Capabilities(s.ServerConfig(nil))
+}
+
+// ServerConfig returns the configuration of the first server, without a state machine. own overrides
+// the shared parameters, and may be nil.
+func (s *Setup) ServerConfig(own map[string]string) protocols.Config {
+	return protocols.Config{Self: 1, Nodes: s.NodeIDs(), Tick: s.Tick, Members: s.Members, Parameters: s.ParametersWith(own)}
 }

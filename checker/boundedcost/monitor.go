@@ -257,16 +257,7 @@ func GuaranteesOf(setup *sim.Setup, own map[string]string) protocols.Guarantees 
 	if setup.Protocol.Lab.Guarantees == nil {
 		return protocols.Guarantees{}
 	}
-	return setup.Protocol.Lab.Guarantees(ServerConfig(setup, own))
-}
-
-// ServerConfig returns the configuration of the first server, if it has the given parameters of its own.
-func ServerConfig(setup *sim.Setup, own map[string]string) protocols.Config {
-	config := protocols.Config{Self: 1, Tick: setup.Tick, Members: setup.Members, Parameters: setup.ParametersWith(own)}
-	for id := range protocols.NodeID(len(setup.Names)) {
-		config.Nodes = append(config.Nodes, id+1)
-	}
-	return config
+	return setup.Protocol.Lab.Guarantees(setup.ServerConfig(own))
 }
 
 // CheckStep implements Monitor.

@@ -197,11 +197,7 @@ func (s *Set) members(slot uint64) []protocols.NodeID {
 	if faults, given := s.toleratedFaults(); given && faults > 0 {
 		acceptors = min(acceptors, 2*faults+1)
 	}
-	all := make([]protocols.NodeID, acceptors)
-	for i := range all {
-		all[i] = protocols.NodeID(i + 1)
-	}
-	return all
+	return s.view.Setup().NodeIDs()[:acceptors]
 }
 
 // toleratedFaults returns how many acceptor failures Paxos Commit is configured to tolerate. This

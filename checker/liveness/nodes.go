@@ -410,7 +410,7 @@ func (m *monitor) hasWantedVoters() bool {
 	for i := range nodes {
 		nodes[i] = m.state.World.Nodes[i].Node
 	}
-	config := boundedcost.ServerConfig(setup, nil)
+	config := setup.ServerConfig(nil)
 	config.Members = setup.Protocol.Lab.WantedVoters(nodes, m.core.Nodes, m.state.Membership.Latest)
 	if config.Members == nil || slices.Equal(config.Members, m.state.Membership.Latest) {
 		return true

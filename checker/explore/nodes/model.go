@@ -162,7 +162,7 @@ func New(config Config) (*Model, error) {
 	}
 	protocol := &config.Protocol
 	m := &Model{
-		config: config, codec: config.Codec, nodeCount: len(config.Names), origins: make([]nodeOrigin, len(config.Names)),
+		config: config, codec: config.Codec, nodeCount: len(config.Names), ids: config.NodeIDs(), origins: make([]nodeOrigin, len(config.Names)),
 		checksDurability: protocol.HasInvariant("durability"), isCommitProtocol: protocol.HasInvariant("ac3"), checksLocks: protocol.HasInvariant("in-doubt-locks"),
 		checksExecution: protocol.HasInvariant("snapshot") || protocol.HasInvariant("exactly-once"), predicates: predicatesOf(&protocol.Lab),
 	}
@@ -171,9 +171,6 @@ func New(config Config) (*Model, error) {
 		_, ok := value.(protocols.Advisory)
 		return ok
 	})
-	for i := range config.Names {
-		m.ids = append(m.ids, protocols.NodeID(i+1))
-	}
 	if err := m.prepareClients(); err != nil {
 		return nil, err
 	}

@@ -61,10 +61,7 @@ func (m *Model) addOperator(id protocols.ClientID) error {
 		return fmt.Errorf("membership changes can be explored with at most %d nodes", maxNodesWithOperator)
 	}
 	// The commands are placeholders, because expandOperator chooses each membership.
-	operator := Client{Name: operatorName, Commands: make([]protocols.Command, changes), id: id}
-	for i := range m.serverCount() {
-		operator.Contacts = append(operator.Contacts, protocols.NodeID(i+1))
-	}
+	operator := Client{Name: operatorName, Contacts: m.setup.NodeIDs()[:m.serverCount()], Commands: make([]protocols.Command, changes), id: id}
 	m.operator = len(m.config.Clients)
 	m.config.Clients = append(slices.Clip(m.config.Clients), operator)
 	return nil
