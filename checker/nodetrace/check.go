@@ -56,9 +56,8 @@ type Incarnation struct {
 	Unfinished bool
 }
 
-// Locate returns where one replayed event is in the nodes' trace files. step is the event's number,
-// counted from 1, in the merged sequence of all nodes' events.
-func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
+// TimeOf returns when a step was taken, measured from the start of the first node. Steps count from 1.
+func (r *Report) TimeOf(step uint64) time.Duration { return r.run.stepTimes[step-1] }
 
 // Check replays the trace files (sources) that a cluster's real nodes have written. It checks them
 // against the protocol's invariants, and with those of the monitors for which traces suffice.

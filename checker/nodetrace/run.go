@@ -62,9 +62,8 @@ type Run struct {
 	// incarnations summarizes each lifetime of a node's process, from start to stop, that has been
 	// replayed to its end.
 	incarnations []Incarnation
-	// locations holds the position in the trace files of each replayed step, in the order of the
-	// replay.
-	locations []Location
+	// stepTimes holds the time of each step so far.
+	stepTimes []time.Duration
 	// missingEvidence says which kinds of information that invariants may need, such as a common
 	// real time, these traces do not provide.
 	missingEvidence invariant.MissingEvidence
@@ -78,8 +77,6 @@ type node struct {
 	file   string
 	id     protocols.NodeID
 	reader *trace.Reader
-	// incarnation says which lifetime of the node's process is being replayed, counted from 1.
-	incarnation int
 	// player replays the current lifetime of the node's process, or the next one if the node is
 	// down. It is nil at the end of the trace.
 	player *trace.Player
@@ -115,21 +112,6 @@ type node struct {
 type messageKey struct {
 	from, to protocols.NodeID
 	hash     uint64
-}
-
-// Location says where in the nodes' trace files a replayed event was recorded. Two kinds of event
-// are in no trace. A client's receipt of a reply gets the location at which the node sent that
-// reply. For a node's crash, only Time is set.
-type Location struct {
-	// File is the name of the trace file.
-	File string
-	// Incarnation says in which lifetime of the node's process the event happened, counted from 1.
-	Incarnation int
-	// Step is the number of the event among those that the node has handled since it last started,
-	// counted from 1.
-	Step uint64
-	// Time is the time since the first node started.
-	Time time.Duration
 }
 
 // NewRun prepares to replay the given trace files, at most one for each node. The catalog supplies
@@ -243,7 +225,7 @@ func (r *Run) nextIncarnation(n *node) error {
 	if n.id == 0 && (r.startTime.IsZero() || l.Started.Before(r.startTime)) {
 		r.startTime = l.Started
 	}
-	n.id, n.player, n.mutant, n.incarnation = l.Self, player, header.Mutant, n.incarnation+1
+	n.id, n.player, n.mutant = l.Self, player, header.Mutant
 	return nil
 }
 
@@ -304,7 +286,7 @@ func (r *Run) Next() (*sim.Step, error) {
 	if len(r.clientSteps) > 0 {
 		r.step = r.clientSteps[0]
 		r.clientSteps = r.clientSteps[1:]
-		return r.numberStep(r.locations[len(r.locations)-1]), nil
+		return r.numberStep(), nil
 	}
 	var first *node
 	for _, n := range r.nodes {
@@ -322,12 +304,10 @@ func (r *Run) Next() (*sim.Step, error) {
 	return r.replayStep(first)
 }
 
-// numberStep gives the event that was just replayed its sequence number among the events of all
-// nodes. It records the event's position in the trace files, and returns the event.
-func (r *Run) numberStep(at Location) *sim.Step {
-	at.Time = r.step.Time
-	r.locations = append(r.locations, at)
-	r.step.Number = uint64(len(r.locations))
+// numberStep gives the current step the next number, records its time, and returns it.
+func (r *Run) numberStep() *sim.Step {
+	r.stepTimes = append(r.stepTimes, r.step.Time)
+	r.step.Number = uint64(len(r.stepTimes))
 	return &r.step
 }
 
@@ -337,7 +317,7 @@ func (r *Run) numberStep(at Location) *sim.Step {
 func (r *Run) stopNode(n *node) (*sim.Step, error) {
 	n.up = false
 	r.step = sim.Step{Time: r.step.Time, Choice: sim.Choice{Kind: sim.Crash, Node: n.id}, Done: true, Stopped: n.id}
-	return r.numberStep(Location{}), r.peekStep(n)
+	return r.numberStep(), r.peekStep(n)
 }
 
 // replayStep makes the node handle the next event in its trace, and updates the models of its disk
@@ -366,12 +346,11 @@ func (r *Run) replayStep(n *node) (*sim.Step, error) {
 	if err := n.player.Next(); err != nil {
 		return nil, inFile(n.file, err)
 	}
-	at := Location{File: n.file, Incarnation: n.incarnation, Step: n.player.Steps()}
 	time := max(r.step.Time, n.nextTime.Sub(r.startTime))
 	r.step = n.player.Step
 	r.step.Time = time
 	r.applyEffects(n)
-	return r.numberStep(at), r.peekStep(n)
+	return r.numberStep(), r.peekStep(n)
 }
 
 // applyEffects records the messages, disk writes and replies that the node produced for the event

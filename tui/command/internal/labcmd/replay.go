@@ -328,7 +328,7 @@ func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, chec
 		if v.Step != 0 && !slices.Contains(printed, v.Step) {
 			printed = append(printed, v.Step)
 			command := cli.CommandLine("step", argument, "--at", fmt.Sprint(v.Step))
-			l.PrintLine(i18n.New("command.replay.open-step", "Step", i18n.Step(v.Step), "Time", checked.Locate(v.Step).Time, "Command", command))
+			l.PrintLine(i18n.New("command.replay.open-step", "Step", i18n.Step(v.Step), "Time", checked.TimeOf(v.Step), "Command", command))
 		}
 	}
 }
