@@ -112,8 +112,6 @@ type Request struct {
 	Client protocols.ClientID
 	// Answered is true if the node replied with a result, and not with a refusal.
 	Answered bool
-	// Crashed is true if the node went down before it replied.
-	Crashed bool
 	// Refusal is the reason that the node gave for refusing the request, or "".
 	Refusal string
 }

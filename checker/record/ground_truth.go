@@ -88,7 +88,7 @@ func newTruthRecorder(nodes, clients int) *truthRecorder {
 // data in a simulator step.
 func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 {
-		t.recordCrash(step)
+		maps.DeleteFunc(t.unanswered, func(key requestAtNode, _ int) bool { return key.node == step.Stopped })
 	}
 	if step.Node == 0 {
 		return
@@ -164,16 +164,6 @@ func (t *truthRecorder) findUndoneWrites(ops history.History) {
 		if i >= 0 && len(entry.holders) == 0 && (ops[i].MayWrite() || ops[i].Swapped) {
 			t.truth.UndoneAt[ops[i].ID] = entry.undoneAt
 			t.truth.Lost = append(t.truth.Lost, ops[i].ID)
-		}
-	}
-}
-
-// recordCrash records that a node has stopped, and that it will never answer its open requests.
-func (t *truthRecorder) recordCrash(step *sim.Step) {
-	for key, i := range t.unanswered {
-		if key.node == step.Stopped {
-			t.truth.Requests[i].Crashed = true
-			delete(t.unanswered, key)
 		}
 	}
 }
@@ -279,10 +269,6 @@ func (t *truthRecorder) haltTime(r *Recording) int64 {
 
 // findDiscardedWrites records the writes that the replicas have thrown away before the given time.
 func (t *truthRecorder) findDiscardedWrites(r *Recording, until int64) {
-	var faults []history.Fault
-	for _, f := range r.Faults {
-		faults = append(faults, history.Fault{From: int64(f.From), To: int64(f.To)})
-	}
 	replicas := t.truth.Replicas
 	if t.truth.HasHalted {
 		replicas.ReplicaValues = slices.DeleteFunc(slices.Clone(replicas.ReplicaValues), func(v measure.ReplicaValue) bool { return v.At > until })
@@ -291,7 +277,7 @@ func (t *truthRecorder) findDiscardedWrites(r *Recording, until int64) {
 			replicas.Running = append(replicas.Running, r.World.Setup().Name(r.World.Nodes[i].ID))
 		}
 	}
-	discarded, isComplete := replicas.DiscardedWrites(r.History, faults)
+	discarded, isComplete := replicas.DiscardedWrites(r.History, r.HistoryFaults())
 	t.truth.HasUntracedWrites = !isComplete
 	for _, op := range r.History {
 		if _, isDiscarded := slices.BinarySearch(discarded, op.ID); isDiscarded && op.Return <= until {
