@@ -5,14 +5,11 @@ import (
 	"slices"
 )
 
-// Options configures [Minimize]. The zero value sets no limit and reports no progress.
+// Options configures [Minimize]. The zero value sets no limit.
 type Options struct {
 	// MaxTests limits how many sublists the minimizer tries, to see whether they still cause the
 	// failure. 0 means no limit.
 	MaxTests int
-	// Progress, if not nil, is called whenever a shorter failing list has been found. It gets that
-	// list's length and the number of lists tested so far.
-	Progress func(left, tests int)
 }
 
 // Result is the outcome of [Minimize].
@@ -54,9 +51,6 @@ func Minimize[T any](items []T, fails func([]T) bool, options Options) Result[T]
 			return false
 		}
 		kept, result.Items = indices, selectItems(items, indices)
-		if options.Progress != nil {
-			options.Progress(len(indices), result.Tests)
-		}
 		return true
 	}
 	for parts := 2; len(kept) > 0 && result.Minimal; {

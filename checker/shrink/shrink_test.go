@@ -95,13 +95,7 @@ func TestMinimizeKeepsItsPromises(t *testing.T) {
 			t.Skip("does not fail to begin with")
 		}
 		r := &recorder{kept: len(items)}
-		var progress []int
-		outcome := shrink.Minimize(items, r.watch(f.fails), shrink.Options{Progress: func(left, tests int) {
-			if tests != r.tests {
-				t.Fatalf("progress says %d tests, there were %d", tests, r.tests)
-			}
-			progress = append(progress, left)
-		}})
+		outcome := shrink.Minimize(items, r.watch(f.fails), shrink.Options{})
 
 		if !slices.Equal(items, numbers(len(items))) {
 			t.Fatal("the list given was changed")
@@ -130,10 +124,6 @@ func TestMinimizeKeepsItsPromises(t *testing.T) {
 		}
 		if len(r.empty) > 0 && r.empty[0] != 1 {
 			t.Fatalf("asked about the empty list while %d were left", r.empty[0])
-		}
-		if !slices.IsSortedFunc(progress, func(a, b int) int { return b - a }) ||
-			len(progress) > 0 && progress[len(progress)-1] != len(outcome.Items) {
-			t.Fatalf("progress %v, left %d", progress, len(outcome.Items))
 		}
 	})
 }
