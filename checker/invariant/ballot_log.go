@@ -83,10 +83,8 @@ type chosenValue struct {
 // configuration is the set of nodes that vote from some slot on.
 type configuration struct {
 	// from is the first Paxos slot in which this set of voters applies.
-	from uint64
-	// decidedIn is the Paxos slot in which this set of voters was chosen, or 0 for the initial set.
-	decidedIn uint64
-	members   []protocols.NodeID
+	from    uint64
+	members []protocols.NodeID
 	// node and step say which node first reported this configuration, and in which step of the run.
 	node protocols.NodeID
 	step uint64
@@ -173,7 +171,7 @@ func (l *ballotLog) recordConfiguration(s *Set, node protocols.NodeID, note *pro
 	if !ok || known {
 		return
 	}
-	l.configurations = slices.Insert(l.configurations, at, configuration{note.Slot, note.Term, now.Members, node, s.step.Number})
+	l.configurations = slices.Insert(l.configurations, at, configuration{note.Slot, now.Members, node, s.step.Number})
 }
 
 // findConfiguration returns the index in l.configurations of the set of voters that takes effect at
@@ -194,22 +192,20 @@ func (s *Set) members(slot uint64) []protocols.NodeID {
 		return s.ballots.configurations[at].members
 	}
 	acceptors := s.view.Setup().Servers()
-	if faults, given := s.toleratedFaults(); given && faults > 0 {
+	if faults := s.intParameter("faults"); faults > 0 { // F in Gray and Lamport, "Consensus on transaction commit" (TODS 2006).
 		acceptors = min(acceptors, 2*faults+1)
 	}
 	return s.view.Setup().NodeIDs()[:acceptors]
 }
 
-// toleratedFaults returns how many acceptor failures Paxos Commit is configured to tolerate. This
-// is the protocol's parameter "faults", or F in Gray and Lamport, "Consensus on transaction commit"
-// (TODS 2006). given is false if the parameter is missing or invalid.
-func (s *Set) toleratedFaults() (number int, given bool) {
-	text := s.view.Setup().Parameters["faults"]
-	if text == "" { // Atoi would allocate an error at every vote.
-		return 0, false
+// intParameter returns the value of a protocol's parameter, or -1 if it is unset or not a number.
+func (s *Set) intParameter(name string) int {
+	if text := s.view.Setup().Parameters[name]; text != "" { // Atoi would allocate an error at every vote.
+		if number, err := strconv.Atoi(text); err == nil {
+			return number
+		}
 	}
-	number, err := strconv.Atoi(text)
-	return number, err == nil && number >= 0
+	return -1
 }
 
 // quorumSize returns the size of a Paxos quorum among acceptorCount acceptors, which is a majority
@@ -219,13 +215,11 @@ func (s *Set) toleratedFaults() (number int, given bool) {
 // phase 2 (Howard, Malkhi, Spiegelman: Flexible Paxos, OPODIS 2016). If the protocol is configured
 // to tolerate F failures, as Paxos Commit is, the size is always F+1.
 func (s *Set) quorumSize(setting string, acceptorCount int) int {
-	if faults, given := s.toleratedFaults(); given {
+	if faults := s.intParameter("faults"); faults >= 0 {
 		return faults + 1
 	}
-	if given := s.view.Setup().Parameters[setting]; given != "" {
-		if number, ok := parsePositive(given); ok {
-			return number
-		}
+	if number := s.intParameter(setting); number > 0 {
+		return number
 	}
 	return acceptorCount/2 + 1
 }

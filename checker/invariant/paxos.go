@@ -2,7 +2,6 @@ package invariant
 
 import (
 	"slices"
-	"strconv"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -12,15 +11,6 @@ import (
 // This file holds the invariants of Paxos in all its forms: single-decree Paxos, Multi-Paxos, and
 // Paxos Commit with one instance per participant. Each monitor receives a note before the ballotLog
 // records it.
-
-// parsePositive parses a decimal integer. It reports false unless the text is an integer above 0.
-func parsePositive(text string) (int, bool) {
-	if text == "" { // This is frequent, and Atoi would allocate an error.
-		return 0, false
-	}
-	number, err := strconv.Atoi(text)
-	return number, err == nil && number > 0
-}
 
 // agreementMonitor checks "agreement": at most one value is chosen in each slot. A value is chosen
 // when a quorum accepts it in the same ballot, or when a node reports it as chosen.
@@ -243,7 +233,7 @@ func (m *configurationMonitor) checkMembershipChange(s *Set, node protocols.Node
 		}
 		return
 	}
-	if alpha, given := parsePositive(s.view.Setup().Parameters["alpha"]); given && note.Term > 0 && note.Slot < note.Term+uint64(alpha) {
+	if alpha := s.intParameter("alpha"); alpha > 0 && note.Term > 0 && note.Slot < note.Term+uint64(alpha) {
 		m.violate(s, i18n.New("invariant.configuration.too-early",
 			"Node", s.nodeName(node), "Members", s.describeNodes(members), "Slot", note.Slot, "ChosenIn", note.Term, "Alpha", alpha))
 	}
