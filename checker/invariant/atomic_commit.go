@@ -147,7 +147,7 @@ func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 			if !settled || now < c.lastFaultTime+timeout || t.voteOf(node) != nil {
 				continue
 			}
-			if p := resourceOf(s.view, node); p != nil && p.Locked(t.id) > 0 {
+			if p := ResourceOf(s.view.Node(node)); p != nil && p.Locked(t.id) > 0 {
 				reportBlocked(i18n.New("invariant.ac5.locks-held", "Node", s.nodeName(node), "Txn", transactionName(t),
 					"Count", p.Locked(t.id), "Time", now, "FaultEnd", c.lastFaultTime))
 			}
@@ -163,7 +163,7 @@ type inDoubtLocksMonitor struct{ baseMonitor }
 // onTxnStep checks that a participant still holds its locks for every transaction on which it has
 // voted YES and whose decision it has not learned.
 func (m *inDoubtLocksMonitor) onTxnStep(s *Set, node protocols.NodeID) {
-	p := resourceOf(s.view, node)
+	p := ResourceOf(s.view.Node(node))
 	if p == nil {
 		return
 	}
@@ -210,7 +210,7 @@ func (m *conservationMonitor) onRequest(command protocols.Command) {
 // that the sum over all nodes is unchanged.
 func (m *conservationMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	c := s.commits
-	p := resourceOf(s.view, node)
+	p := ResourceOf(s.view.Node(node))
 	if p == nil || m.disabled {
 		return
 	}

@@ -134,7 +134,7 @@ func (c *commitTracker) hasSettled(s *Set) (bool, time.Duration) {
 // refreshPendingAmounts asks a participant how much money each unfinished transaction has yet to
 // add to its account balance, and stores the answers.
 func (c *commitTracker) refreshPendingAmounts(v View, node protocols.NodeID) {
-	p := resourceOf(v, node)
+	p := ResourceOf(v.Node(node))
 	if p == nil {
 		return
 	}
@@ -287,7 +287,7 @@ func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 		t.votes = slices.DeleteFunc(t.votes, func(b txnVote) bool { return b.node == node })
 	}
 	b := txnVote{node: node, vote: vote, step: s.step.Number}
-	if p := resourceOf(s.view, node); p != nil {
+	if p := ResourceOf(s.view.Node(node)); p != nil {
 		b.locks, b.pendingAmount = p.Locked(t.id), p.Pending(t.id)
 	}
 	t.votes = append(t.votes, b)
@@ -310,19 +310,19 @@ func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, outcome string
 	// A coordinator that is also a participant has decided in both roles only when it has released
 	// its locks.
 	if b := t.voteOf(d.node); b != nil && b.isInDoubt() {
-		if p := resourceOf(s.view, d.node); p == nil || p.Locked(t.id) == 0 {
+		if p := ResourceOf(s.view.Node(d.node)); p == nil || p.Locked(t.id) == 0 {
 			b.decided = true
 		}
 	}
 }
 
-// resourceOf returns the locks and balances of a node. It returns nil if the node is down or is not
-// a commit.Participant.
-func resourceOf(v View, node protocols.NodeID) commit.Resource {
-	if p, ok := v.Node(node).(commit.Participant); ok { // This is several times faster than As.
+// ResourceOf returns the data that a participant in atomic commit manages. It returns nil if node
+// is nil, is no participant or has no data.
+func ResourceOf(node protocols.Node) commit.Resource {
+	if p, ok := node.(commit.Participant); ok { // This is several times faster than As.
 		return p.Resource()
 	}
-	if p, ok := protocols.As[commit.Participant](v.Node(node)); ok {
+	if p, ok := protocols.As[commit.Participant](node); ok {
 		return p.Resource()
 	}
 	return nil

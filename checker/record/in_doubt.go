@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit"
 	"quorumlab/sim"
 )
 
@@ -113,10 +113,8 @@ func (m *inDoubtMeter) observeNote(w *sim.World, step *sim.Step, note *protocols
 // countLocks returns how many locks the participant b.node holds for b.transaction, or 0 if the
 // node is down.
 func countLocks(w *sim.World, b branch) int {
-	if p, ok := protocols.As[commit.Participant](w.Nodes[b.node-1].Node); ok {
-		if resource := p.Resource(); resource != nil {
-			return resource.Locked(b.transaction)
-		}
+	if resource := invariant.ResourceOf(w.Nodes[b.node-1].Node); resource != nil {
+		return resource.Locked(b.transaction)
 	}
 	return 0
 }

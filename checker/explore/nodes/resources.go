@@ -3,6 +3,7 @@ package nodes
 import (
 	"math"
 
+	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 )
@@ -35,10 +36,7 @@ func (m *Model) preservesBalances(state []uint32) bool {
 // protocol. nodeStateID is the number under which the model checker has stored the node's state.
 // The result is nil if the node is down or is not a participant.
 func (m *Model) resourceOf(nodeStateID uint32) commit.Resource {
-	if participant, ok := protocols.As[commit.Participant](m.nodeOf(nodeStateID).Node); ok {
-		return participant.Resource()
-	}
-	return nil
+	return invariant.ResourceOf(m.nodeOf(nodeStateID).Node)
 }
 
 // queryResource returns a number that is derived from the account balances and locks of a
