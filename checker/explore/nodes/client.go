@@ -97,16 +97,6 @@ func (m *Model) deliverRequest(s *mutableState, client int) {
 	}))
 }
 
-// contactsApplication reports whether the given attempt of a client's request goes to an
-// application node rather than to a server. An application node, such as a bank or a lock holder,
-// is itself a user of the replicated servers. A client tries its configured nodes in turn, and
-// attempt counts these tries from 1.
-func (m *Model) contactsApplication(client int, attempt uint8) bool {
-	contacts := m.config.Clients[client].Contacts
-	query := contacts[int(attempt-1)%len(contacts)]
-	return int(query) > m.serverCount()
-}
-
 // deliverReply delivers the reply in flight to its client. A result completes the command, and a
 // refusal makes the client try the next node.
 func (m *Model) deliverReply(s *mutableState, client int) {
@@ -117,7 +107,7 @@ func (m *Model) deliverReply(s *mutableState, client int) {
 		}
 		s.setClient(client, m.clients.Intern(clientState{invoked: c.invoked, late: c.late, members: c.members.withoutRequest()}))
 		s.recordEntry(historyEntry{client: uint8(client), outcome: okOutcome, result: c.result})
-		if m.checksDurability && client != m.operator && !m.contactsApplication(client, c.attempt) {
+		if m.checksDurability && client != m.operator && int(m.contact(client, &c)) <= m.serverCount() {
 			s.observeAcknowledgement(client, c.invoked)
 		}
 		return

@@ -53,20 +53,20 @@ func (p *partialExpander) Expand(state []uint32, b *explore.Batch) {
 	p.add()
 }
 
-// drivenModel is a model whose successors come from a partialExpander.
-type drivenModel struct {
+// modelWithExpander makes a Stepper take other steps than the search would.
+type modelWithExpander struct {
 	*Model
-	partial *partialExpander
+	expander explore.Expander
 }
 
 // Expander implements explore.Model.
-func (m drivenModel) Expander() explore.Expander { return m.partial }
+func (m modelWithExpander) Expander() explore.Expander { return m.expander }
 
 // NewDriver returns a Driver for the model.
 func (m *Model) NewDriver() (*Driver, error) {
 	partial := &partialExpander{expander: m.Expander().(*expander)}
 	world, err := sim.NewWorld(m.setup)
-	stepper := explore.NewStepper(drivenModel{m, partial})
+	stepper := explore.NewStepper(modelWithExpander{m, partial})
 	return &Driver{model: m, expander: partial, stepper: stepper, world: world, histories: map[uint32]history.History{}}, err
 }
 

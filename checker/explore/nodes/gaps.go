@@ -153,21 +153,16 @@ func (m *Model) scriptGaps() (gaps []Gap) {
 // ineffectiveBudgetGaps returns a warning if the user allowed the model checker to lose disks, damage
 // records or edit configurations, but the search never did so. r is the result of the search. These
 // faults happen at a restart, so they need crashes and restarts to be allowed too.
-func (m *Model) ineffectiveBudgetGaps(r *explore.Result) (gaps []Gap) {
+func (m *Model) ineffectiveBudgetGaps(r *explore.Result) []Gap {
 	b := &m.config.Budgets
-	if b.DiskLosses+b.DamagedRecords+b.Edits > 0 && r.StepsByKind[kindRestart] == 0 {
-		gap := Gap{Kind: "restart", Text: i18n.New("model.gap.needs-restart")}
-		switch {
-		case m.config.Limits.NoRestarts:
-			gap.Budget, gap.Value = "restarts", "any"
-		case b.Crashes == 0:
-			gap.Budget = "crashes"
-		}
-		if gap.Budget != "" {
-			gaps = append(gaps, gap)
-		}
+	switch text := i18n.New("model.gap.needs-restart"); {
+	case b.DiskLosses+b.DamagedRecords+b.Edits == 0 || r.StepsByKind[kindRestart] > 0:
+	case m.config.Limits.NoRestarts:
+		return []Gap{{Kind: "restart", Text: text, Budget: "restarts", Value: "any"}}
+	case b.Crashes == 0:
+		return []Gap{{Kind: "restart", Text: text, Budget: "crashes"}}
 	}
-	return gaps
+	return nil
 }
 
 // typeGaps lists the protocol's message and record types that never occurred in the search, and

@@ -150,18 +150,6 @@ func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 // faults. During model checking they never may, so it returns false.
 func (v view) IsHealthy() bool { return false }
 
-// observeNodeStep stores a summary of how the node c handled the given event, for the invariant
-// checkers to read later. The summary includes the node's replies to clients and its notes, which
-// are reports of milestones such as winning an election. The result is 1 plus the summary's index
-// in m.observations, or 0 if the step does not matter to the checkers.
-func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
-	o := m.newObservation(c, event, notes, replies)
-	if o == nil {
-		return 0
-	}
-	return m.internObservation(o)
-}
-
 // newObservation summarizes, for the invariant checkers, what the node c did in response to one
 // event. The summary includes the node's replies to clients and its notes (reports of actions such
 // as winning an election). The result is nil if none of this matters to the checkers. Otherwise it

@@ -244,7 +244,9 @@ func (m *Model) computeTransition(before *nodeState, a inputEvent) *transition {
 	if len(c.Timers) == 0 {
 		c.Timers, c.TimerTicks = nil, nil
 	}
-	o.observation = m.observeNodeStep(c, event, emitted, o.replies)
+	if observed := m.newObservation(c, event, emitted, o.replies); observed != nil {
+		o.observation = m.internObservation(observed)
+	}
 	o.node = m.internNode(c)
 	return o
 }

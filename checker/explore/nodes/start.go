@@ -32,16 +32,6 @@ const maxWarmUpSteps = 20000
 // the start of the search. Failed elections may lengthen the logs, so the cost grows with the square of this.
 const maxElectionTimers = 200
 
-// warmUpModel is the model as it behaves during the warm-up, the run from boot to the start of the
-// search. It has no faults, allows every order of events, and lets any number of timers fire.
-type warmUpModel struct{ *Model }
-
-// Expander returns the generator of successor states for the warm-up: the fault-free steps that
-// take the cluster from boot to the state in which the model checker's search starts.
-func (m warmUpModel) Expander() explore.Expander {
-	return &expander{Model: m.Model, properties: m.checkedProperties(), inWarmUp: true}
-}
-
 // computeStart computes the state where the search starts. That is the final state of a given
 // simulated run, or of a fault-free run from boot.
 func (m *Model) computeStart() error {
@@ -53,7 +43,8 @@ func (m *Model) computeStart() error {
 	if m.config.Start == StartAtBoot {
 		return nil
 	}
-	stepper := explore.NewStepper(warmUpModel{m})
+	// The warm-up has no faults, allows every order of events, and lets any number of timers fire.
+	stepper := explore.NewStepper(modelWithExpander{m, &expander{Model: m, properties: m.checkedProperties(), inWarmUp: true}})
 	m.warmUp = &explore.Path{States: stepper.Initial()}
 	err := m.completeInFlight(stepper)
 	if err == nil && m.config.Start == StartWithLeader {
