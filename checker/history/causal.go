@@ -266,7 +266,7 @@ func (w *contradiction) explain(c *causalChecker) i18n.Message {
 		return i18n.New("history.causal.cycle", "Events", c.describePath(w.cycle))
 	}
 	cycle := slices.Concat(w.cycle[first:], w.cycle[:first])
-	sentences := []i18n.Message{i18n.New("history.causal.no-order", "Client", clientName(&c.ops[cycle[0].read]))}
+	sentences := []i18n.Message{i18n.New("history.causal.no-order", "Client", c.ops[cycle[0].read].ClientName())}
 	for len(cycle) > 0 {
 		length := 1
 		if l := cycle[0]; l.round > 0 {

@@ -190,14 +190,11 @@ func (m Model) describeRead(key string, elements []string) i18n.Message {
 }
 
 // ClientName returns the name of the operation's client, or "client 3" if it has only a session number.
-func (o *Operation) ClientName() i18n.Message { return clientName(o) }
-
-// clientName returns the name of op's client, or "client 3" if it has only a session number.
-func clientName(op *Operation) i18n.Message {
-	if op.Client != "" {
-		return i18n.Plain(op.Client)
+func (o *Operation) ClientName() i18n.Message {
+	if o.Client != "" {
+		return i18n.Plain(o.Client)
 	}
-	return i18n.New("history.client", "Session", op.Session)
+	return i18n.New("history.client", "Session", o.Session)
 }
 
 // describe returns the value for use in a sentence. It adds quotes only where they are needed,
@@ -307,7 +304,7 @@ func (o *Operation) describeError() i18n.Message {
 // label returns one short line with op's client, node, request and response, such as
 // "A at N1: read x → 1".
 func label(op *Operation) i18n.Message {
-	return i18n.New("history.label", "Client", clientName(op), "Node", op.DescribeNodes(),
+	return i18n.New("history.label", "Client", op.ClientName(), "Node", op.DescribeNodes(),
 		"Request", op.DescribeRequest(), "Response", op.DescribeResponse())
 }
 
@@ -326,7 +323,7 @@ func (h History) DescribeRepeats() i18n.Message {
 	var repeats []i18n.Message
 	for i := range h {
 		if op := &h[i]; len(op.Tried) > 0 && op.Kind != Read && len(repeats) < sentencesMax {
-			repeats = append(repeats, i18n.New("history.repeated", "Client", clientName(op), "Request", op.DescribeRequest(), "Nodes", op.DescribeNodes()))
+			repeats = append(repeats, i18n.New("history.repeated", "Client", op.ClientName(), "Request", op.DescribeRequest(), "Nodes", op.DescribeNodes()))
 		}
 	}
 	return i18n.Sentences(repeats...)
@@ -357,7 +354,7 @@ func describeEvent(op *Operation, key string, when i18n.Message) i18n.Message {
 	case op.Kind == Acquire && op.Out.Present:
 		event = "acquire-token"
 	}
-	return i18n.New("history.event."+event, "Client", clientName(op), "When", when, "Key", quoteKey(key),
+	return i18n.New("history.event."+event, "Client", op.ClientName(), "When", when, "Key", quoteKey(key),
 		"Value", value.describe(), "Expected", op.Expected.describe(),
 		"Amount", op.Amount, "From", keyName(op.Key), "To", keyName(op.To), "ReadKey", quoteKey(op.ReadKey))
 }
@@ -387,13 +384,13 @@ func (o *Options) locate(op *Operation) i18n.Message {
 // describeSource says whose operation op is and where to find it, as in "client 2, line 9". Without a
 // place in a file it gives the operation's ID.
 func (o *Options) describeSource(op *Operation) i18n.Message {
-	return i18n.List(clientName(op), i18n.First(o.locate(op), i18n.New("history.place.id", "ID", op.ID)))
+	return i18n.List(op.ClientName(), i18n.First(o.locate(op), i18n.New("history.place.id", "ID", op.ID)))
 }
 
 // DescribeTxn names a transaction with its client and its place in a file, as in "T7 (client 2, line 9)".
 // place may be the empty message.
 func (o *Operation) DescribeTxn(place i18n.Message) i18n.Message {
-	source := clientName(o)
+	source := o.ClientName()
 	if !place.IsZero() {
 		source = i18n.List(source, place)
 	}

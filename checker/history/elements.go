@@ -179,12 +179,7 @@ func elementViolation(history History, report *elements.Report, forbidsDuplicate
 	result.Status, result.Key, result.OffendingID, result.Exercised = verdict.Violated, example.Key, last, max(1, result.Exercised)
 	result.Explanation = i18n.New(id, "Element", example.Element,
 		"First", options.describeSource(history.withID(first)), "Last", options.describeSource(history.withID(last)))
-	for i := range history {
-		if slices.Contains(example.Operations, history[i].ID) {
-			result.Counterexample = append(result.Counterexample, history[i])
-		}
-	}
-	sortByInvocation(result.Counterexample)
+	result.Counterexample = sortByInvocation(history.filter(func(op *Operation) bool { return slices.Contains(example.Operations, op.ID) }))
 	return result
 }
 

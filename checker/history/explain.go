@@ -95,7 +95,7 @@ func (e *explainer) unwrittenValue(observed Value) i18n.Message {
 	for i := range e.ops {
 		if op := &e.ops[i]; op.Outcome == Fail && op.Kind != Read && op.In == observed {
 			return i18n.New("history.linearizable.failed-write", "Event", e.event(e.offender),
-				"Writer", clientName(op), "Value", observed.describe(), "At", e.clock.at(op.Return), "Error", op.Error)
+				"Writer", op.ClientName(), "Value", observed.describe(), "At", e.clock.at(op.Return), "Error", op.Error)
 		}
 	}
 	return i18n.New("history.unwritten-value", "Event", e.event(e.offender))
@@ -121,7 +121,7 @@ func (e *explainer) futureRead(observed Value) i18n.Message {
 		return i18n.Message{}
 	}
 	return i18n.New("history.linearizable.future-read", "Event", e.event(e.offender),
-		"Writer", clientName(first), "Value", observed.describe(), "At", e.clock.at(first.Invoke))
+		"Writer", first.ClientName(), "Value", observed.describe(), "At", e.clock.at(first.Invoke))
 }
 
 // writtenBefore reports whether all writes of the value v had succeeded before op was invoked,
@@ -146,9 +146,9 @@ func (e *explainer) staleRead(observed Value) i18n.Message {
 		if w.isInitialWrite() {
 			return i18n.New("history.linearizable.missed-initial-value", "Event", e.event(e.offender), "Value", v.describe())
 		}
-		write := i18n.New("history.write-by", "Writer", clientName(w), "Value", v.describe())
+		write := i18n.New("history.write-by", "Writer", w.ClientName(), "Value", v.describe())
 		if !v.Present {
-			write = i18n.New("history.delete-by", "Writer", clientName(w))
+			write = i18n.New("history.delete-by", "Writer", w.ClientName())
 		}
 		if e.offender.Kind == CAS {
 			return i18n.New("history.linearizable.lost-update", "Event", e.event(e.offender), "Write", write, "At", e.clock.at(w.Return))
@@ -171,7 +171,7 @@ func (e *explainer) readOlderThanEarlierRead(observed Value) i18n.Message {
 		writers := writersOf(e.ops, v)
 		if len(writers) > 0 && !slices.ContainsFunc(writers, func(w Operation) bool { return !e.writtenBefore(observed, &w) }) {
 			return i18n.New("history.linearizable.newer-value-read", "Event", e.event(e.offender),
-				"Reader", clientName(r), "Value", v.describe(), "At", e.clock.at(r.Return))
+				"Reader", r.ClientName(), "Value", v.describe(), "At", e.clock.at(r.Return))
 		}
 	}
 	return i18n.Message{}
@@ -212,7 +212,7 @@ func (e *explainer) lostAppend(observed Value) i18n.Message {
 			return w.MayWrite() && (w.Outcome != OK || w.Return >= a.Invoke)
 		}) {
 			return i18n.New("history.linearizable.lost-append", "Event", e.event(e.offender),
-				"Writer", clientName(&a), "Value", a.In.describe(), "At", e.clock.at(a.Return))
+				"Writer", a.ClientName(), "Value", a.In.describe(), "At", e.clock.at(a.Return))
 		}
 	}
 	return i18n.Message{}
@@ -238,7 +238,7 @@ func (e *explainer) invalidDequeue() i18n.Message {
 		return i18n.New("history.queue.never-enqueued", "Event", event)
 	case len(enqueues) == 1 && enqueues[0].Invoke > e.offender.Return:
 		return i18n.New("history.queue.enqueued-later", "Event", event,
-			"Writer", clientName(enqueues[0]), "At", e.clock.at(enqueues[0].Invoke))
+			"Writer", enqueues[0].ClientName(), "At", e.clock.at(enqueues[0].Invoke))
 	case len(enqueues) == 1 && len(dequeues) > 0:
 		return i18n.New("history.queue.duplicate", "Event", event, "Earlier", e.event(dequeues[0]))
 	}
@@ -264,7 +264,7 @@ func (e *explainer) invalidAcquire() i18n.Message {
 		if earlier.Kind != Acquire || earlier.Outcome != OK || earlier.Return >= e.offender.Invoke {
 			continue
 		}
-		event, holder, at := e.event(e.offender), clientName(&earlier), e.clock.at(earlier.Return)
+		event, holder, at := e.event(e.offender), earlier.ClientName(), e.clock.at(earlier.Return)
 		if earlier.Out.Present && e.offender.Out.Present && parseToken(earlier.Out) > parseToken(e.offender.Out) {
 			return i18n.New("history.lock.token-decreased", "Event", event, "Holder", holder, "Token", earlier.Out.Text, "At", at)
 		}

@@ -329,7 +329,7 @@ func (o *Operation) Validate() error {
 		return fmt.Errorf("%s of null, expected a text", o.Kind)
 	case (o.returnsValue() || o.Kind == Release) && o.In != Value{}:
 		return fmt.Errorf("%s has an input, %v", o.Kind.withArticle(), o.In)
-	case o.Kind == Acquire && o.Out.Present && !isToken(o.Out.Text):
+	case o.Kind == Acquire && o.Out.Present && !IsFencingToken(o.Out.Text):
 		return fmt.Errorf("an acquire returned %v, expected an integer, its fencing token, or null", o.Out)
 	case o.Kind != CAS && (o.Expected != Value{} || o.Swapped && o.Kind != Transfer):
 		return fmt.Errorf("%s sets Expected or Swapped, which are for a cas", o.Kind.withArticle())

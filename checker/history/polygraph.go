@@ -147,12 +147,16 @@ func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	if !b.spend(trial.cost()) {
 		return verdict.Unknown
 	}
-	part := trial.findConflict()
-	if part == nil {
+	if !newPartialOrder(trial.edges).hasCycle() {
 		p.edges = trial.edges
 		return verdict.Holds
 	}
-	at := slices.IndexFunc(p.choices, func(pair [2]*version) bool { return part(pair[0], pair[1]) })
+	component := cycles.Components(trial.edges, edge.target)
+	at := slices.IndexFunc(p.choices, func(pair [2]*version) bool { // Does an edge of this choice lie on a cycle?
+		first, second := pair[0], pair[1].writer
+		isOnCycle := func(i int) bool { return i != second && component[i] == component[second] }
+		return component[first.writer] == component[second] || slices.ContainsFunc(first.readers, isOnCycle)
+	})
 	x, y := p.choices[at][0], p.choices[at][1]
 	status := verdict.Violated
 	for _, next := range [...]*polygraph{p.withChoice(y, x), p.withChoice(x, y)} {
@@ -165,22 +169,6 @@ func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 		}
 	}
 	return status
-}
-
-// findConflict looks for a cycle of dependencies, once
-// an order has been chosen for the versions (written values) of each key. It returns nil if there
-// is none. Otherwise it returns a function that reports whether ordering version a before version b
-// contributes to such a cycle.
-func (p *polygraph) findConflict() func(a, b *version) bool {
-	o := newPartialOrder(p.edges)
-	if o.hasCycle() {
-		component := cycles.Components(p.edges, edge.target)
-		return func(a, b *version) bool {
-			in := func(i int) bool { return component[i] == component[b.writer] }
-			return in(a.writer) || slices.ContainsFunc(a.readers, func(r int) bool { return r != b.writer && in(r) })
-		}
-	}
-	return nil
 }
 
 // edge says that the operation or transaction with index from must precede the one with index to.

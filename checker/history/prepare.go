@@ -152,21 +152,23 @@ func dropUnobservedWrites(ops History) History {
 // never returns. Its time intervals are closed, so such an operation can still be linearized after
 // all others.
 func completeIndeterminate(ops History) {
-	if len(ops) == 0 {
-		return
-	}
-	end := ops[0].Invoke
-	for i := range ops {
-		end = max(end, ops[i].Invoke)
-		if ops[i].Outcome == OK {
-			end = max(end, ops[i].Return)
-		}
-	}
+	end := ops.lastKnownTime()
 	for i := range ops {
 		if ops[i].Outcome == Info {
 			ops[i].Return = end
 		}
 	}
+}
+
+// lastKnownTime returns the time of the last invocation or successful return.
+func (h History) lastKnownTime() int64 {
+	end := int64(math.MinInt64)
+	for i := range h {
+		if end = max(end, h[i].Invoke); h[i].Outcome == OK {
+			end = max(end, h[i].Return)
+		}
+	}
+	return end
 }
 
 // maxNarrowPasses limits how often the operations' time intervals are tightened before the search

@@ -192,9 +192,9 @@ func parseToken(v Value) int64 {
 	return n
 }
 
-// isToken reports whether text is a valid fencing token: a 64-bit decimal integer without a plus
+// IsFencingToken reports whether text is a valid fencing token: a 64-bit decimal integer without a plus
 // sign.
-func isToken(text string) bool {
+func IsFencingToken(text string) bool {
 	_, err := strconv.ParseInt(text, 10, 64)
 	return err == nil && !strings.HasPrefix(text, "+")
 }

@@ -323,7 +323,7 @@ func describeSessions(counterexample History) i18n.Message {
 	}
 	var sessions []i18n.Message
 	for _, op := range firstOps {
-		sessions = append(sessions, i18n.New("history.sequential.session", "Client", clientName(op), "Events", inSequence(events[op.Session])))
+		sessions = append(sessions, i18n.New("history.sequential.session", "Client", op.ClientName(), "Events", inSequence(events[op.Session])))
 	}
 	return i18n.Clauses(sessions...)
 }

@@ -80,13 +80,7 @@ type modelCall struct {
 func (s *serviceSearch) check(ops History, b *budget) verdict.Status {
 	s.budget, s.models, s.texts = b, nil, nil
 	s.numbers, s.successors = map[string]int{}, map[modelCall][]int{}
-	end := int64(0)
-	for i := range ops {
-		end = max(end, ops[i].Invoke)
-		if ops[i].Outcome == OK {
-			end = max(end, ops[i].Return)
-		}
-	}
+	end := max(0, ops.lastKnownTime())
 	// An operation without input marks the end. The indeterminate ones that never took effect come after it.
 	operations := []porcupine.Operation{{Input: (*Operation)(nil), Call: end + 1, Return: end + 1}}
 	for i := range ops {
@@ -207,7 +201,7 @@ const maxListedResults = 5
 
 // explain says why the result of offender is not linearizable.
 func (s *serviceSearch) explain(offender *Operation, describe func(any) string, clock Clock) i18n.Message {
-	event := i18n.New("service.event", "Client", clientName(offender), "Request", offender.DescribeRequest(),
+	event := i18n.New("service.event", "Client", offender.ClientName(), "Request", offender.DescribeRequest(),
 		"Result", offender.DescribeResponse(), "When", clock.when(offender))
 	if len(s.allowed) == 0 || len(s.allowed) > maxListedResults || containsResult(s.allowed, offender.Call.Result) {
 		return i18n.New("service.no-order", "Event", event)

@@ -135,7 +135,7 @@ func (t *totalsChecker) checkCounters() (Result, error) {
 		if value < least || value > most {
 			return Result{
 				Key: op.MicroOps[0].Key, OffendingID: op.ID, Counterexample: t.counterCounterexample(op, value, value < least),
-				Explanation: i18n.New("history.counter.out-of-bounds", "Client", clientName(op), "Value", value,
+				Explanation: i18n.New("history.counter.out-of-bounds", "Client", op.ClientName(), "Value", value,
 					"Key", t.model.keyName(op.MicroOps[0].Key), "When", t.options.Clock.when(op), "Min", least, "Max", most),
 			}, nil
 		}
@@ -180,7 +180,7 @@ func (t *totalsChecker) checkBank() (Result, error) {
 				return Result{}, fmt.Errorf("operation %d is not a read of balances; the model bank has only those and transfers", op.ID)
 			}
 			if len(step.Out) == 0 {
-				return t.violation(i18n.New("history.bank.missing-balance", "Client", clientName(op),
+				return t.violation(i18n.New("history.bank.missing-balance", "Client", op.ClientName(),
 					"Key", quoteKey(step.Key), "When", t.options.Clock.when(op)), op), nil
 			}
 			n, err := parseAmount(op, step.Out[0])
@@ -188,7 +188,7 @@ func (t *totalsChecker) checkBank() (Result, error) {
 				return Result{}, err
 			}
 			if n < 0 && !t.options.AllowNegativeBalances {
-				return t.violation(i18n.New("history.bank.negative-balance", "Client", clientName(op), "Balance", n,
+				return t.violation(i18n.New("history.bank.negative-balance", "Client", op.ClientName(), "Balance", n,
 					"Key", quoteKey(step.Key), "When", t.options.Clock.when(op)), op), nil
 			}
 			sum += n
@@ -200,7 +200,7 @@ func (t *totalsChecker) checkBank() (Result, error) {
 			return t.violation(i18n.New("history.bank.wrong-total", "Found", t.describeTotal(op, sum), "Total", *want), op), nil
 		}
 		if len(op.MicroOps) == 0 {
-			return t.violation(i18n.New("history.bank.no-accounts", "Client", clientName(op), "When", t.options.Clock.when(op)), op), nil
+			return t.violation(i18n.New("history.bank.no-accounts", "Client", op.ClientName(), "When", t.options.Clock.when(op)), op), nil
 		}
 		if sum != total || !slices.Equal(History{*first}.Keys(), History{*op}.Keys()) || len(first.MicroOps) != len(op.MicroOps) {
 			return t.violation(i18n.New("history.bank.reads-differ",
@@ -213,7 +213,7 @@ func (t *totalsChecker) checkBank() (Result, error) {
 // describeTotal returns part of the explanation of a violation in a history of bank transfers. The
 // text says when the given operation read all accounts, and what total their balances had.
 func (t *totalsChecker) describeTotal(read *Operation, total int64) i18n.Message {
-	return i18n.New("history.bank.total", "Client", clientName(read), "Total", total,
+	return i18n.New("history.bank.total", "Client", read.ClientName(), "Total", total,
 		"Count", len(read.MicroOps), "When", t.options.Clock.when(read))
 }
 

@@ -124,7 +124,7 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 		if op.Outcome != history.OK {
 			return nil
 		}
-		if kind == history.Acquire && result.isPresent() && !isFencingToken(result.text) {
+		if kind == history.Acquire && result.isPresent() && !history.IsFencingToken(result.text) {
 			return result.syntaxError("an acquire that returned "+result.describe(), "an integer, its fencing token, or nil")
 		}
 		op.Out = result.value()
@@ -146,12 +146,6 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 		op.Found, op.Outcome = found, history.OK
 	}
 	return nil
-}
-
-// isFencingToken reports whether text is a 64-bit decimal integer without a plus sign.
-func isFencingToken(text string) bool {
-	_, err := strconv.ParseInt(text, 10, 64)
-	return err == nil && !strings.HasPrefix(text, "+")
 }
 
 // disambiguate changes the parsed value f so that a string such as "1" stays distinct from
