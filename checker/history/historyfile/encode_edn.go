@@ -1,7 +1,6 @@
 package historyfile
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
 	"io"
@@ -22,14 +21,7 @@ func EncodeTransactionsEDN(w io.Writer, ops history.History, model history.Model
 	if err != nil {
 		return err
 	}
-	out := bufio.NewWriter(w)
-	for i := range events {
-		if events[i].Index = i; i > 0 {
-			events[i].Time = max(events[i].Time, events[i-1].Time+1) // The times of a Jepsen history increase strictly.
-		}
-		out.WriteString(events[i].FormatEDN() + "\n") // The writer keeps an error for Flush.
-	}
-	return out.Flush()
+	return jepsen.Write(w, events, (*jepsen.Event).FormatEDN)
 }
 
 // transactionEvents returns the invocations and completions in order. At equal times the invocations

@@ -2,8 +2,10 @@
 package jepsen
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -65,11 +67,7 @@ func formatEDN(value any) string {
 		if v[0] >= '0' && v[0] <= '9' {
 			return string(v) // Most elements of sets are numbers, and decoding each would be slow.
 		}
-		var decoded any
-		decoder := json.NewDecoder(bytes.NewReader(v))
-		decoder.UseNumber()
-		_ = decoder.Decode(&decoded) // Malformed JSON becomes nil.
-		return formatEDN(decoded)
+		return formatEDN(DecodeValue(v))
 	case []any:
 		for _, item := range v {
 			items = append(items, formatEDN(item))
@@ -82,4 +80,25 @@ func formatEDN(value any) string {
 		return "{" + strings.Join(items, ", ") + "}"
 	}
 	return maelstrom.MustMarshal(value) // Numbers, strings and booleans look the same in EDN.
+}
+
+// DecodeValue turns JSON into the Value of an event, and keeps numbers exact. Malformed JSON becomes nil.
+func DecodeValue(text []byte) (value any) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	_ = decoder.Decode(&value)
+	return value
+}
+
+// Write numbers the events, which must be in order of time, and writes each on a line.
+func Write(w io.Writer, events []Event, format func(*Event) string) error {
+	out := bufio.NewWriter(w)
+	for i := range events {
+		e := &events[i]
+		if e.Index = i; i > 0 {
+			e.Time = max(e.Time, events[i-1].Time+1) // The times of a Jepsen history increase strictly.
+		}
+		out.WriteString(format(e) + "\n") // The writer keeps an error for Flush.
+	}
+	return out.Flush()
 }

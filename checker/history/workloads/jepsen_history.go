@@ -1,8 +1,6 @@
 package workloads
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"io"
@@ -32,19 +30,10 @@ func (w Workload) WriteHistory(out io.Writer, recording Recording, faults []hist
 		events = append(events, start, start, stop, stop)
 	}
 	slices.SortStableFunc(events, func(a, b jepsen.Event) int { return cmp.Compare(a.Time, b.Time) })
-	buffered := bufio.NewWriter(out)
-	for i := range events {
-		e := &events[i]
-		if e.Index = i; i > 0 {
-			e.Time = max(e.Time, events[i-1].Time+1) // The times of a Jepsen history increase strictly.
-		}
-		if asEDN {
-			buffered.WriteString(e.FormatEDN() + "\n") // The writer keeps an error for Flush.
-		} else {
-			buffered.WriteString(maelstrom.MustMarshal(e) + "\n")
-		}
+	if asEDN {
+		return jepsen.Write(out, events, (*jepsen.Event).FormatEDN)
 	}
-	return buffered.Flush()
+	return jepsen.Write(out, events, func(e *jepsen.Event) string { return maelstrom.MustMarshal(e) })
 }
 
 // IsCounter reports whether the workload is g-counter or pn-counter.
@@ -107,11 +96,11 @@ func (w Workload) requestValue(c call) any {
 	case c.hasType("read"):
 		return nil
 	case w.IsCounter():
-		return decodeValue(c.request["delta"])
+		return jepsen.DecodeValue(c.request["delta"])
 	case w.Name == Broadcast:
-		return decodeValue(c.request["message"])
+		return jepsen.DecodeValue(c.request["message"])
 	case w.IsSet():
-		return decodeValue(c.request["element"])
+		return jepsen.DecodeValue(c.request["element"])
 	}
 	return bodyValue(c.In.Text)
 }
@@ -126,24 +115,16 @@ func (w Workload) replyValue(c call) any {
 	case !c.hasType("read"):
 		return w.requestValue(c)
 	case w.IsCounter():
-		return decodeValue(parseObject(c.Out.Text)["value"])
+		return jepsen.DecodeValue(parseObject(c.Out.Text)["value"])
 	case w.Name == Broadcast:
 		return setValue(parseObject(c.Out.Text)["messages"])
 	}
 	return setValue(parseObject(c.Out.Text)["value"])
 }
 
-// decodeValue decodes JSON without rounding its numbers. It returns nil for missing JSON.
-func decodeValue(text []byte) (value any) {
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	_ = decoder.Decode(&value) // The workload's checker reports a malformed reply.
-	return value
-}
-
 // bodyValue returns the fields of a message's body, without those that every message has.
 func bodyValue(body string) any {
-	fields, _ := decodeValue([]byte(body)).(map[string]any)
+	fields, _ := jepsen.DecodeValue([]byte(body)).(map[string]any)
 	for _, name := range []string{"type", "msg_id", "in_reply_to"} {
 		delete(fields, name)
 	}
@@ -152,7 +133,7 @@ func bodyValue(body string) any {
 
 // transactionValue returns a list of micro-operations, whose functions are keywords as in Elle.
 func transactionValue(text json.RawMessage) any {
-	steps, _ := decodeValue(text).([]any)
+	steps, _ := jepsen.DecodeValue(text).([]any)
 	for _, step := range steps {
 		if parts, _ := step.([]any); len(parts) > 0 && (parts[0] == "r" || parts[0] == "w" || parts[0] == "append") {
 			parts[0] = jepsen.Keyword(parts[0].(string))
