@@ -234,23 +234,19 @@ func (c *runChecker) inDoubtVerdict(d expect.InDoubt) Verdict {
 // lose.
 func (c *runChecker) checkWork() {
 	c.Work = stats.MeasureWork(c.run, len(c.expect.Availability) > 0)
-	if problem := i18n.First(c.run.WhyFaultsAreMissing(), c.run.WhyFaultsProveNothing(), c.refusedAfterFaults()); !problem.IsZero() {
-		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: problem})
-		return
-	} else if c.Work.Needed == 0 {
-		if problem := c.missingWrites(); !problem.IsZero() {
-			c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: problem})
-		}
-		return
-	}
 	done := i18n.New("check.work.acknowledged", "Acknowledged", c.Work.Acknowledged, "Seconds", int(c.Work.Seconds+0.5))
-	v := Verdict{Status: verdict.Holds, AsExpected: true, Measured: done, Exercised: 1}
-	if c.Work.Acknowledged < c.Work.Needed {
-		v = Verdict{Status: verdict.Unknown, Detail: i18n.First(c.missingWrites(), i18n.New("check.work.too-little", "Done", done, "Needed", c.Work.Needed))}
-	} else if problem := c.missingWrites(); !problem.IsZero() {
-		v = Verdict{Status: verdict.Unknown, Detail: problem}
+	problem := i18n.First(c.run.WhyFaultsAreMissing(), c.run.WhyFaultsProveNothing(), c.refusedAfterFaults())
+	if problem.IsZero() {
+		problem = c.missingWrites()
 	}
-	c.addMeasurement(property.EnoughWork, "", v)
+	if c.Work.Acknowledged < c.Work.Needed {
+		problem = i18n.First(problem, i18n.New("check.work.too-little", "Done", done, "Needed", c.Work.Needed))
+	}
+	if !problem.IsZero() {
+		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: problem})
+	} else if c.Work.Needed != 0 {
+		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Holds, AsExpected: true, Measured: done, Exercised: 1})
+	}
 }
 
 // refusedAfterFaults describes a kind of request that a foreign server has only refused since its last fault.
