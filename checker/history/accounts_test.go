@@ -100,7 +100,7 @@ func TestLazySearchAgainstBruteForce(t *testing.T) {
 			history = append(history, op)
 		}
 		exists := bruteForce(history)
-		if result := mustCheckRapid(t, history, KV()); exists != (result.Status == verdict.Holds) {
+		if result := mustCheck(t, history, KV()); exists != (result.Status == verdict.Holds) {
 			t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Status, history)
 		}
 		spec, prepared, operations := toPorcupineHistory(history)

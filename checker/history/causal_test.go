@@ -222,11 +222,7 @@ func TestCausalCounterexamples(t *testing.T) {
 			if err != nil || result.Status != test.verdict {
 				t.Fatalf("%+v, %v", result, err)
 			}
-			var ids []int
-			for _, op := range result.Counterexample {
-				ids = append(ids, op.ID)
-			}
-			slices.Sort(ids)
+			ids := slices.Sorted(slices.Values(result.Counterexample.IDs()))
 			slices.Sort(test.ids)
 			if !slices.Equal(ids, test.ids) {
 				t.Errorf("the counterexample is %v, expected %v: %s", ids, test.ids, render.English(result.Explanation))

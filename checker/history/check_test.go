@@ -62,7 +62,7 @@ func onKey(key string, ops ...Operation) History {
 	return ops
 }
 
-func mustCheck(tb testing.TB, history History, model Model) Result {
+func mustCheck(tb rapid.TB, history History, model Model) Result {
 	tb.Helper()
 	result, err := Check(context.Background(), history, model, Options{})
 	if err != nil {
@@ -296,13 +296,13 @@ func TestCheckAgainstBruteForce(t *testing.T) {
 			seen := map[verdict.Status]int{}
 			checkManyTimes(t, func(t *rapid.T) {
 				history := drawHistory(t, model)
-				result := mustCheckRapid(t, history, model)
+				result := mustCheck(t, history, model)
 				seen[result.Status]++
 				if bruteForce(history) != (result.Status == verdict.Holds) {
 					t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Status, history)
 				}
 				shuffled := rapid.Permutation(history).Draw(t, "shuffled")
-				if again := mustCheckRapid(t, shuffled, model); render.English(again.Explanation) != render.English(result.Explanation) {
+				if again := mustCheck(t, shuffled, model); render.English(again.Explanation) != render.English(result.Explanation) {
 					t.Fatalf("the order of recording matters: %q, %q", render.English(result.Explanation), render.English(again.Explanation))
 				}
 				if result.Status == verdict.Violated {
@@ -314,14 +314,6 @@ func TestCheckAgainstBruteForce(t *testing.T) {
 			}
 		})
 	}
-}
-
-func mustCheckRapid(t *rapid.T, history History, model Model) Result {
-	result, err := Check(context.Background(), history, model, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return result
 }
 
 func checkCounterexample(t *rapid.T, history History, result Result) {

@@ -13,11 +13,11 @@ func bruteForce(history History) bool {
 			ops = append(ops, op)
 		}
 	}
-	return tryOrders(ops, map[string]Value{})
+	return tryOrders(ops, map[string]Value{}, mayBeNext)
 }
 
 // tryOrders reports whether the operations in rest can be linearized from the given state.
-func tryOrders(rest []Operation, state map[string]Value) bool {
+func tryOrders(rest []Operation, state map[string]Value, mayBeNext func(Operation, []Operation) bool) bool {
 	sure := 0
 	for _, op := range rest {
 		if op.Outcome == OK {
@@ -45,7 +45,7 @@ func tryOrders(rest []Operation, state map[string]Value) bool {
 				changed[key] = value
 			}
 		}
-		if tryOrders(left, changed) {
+		if tryOrders(left, changed, mayBeNext) {
 			return true
 		}
 	}

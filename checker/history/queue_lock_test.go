@@ -126,7 +126,7 @@ func TestQueuesAndLocksAgainstBruteForce(t *testing.T) {
 		seen := map[verdict.Status]int{}
 		checkManyTimes(t, func(t *rapid.T) {
 			history := drawQueueOrLockHistory(t, model)
-			result := mustCheckRapid(t, history, model)
+			result := mustCheck(t, history, model)
 			seen[result.Status]++
 			if oracleOf(history) != (result.Status == verdict.Holds) {
 				t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Status, history)

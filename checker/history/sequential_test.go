@@ -3,7 +3,7 @@ package history
 import (
 	"context"
 	"fmt"
-	"maps"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -47,33 +47,13 @@ func drawSessions(t *rapid.T) History {
 	return history
 }
 
-// inSomeOrder is the brute-force checker of sequential consistency. It tries all orders that keep
-// the order of each session.
-func inSomeOrder(rest []Operation, state map[string]Value) bool {
-	sure := false
-	for _, op := range rest {
-		sure = sure || op.Outcome == OK
-	}
-	if !sure {
-		return true
-	}
-	for i, next := range rest {
-		first := true
-		for _, other := range rest {
-			first = first && !(other.Session == next.Session && other.Outcome == OK && other.ID != next.ID && other.Return <= next.Invoke)
-		}
-		after, allowed := referenceApply(next, state[next.Key])
-		if !first || !allowed {
-			continue
-		}
-		changed := maps.Clone(state)
-		changed[next.Key] = after
-		left := append(append([]Operation(nil), rest[:i]...), rest[i+1:]...)
-		if inSomeOrder(left, changed) {
-			return true
-		}
-	}
-	return false
+// inSomeOrder is the oracle for sequential consistency: it tries every order that keeps that of each session.
+func inSomeOrder(history History) bool {
+	return tryOrders(history, map[string]Value{}, func(next Operation, rest []Operation) bool {
+		return !slices.ContainsFunc(rest, func(other Operation) bool {
+			return other.Session == next.Session && other.Outcome == OK && other.ID != next.ID && other.Return <= next.Invoke
+		})
+	})
 }
 
 func sequential(t rapid.TB, history History) Result {
@@ -93,7 +73,7 @@ func TestSequentialAgainstAllOrders(t *testing.T) {
 		history := drawSessions(t)
 		result := sequential(t, history)
 		seen[result.Status]++
-		if want := inSomeOrder(history, map[string]Value{}); want != (result.Status == verdict.Holds) || result.Status == verdict.Unknown {
+		if want := inSomeOrder(history); want != (result.Status == verdict.Holds) || result.Status == verdict.Unknown {
 			t.Fatalf("%s, all orders say %v", result.Status, want)
 		}
 		linearizable, err := Check(context.Background(), history, KV(), Options{})
@@ -106,7 +86,7 @@ func TestSequentialAgainstAllOrders(t *testing.T) {
 		if result.Status != verdict.Violated {
 			return
 		}
-		if inSomeOrder(result.Counterexample, map[string]Value{}) || len(dropUnexplained(result.Counterexample, history)) < len(result.Counterexample) || result.Explanation.IsZero() {
+		if inSomeOrder(result.Counterexample) || len(dropUnexplained(result.Counterexample, history)) < len(result.Counterexample) || result.Explanation.IsZero() {
 			t.Fatalf("the counterexample proves nothing: %+v (%s)", result.Counterexample, render.English(result.Explanation))
 		}
 	})

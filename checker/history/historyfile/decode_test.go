@@ -276,16 +276,12 @@ func TestEndlessLine(t *testing.T) {
 func TestReadFails(t *testing.T) {
 	broken := errors.New("disk on fire")
 	for _, start := range []string{"", header + `{"id"`, "{:process", `{:process "`, "{:process 0 ", "INFO  jepsen.util"} {
-		_, _, err := Decode(io.MultiReader(strings.NewReader(start), &failing{broken}), DecodeOptions{})
+		_, _, err := Decode(io.MultiReader(strings.NewReader(start), iotest.ErrReader(broken)), DecodeOptions{})
 		if !errors.Is(err, broken) {
 			t.Errorf("%q: %v", start, err)
 		}
 	}
 }
-
-type failing struct{ err error }
-
-func (f *failing) Read([]byte) (int, error) { return 0, f.err }
 
 // TestValues checks that equal values are decoded to the same text, in EDN and in JSON.
 func TestValues(t *testing.T) {

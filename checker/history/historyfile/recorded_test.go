@@ -1,7 +1,6 @@
 package historyfile
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -53,47 +52,31 @@ func TestRecordedEtcd(t *testing.T) {
 		if run == 95 {
 			continue
 		}
-		ops, report := decodeFile(t, filepath.Join(dir, "jepsen", fmt.Sprintf("etcd_%03d.log", run)))
-		if report.Clock != history.LineNumbers {
-			t.Fatalf("run %d: %+v", run, report)
-		}
-		result, err := history.Check(context.Background(), ops, mustModel("cas"), history.Options{Clock: report.Clock})
-		if err != nil {
-			t.Fatalf("run %d: %v", run, err)
-		}
-		want := verdict.Violated
-		if slices.Contains(linearizable, run) {
-			want = verdict.Holds
-		}
-		if result.Status != want {
-			t.Errorf("run %d: %s, want %s", run, result.Status, want)
-		}
-		if testing.Verbose() && want == verdict.Violated {
-			t.Logf("run %d: %d operations: %s", run, len(result.Counterexample), render.English(result.Explanation))
-		}
+		checkRecorded(t, filepath.Join(dir, "jepsen", fmt.Sprintf("etcd_%03d.log", run)), mustModel("cas"), slices.Contains(linearizable, run))
 	}
 }
 
 func TestRecordedKV(t *testing.T) {
 	dir := porcupineTestData(t)
 	for _, name := range []string{"c01-ok", "c01-bad", "c10-ok", "c10-bad", "c50-ok", "c50-bad"} {
-		ops, report := decodeFile(t, filepath.Join(dir, "kv", name+".txt"))
-		if report.Clock != history.LineNumbers {
-			t.Fatalf("%s: %+v", name, report)
-		}
-		result, err := history.Check(context.Background(), ops, history.KV(), history.Options{Clock: report.Clock})
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		want := verdict.Holds
-		if strings.HasSuffix(name, "bad") {
-			want = verdict.Violated
-		}
-		if result.Status != want {
-			t.Errorf("%s: %s, want %s: %s", name, result.Status, want, render.English(result.Explanation))
-		}
-		if testing.Verbose() && want == verdict.Violated {
-			t.Logf("%s: %d operations: %s", name, len(result.Counterexample), render.English(result.Explanation))
-		}
+		checkRecorded(t, filepath.Join(dir, "kv", name+".txt"), history.KV(), strings.HasSuffix(name, "ok"))
+	}
+}
+
+func checkRecorded(t *testing.T, path string, model history.Model, isLinearizable bool) {
+	t.Helper()
+	ops, report := decodeFile(t, path)
+	if report.Clock != history.LineNumbers {
+		t.Fatalf("%s: %+v", path, report)
+	}
+	want := verdict.Violated
+	if isLinearizable {
+		want = verdict.Holds
+	}
+	result, err := history.Check(t.Context(), ops, model, history.Options{Clock: report.Clock})
+	if err != nil || result.Status != want {
+		t.Errorf("%s: %s, %v, want %s: %s", path, result.Status, err, want, render.English(result.Explanation))
+	} else if !isLinearizable {
+		t.Logf("%s: %d operations: %s", filepath.Base(path), len(result.Counterexample), render.English(result.Explanation))
 	}
 }
