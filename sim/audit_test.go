@@ -34,11 +34,13 @@ func (f *fickle) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-func failure(t *testing.T, err error) *sim.Failure {
-	t.Helper()
-	var f *sim.Failure
-	if !errors.As(err, &f) {
-		t.Fatalf("got error %v, want a Failure", err)
+// runToFailure boots the scene, and returns the failure with which its run must end.
+func (s *scene) runToFailure() *sim.Failure {
+	s.t.Helper()
+	_, err := s.boot().RunUntil(time.Second, nil)
+	f, ok := errors.AsType[*sim.Failure](err)
+	if !ok {
+		s.t.Fatal("want a Failure, got the error", err)
 	}
 	return f
 }
@@ -48,9 +50,7 @@ func TestAuditFindsWhatIsNotDeterministic(t *testing.T) {
 		s := newScene(t, 1, protocols.Datagram)
 		s.config.AuditEvery = 1
 		s.setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return &fickle{Silent: silent}, nil }
-		s.boot()
-		_, err := s.RunUntil(time.Second, nil)
-		f := failure(t, err)
+		f := s.runToFailure()
 		if f.Deterministic || f.Step != 2 || f.Node != "n1" || f.Time != ms {
 			t.Errorf("silent %v: %+v", silent, f)
 		}
@@ -70,9 +70,7 @@ func TestAuditFindsNothingInZab(t *testing.T) {
 func TestPanicOfANodeNamesTheStep(t *testing.T) {
 	s := newScene(t, 2, protocols.Stream)
 	s.do(5*ms, 1, say(2, "fine"), say(2, "panic"))
-	s.boot()
-	_, err := s.RunUntil(time.Second, nil)
-	f := failure(t, err)
+	f := s.runToFailure()
 	// Two boots, invoke, request, answer and the first message come before.
 	if !f.Deterministic || f.Step != 7 || f.Time != 15*ms || f.Node != "n2" || f.What != "told to" {
 		t.Errorf("got %+v", f)
@@ -85,22 +83,15 @@ func TestPanicOfANodeNamesTheStep(t *testing.T) {
 func TestPanicOverADiskNamesTheNode(t *testing.T) {
 	s := newScene(t, 2, protocols.Stream)
 	s.do(0, 2, protocols.Persist{Writes: []protocols.Write{protocols.Truncate{From: 7}}})
-	s.boot()
-	_, err := s.RunUntil(time.Second, nil)
-	if f := failure(t, err); f.Node != "n2" || f.What != "protocols: Truncate outside the log" {
+	if f := s.runToFailure(); f.Node != "n2" || f.What != "protocols: Truncate outside the log" {
 		t.Errorf("got %+v", f)
 	}
 }
 
-// bomb is an observer that panics.
-type bomb struct{}
-
-func (bomb) Observe(*sim.World, *sim.Step) { panic("an observer's fault") }
-
 func TestPanicOfAnObserverIsNoNodesFault(t *testing.T) {
 	for name, use := range map[string]func(*scene) error{
 		"observer": func(s *scene) error {
-			s.Watch(bomb{})
+			s.Watch(observer(func(*sim.Step) { panic("an observer's fault") }))
 			_, err := s.RunUntil(time.Second, nil)
 			return err
 		},
@@ -128,9 +119,7 @@ func TestTimersMustLieAhead(t *testing.T) {
 	for _, timer := range []protocols.SetTimer{{Min: -1, Max: 1}, {Min: 2, Max: 1}} {
 		s := newScene(t, 1, protocols.Stream)
 		s.do(0, 1, timer)
-		s.boot()
-		_, err := s.RunUntil(time.Second, nil)
-		failure(t, err)
+		s.runToFailure()
 	}
 }
 
@@ -145,9 +134,7 @@ func TestRunEndsAtMaxSteps(t *testing.T) {
 	s := newScene(t, 1, protocols.Datagram)
 	s.setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return &restless{}, nil }
 	s.config.MaxSteps = 100
-	s.boot()
-	_, err := s.RunUntil(time.Second, nil)
-	if f := failure(t, err); !f.IsStorm || !f.Deterministic || f.Node != "n1" || f.Step != 100 {
+	if f := s.runToFailure(); !f.IsStorm || !f.Deterministic || f.Node != "n1" || f.Step != 100 {
 		t.Errorf("got %+v", f)
 	}
 }
@@ -157,9 +144,7 @@ func TestRunEndsAtTooManyStepsInOneTick(t *testing.T) {
 	s.setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return &restless{}, nil }
 	s.setup.Tick = time.Second
 	s.config.MaxSteps = 500_000
-	s.boot()
-	_, err := s.RunUntil(time.Second, nil)
-	if f := failure(t, err); !f.IsStorm || f.Step > 60_000 {
+	if f := s.runToFailure(); !f.IsStorm || f.Step > 60_000 {
 		t.Errorf("got %+v", f)
 	}
 }
@@ -167,9 +152,7 @@ func TestRunEndsAtTooManyStepsInOneTick(t *testing.T) {
 func TestTimeGoesOn(t *testing.T) {
 	s := newScene(t, 1, protocols.Datagram)
 	s.setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return &restless{}, nil }
-	s.boot()
-	_, err := s.RunUntil(time.Second, nil)
-	if f := failure(t, err); f.Node != "n1" || !strings.HasPrefix(f.What, "time stands still") {
+	if f := s.runToFailure(); f.Node != "n1" || !strings.HasPrefix(f.What, "time stands still") {
 		t.Errorf("got %+v", f)
 	}
 }

@@ -327,7 +327,7 @@ func crashAtForce(t *testing.T, s *sim.Simulator, marks []int, k int, fault sim.
 	}
 }
 
-func mustRun(t testing.TB, s *sim.Simulator, until time.Duration) {
+func mustRun(t failer, s *sim.Simulator, until time.Duration) {
 	t.Helper()
 	if _, err := s.RunUntil(until, nil); err != nil {
 		t.Fatal(err)

@@ -144,16 +144,7 @@ func (s *scene) do(at time.Duration, node protocols.NodeID, effects ...protocols
 // boot makes the world and starts all nodes.
 func (s *scene) boot() *scene {
 	s.t.Helper()
-	world, err := sim.NewWorld(&s.setup)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.Simulator = sim.NewSimulator(world, s.config)
-	for i := range s.setup.Names {
-		if err := s.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: protocols.NodeID(i + 1)}); err != nil {
-			s.t.Fatal(err)
-		}
-	}
+	s.Simulator = bootAll(s.t, &s.setup, s.config)
 	s.Watch(s)
 	return s
 }
@@ -171,9 +162,7 @@ func (s *scene) injectAt(at time.Duration, f sim.Fault) {
 
 func (s *scene) until(at time.Duration) {
 	s.t.Helper()
-	if _, err := s.RunUntil(at, nil); err != nil {
-		s.t.Fatal(err)
-	}
+	mustRun(s.t, s.Simulator, at)
 }
 
 // Observe notes what happened.

@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"fmt"
+	"io"
 	"testing"
 	"time"
 
@@ -30,10 +31,6 @@ func newZabWith(t testing.TB, nodes, clients, writes int, config sim.Config) *si
 // start boots a cluster on a local network.
 func start(t testing.TB, setup *sim.Setup, config sim.Config) *sim.Simulator {
 	t.Helper()
-	world, err := sim.NewWorld(setup)
-	if err != nil {
-		t.Fatal(err)
-	}
 	config.Conditions = func(_, _ protocols.NodeID) network.Conditions {
 		return network.Conditions{Delay: network.UniformDelay(time.Millisecond, 5*time.Millisecond)}
 	}
@@ -42,6 +39,15 @@ func start(t testing.TB, setup *sim.Setup, config sim.Config) *sim.Simulator {
 	}
 	config.ClientDelay = network.ConstantDelay(100 * time.Microsecond)
 	config.StreamTimeout, config.DialTimeout = 3*time.Second, 100*time.Millisecond
+	return bootAll(t, setup, config)
+}
+
+func bootAll(t failer, setup *sim.Setup, config sim.Config) *sim.Simulator {
+	t.Helper()
+	world, err := sim.NewWorld(setup)
+	if err != nil {
+		t.Fatal(err)
+	}
 	s := sim.NewSimulator(world, config)
 	for i := range setup.Names {
 		if err := s.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: protocols.NodeID(i + 1)}); err != nil {
@@ -104,9 +110,7 @@ func TestZabAnswersEveryClient(t *testing.T) {
 	s := newZab(t, 3, 6, 50, 1)
 	var a answered
 	s.Watch(&a)
-	if _, err := s.RunUntil(20*time.Second, nil); err != nil {
-		t.Fatal(err)
-	}
+	mustRun(t, s, 20*time.Second)
 	if a.ok != 300 || a.other != 0 {
 		t.Errorf("%d operations ended ok and %d otherwise, want 300 and 0", a.ok, a.other)
 	}
@@ -115,15 +119,13 @@ func TestZabAnswersEveryClient(t *testing.T) {
 func benchmark(b *testing.B, traced bool) {
 	s := newZab(b, 3, 30, 50_000, 1)
 	if traced {
-		r, err := trace.NewRecorder(discard{}, s.World.Setup().Codec, trace.Header{Document: []byte("{}")})
+		r, err := trace.NewRecorder(io.Discard, s.World.Setup().Codec, trace.Header{Document: []byte("{}")})
 		if err != nil {
 			b.Fatal(err)
 		}
 		s.Watch(r)
 	}
-	if _, err := s.RunUntil(2*time.Second, nil); err != nil {
-		b.Fatal(err)
-	}
+	mustRun(b, s, 2*time.Second)
 	b.ReportAllocs()
 	b.ResetTimer()
 	end := s.Steps + uint64(b.N)
@@ -132,10 +134,6 @@ func benchmark(b *testing.B, traced bool) {
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "steps/s")
 }
-
-type discard struct{}
-
-func (discard) Write(p []byte) (int, error) { return len(p), nil }
 
 func BenchmarkZab(b *testing.B)       { benchmark(b, false) }
 func BenchmarkZabTraced(b *testing.B) { benchmark(b, true) }
