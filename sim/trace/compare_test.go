@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"pgregory.net/rapid"
 
@@ -313,7 +314,7 @@ func TestEndlessLine(t *testing.T) {
 func TestErrorOfTheFileIsPassedOn(t *testing.T) {
 	broken := errors.New("broken")
 	file := written(t, 1)
-	reader := trace.NewReader(io.MultiReader(bytes.NewReader(file[:10]), &failing{broken}))
+	reader := trace.NewReader(io.MultiReader(bytes.NewReader(file[:10]), iotest.ErrReader(broken)))
 	if _, err := reader.Next(); !errors.Is(err, broken) {
 		t.Errorf("got %v", err)
 	}
@@ -327,8 +328,6 @@ func TestErrorOfTheFileIsPassedOn(t *testing.T) {
 // failing is a file that breaks: when written to only after the header.
 type failing struct{ err error }
 
-func (f *failing) Read([]byte) (int, error) { return 0, f.err }
-
 func (f *failing) Write(p []byte) (int, error) {
 	if bytes.HasPrefix(p, []byte(`{"trace"`)) {
 		return len(p), nil
@@ -340,17 +339,8 @@ func TestSectionsFollowEachOther(t *testing.T) {
 	file := written(t, 1)
 	reader := trace.NewReader(bytes.NewReader(append(bytes.Clone(file), file...)))
 	for range 2 {
-		_, err := reader.Next()
-		if err != nil {
+		if err := newRewriter(file).compareSection(reader); err != nil {
 			t.Fatal(err)
-		}
-		c := reader.Comparer()
-		for _, line := range newRewriter(file).lines {
-			if len(line) > 0 {
-				if _, err := c.Write(line); err != nil {
-					t.Fatal(err)
-				}
-			}
 		}
 	}
 	if _, err := reader.Next(); !errors.Is(err, io.EOF) {

@@ -22,10 +22,7 @@ var live = trace.Live{
 }
 
 func parametersOf(p protocols.Protocol) map[string]string {
-	values := map[string]string{}
-	for _, parameter := range p.Parameters {
-		values[parameter.Name] = parameter.Default
-	}
+	values, _ := protocols.ParameterValues(p, nil) // Only an override can be invalid.
 	return values
 }
 

@@ -34,12 +34,9 @@ func newRun(t testing.TB, seed uint64) *sim.Simulator {
 		t.Fatal(err)
 	}
 	setup := &sim.Setup{
-		Protocol: protocol, Tick: 20 * time.Millisecond, Parameters: map[string]string{}, Codec: codec,
+		Protocol: protocol, Tick: 20 * time.Millisecond, Parameters: parametersOf(protocol), Codec: codec,
 		NewStateMachine: func() protocols.StateMachine { return kv.NewKV() }, Names: header.Nodes,
 		Clients: []sim.Client{{ID: 1, Place: 1, Contacts: []protocols.NodeID{1, 2}, Timeout: time.Second}},
-	}
-	for _, p := range protocol.Parameters {
-		setup.Parameters[p.Name] = p.Default
 	}
 	for i := range 3 {
 		setup.Clients[0].Script = append(setup.Clients[0].Script, sim.Operation{
@@ -107,8 +104,15 @@ func newRewriter(file []byte) rewriter { return rewriter{bytes.SplitAfter(file, 
 // against compares with the file's only section.
 func (w rewriter) against(file []byte) error {
 	reader := trace.NewReader(bytes.NewReader(file))
+	if err := w.compareSection(reader); err != nil {
+		return err
+	}
 	_, err := reader.Next()
-	if err != nil {
+	return err // io.EOF if all is well
+}
+
+func (w rewriter) compareSection(reader *trace.Reader) error {
+	if _, err := reader.Next(); err != nil {
 		return err
 	}
 	c := reader.Comparer()
@@ -120,6 +124,5 @@ func (w rewriter) against(file []byte) error {
 			return err
 		}
 	}
-	_, err = reader.Next()
-	return err // io.EOF if all is well
+	return nil
 }
