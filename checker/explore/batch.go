@@ -78,12 +78,10 @@ type recentFingerprints [1 << 15]uint64
 // initialBatchCapacity is the number of successor states for which a new successor buffer has room.
 const initialBatchCapacity = 64
 
-// newBatch returns an empty buffer for successor states, each a vector of stateLen uint32 values.
-// If canonicalize is not nil, the buffer calls it to replace each added state with its
-// representative under symmetry reduction.
-func newBatch(stateLen int, o *Options, canonicalize func([]uint32)) *Batch {
+// newBatch returns an empty batch for states of stateLen words, which it hashes with the given seed.
+func newBatch(stateLen int, seed uint64) *Batch {
 	return &Batch{
-		width: stateLen, seed: o.Seed, canonical: canonicalize,
+		width: stateLen, seed: seed,
 		words: make([]uint32, 0, initialBatchCapacity*stateLen), fingerprints: make([]uint64, 0, initialBatchCapacity),
 		parentLinks: make([]uint64, 0, initialBatchCapacity),
 	}

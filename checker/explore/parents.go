@@ -73,12 +73,7 @@ func (o *wordLog) add(value uint64) {
 }
 
 // at returns the element of this append-only array at the given index.
-func (o *wordLog) at(number int) uint64 { return *o.ref(number) }
-
-// ref returns a pointer to the element at the given index of this growing array of uint64 values.
-func (o *wordLog) ref(number int) *uint64 {
-	return &o.chunks[number/chunkWords][number%chunkWords]
-}
+func (o *wordLog) at(number int) uint64 { return o.chunks[number/chunkWords][number%chunkWords] }
 
 // bytes returns the memory that this chunked array uses. It relies on all chunks except the first
 // and the last being full.

@@ -11,7 +11,7 @@ import (
 // phase, follows another within microseconds, so the helpers spin in between: waking a goroutine
 // takes longer. The zero value has no helpers.
 type workerPool struct {
-	helpers []*helper
+	helpers []*waiter
 
 	// runJob runs one job of the current phase. It is nil when the helpers must exit.
 	runJob func(worker, job int)
@@ -34,10 +34,6 @@ type jobRange struct {
 	started atomic.Int64
 	_       intern.CacheLinePad
 }
-
-// helper is the handle through which a workerPool wakes one of its background goroutines when there
-// is work.
-type helper struct{ waiter }
 
 // waiter lets one goroutine wait for a condition. It spins for a while, and then blocks.
 type waiter struct {
@@ -86,14 +82,14 @@ func (c *workerPool) startHelpers(helpers int) {
 	c.caller.wake = make(chan struct{}, 1)
 	c.shares = make([]jobRange, 1+helpers)
 	for i := range helpers {
-		h := &helper{waiter{wake: make(chan struct{}, 1)}}
+		h := &waiter{wake: make(chan struct{}, 1)}
 		c.helpers = append(c.helpers, h)
 		go c.help(h, 1+i)
 	}
 }
 
 // help is the goroutine of a helper, which is the worker with the given index.
-func (c *workerPool) help(h *helper, worker int) {
+func (c *workerPool) help(h *waiter, worker int) {
 	isStopped := false
 	defer func() {
 		if !isStopped { // After runtime.Goexit, the caller would wait for this worker forever.

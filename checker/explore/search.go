@@ -156,15 +156,6 @@ var ErrNotSymmetric = errors.New("explore: this model does not support symmetry 
 // cores. Options.MaxStates and the help of `check` state the product of roundBlocks and blockStates.
 const roundBlocks = 12
 
-// canonicalizer returns the function with which the given worker replaces a state by its
-// representative under symmetry reduction, or nil if that reduction is off.
-func (s *search) canonicalizer(worker int) func([]uint32) {
-	if !s.options.Symmetry {
-		return nil
-	}
-	return s.workers[worker].(Symmetric).Canonical
-}
-
 // minGeneratedForCache is the number of generated successors from which a search is large enough to
 // gain from a cache of recent fingerprints in each Batch.
 const minGeneratedForCache = 100_000
@@ -174,13 +165,15 @@ const minGeneratedForCache = 100_000
 func (s *search) emptyBatch(workerIndex, i int) *Batch {
 	b := s.batches[i]
 	if b == nil {
-		b = newBatch(s.width, &s.options, nil)
+		b = newBatch(s.width, s.options.Seed)
 		s.batches[i] = b
 	}
 	if b.recent == nil && s.generated >= minGeneratedForCache {
 		b.recent = new(recentFingerprints)
 	}
-	b.canonical = s.canonicalizer(workerIndex)
+	if s.options.Symmetry {
+		b.canonical = s.workers[workerIndex].(Symmetric).Canonical
+	}
 	b.reset()
 	return b
 }
@@ -270,20 +263,12 @@ func (s *search) checkBounds(ctx context.Context, p Progress) {
 	}
 }
 
-// countDistinct returns the number of distinct states found so far.
-func (s *search) countDistinct() (n uint64) {
-	for g := range s.shards {
-		n += uint64(s.shards[g].parentLinks.count)
-	}
-	return n
-}
-
 // size returns the number of distinct states that the model checker has visited so far, and the
 // memory in bytes that the search and the model being checked use.
 func (s *search) size() (distinct, bytes uint64) {
-	distinct = s.countDistinct()
 	for g := range s.shards {
 		shard := &s.shards[g]
+		distinct += uint64(shard.parentLinks.count)
 		bytes += shard.table.bytes() + shard.parentLinks.bytes()
 	}
 	for i := range s.queues {

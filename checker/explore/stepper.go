@@ -11,7 +11,7 @@ type Stepper struct {
 // NewStepper returns a Stepper, which lists the model's initial states and the successors of any
 // state without running a search.
 func NewStepper(model Model) *Stepper {
-	s := &Stepper{expander: model.Expander(), batch: newBatch(model.Width(), &Options{}, nil)}
+	s := &Stepper{expander: model.Expander(), batch: newBatch(model.Width(), 0)}
 	s.batch.keepLabels = true
 	return s
 }
