@@ -77,13 +77,7 @@ func (m graphModel) Obligations(state []uint32) (obligations uint64) {
 
 // TestEventually checks that a terminal state or a fair cycle without the goal is a counterexample.
 func TestEventually(t *testing.T) {
-	for _, test := range []struct {
-		name    string
-		m       graphModel
-		verdict verdict.Status
-		steps   int
-		loop    int
-	}{
+	for _, test := range []eventuallyCase{
 		{"at once", graphModel{}, verdict.Holds, 0, 0},
 		{"in a line", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}}, goal: 2}, verdict.Holds, 0, 0},
 		{"a dead end", graphModel{steps: []modelEdge{{0, 1, 0}, {0, 2, 0}}, goal: 2}, verdict.Violated, 1, 0},
@@ -95,18 +89,8 @@ func TestEventually(t *testing.T) {
 		{"a class is owed that stays inside", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 1, 0}, {1, 1, 1}, {1, 2, 2}, {2, 2, 2}, {1, 3, -1}}, goal: 3}, verdict.Violated, 3, 3},
 		{"all classes have their turn", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 0, 1}, {0, 2, 2}, {2, 0, 3}, {0, 3, -1}}, goal: 3}, verdict.Violated, 2, 1},
 	} {
-		r := mustRun(t, test.m, Options{Workers: 1})
-		f := r.Findings[0]
-		if f.Verdict != test.verdict {
-			t.Errorf("%s: %s, want %s", test.name, f.Verdict, test.verdict)
-			continue
-		}
-		if f.Path == nil {
-			continue
-		}
-		checkLasso(t, test.name, test.m, f.Path)
-		if f.Path.Loop != test.loop || len(f.Path.Steps) != test.steps {
-			t.Errorf("%s: %d steps, loop %d, want %d and %d", test.name, len(f.Path.Steps), f.Path.Loop, test.steps, test.loop)
+		if path := test.check(t); path != nil {
+			checkLasso(t, test.name, test.m, path)
 		}
 	}
 }
@@ -114,30 +98,14 @@ func TestEventually(t *testing.T) {
 // TestEventuallyMustRecur checks that reaching the goal once is not enough if the path then ends or
 // cycles elsewhere.
 func TestEventuallyMustRecur(t *testing.T) {
-	for _, test := range []struct {
-		name    string
-		m       graphModel
-		verdict verdict.Status
-		steps   int
-		loop    int
-	}{
+	for _, test := range []eventuallyCase{
 		{"it ends there", graphModel{steps: []modelEdge{{0, 1, 0}}, goal: 1}, verdict.Holds, 0, 0},
 		{"it ends behind it", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}}, goal: 1}, verdict.Violated, 2, 0},
 		{"it comes back", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}, {2, 1, 0}}, goal: 1}, verdict.Holds, 0, 0},
 		{"a cycle behind it", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}, {2, 3, 0}, {3, 2, 0}}, goal: 1}, verdict.Violated, 4, 3},
 		{"a cycle that is not fair", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}, {2, 2, 0}, {2, 1, 1}}, goal: 1}, verdict.Holds, 0, 0},
 	} {
-		f := mustRun(t, test.m, Options{Workers: 1}).Findings[0]
-		if f.Verdict != test.verdict {
-			t.Errorf("%s: %s, want %s", test.name, f.Verdict, test.verdict)
-			continue
-		}
-		if f.Path == nil {
-			continue
-		}
-		if len(f.Path.Steps) != test.steps || f.Path.Loop != test.loop || !Demonstrates(test.m, f.Path, 0) {
-			t.Errorf("%s: %d steps, loop %d, want %d and %d", test.name, len(f.Path.Steps), f.Path.Loop, test.steps, test.loop)
-		}
+		test.check(t)
 	}
 }
 
@@ -228,4 +196,24 @@ func TestEventuallyBounds(t *testing.T) {
 	if r.Findings[1].Verdict != verdict.Unreachable {
 		t.Errorf("the goal is %s", r.Findings[1].Verdict)
 	}
+}
+
+type eventuallyCase struct {
+	name    string
+	m       graphModel
+	verdict verdict.Status
+	steps   int
+	loop    int
+}
+
+// check explores the model, and returns its counterexample or nil.
+func (c eventuallyCase) check(t *testing.T) *Path {
+	t.Helper()
+	f := mustRun(t, c.m, Options{Workers: 1}).Findings[0]
+	if f.Verdict != c.verdict {
+		t.Errorf("%s: %s, want %s", c.name, f.Verdict, c.verdict)
+	} else if f.Path != nil && (len(f.Path.Steps) != c.steps || f.Path.Loop != c.loop || !Demonstrates(c.m, f.Path, 0)) {
+		t.Errorf("%s: %d steps, loop %d, want %d and %d", c.name, len(f.Path.Steps), f.Path.Loop, c.steps, c.loop)
+	}
+	return f.Path
 }

@@ -14,15 +14,7 @@ import (
 
 func mustExplore(t testing.TB, name string, set map[string]string, o explore.Options) *explore.Result {
 	t.Helper()
-	at := slices.IndexFunc(All(), func(e explore.Definition) bool { return e.Name == name })
-	if at < 0 {
-		t.Fatalf("no model %q", name)
-	}
-	model, _, err := All()[at].Build(set)
-	if err != nil {
-		t.Fatal(err)
-	}
-	result, err := explore.Run(context.Background(), model, o)
+	result, err := explore.Run(context.Background(), mustBuild(t, name, set), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,4 +163,17 @@ func BenchmarkExplore(b *testing.B) {
 			})
 		}
 	}
+}
+
+func mustBuild(t testing.TB, name string, set map[string]string) explore.Model {
+	t.Helper()
+	at := slices.IndexFunc(All(), func(e explore.Definition) bool { return e.Name == name })
+	if at < 0 {
+		t.Fatalf("no model %q", name)
+	}
+	model, _, err := All()[at].Build(set)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return model
 }

@@ -29,11 +29,7 @@ func TestCoverage(t *testing.T) {
 		tests = append(tests, test{entry.Name, small})
 	}
 	for _, test := range tests {
-		at := slices.IndexFunc(All(), func(e explore.Definition) bool { return e.Name == test.name })
-		model, _, err := All()[at].Build(test.set)
-		if err != nil {
-			t.Fatal(err)
-		}
+		model := mustBuild(t, test.name, test.set)
 		stepper, want := explore.NewStepper(model), make([]uint64, len(model.Kinds()))
 		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, Visit: func(state []uint32) {
 			_, labels := stepper.Successors(state)

@@ -1,14 +1,16 @@
 package reference
 
-// stateright holds the results of Stateright 0.31: distinct states, generated states, depth, and
-// whether it finds a history that is not linearizable. An invariant that always holds was added to
-// make it explore all states.
-var stateright = []struct {
+type staterightCount struct {
 	model, clients, servers, network string
 	distinct, generated              uint64
 	depth                            int
 	violated                         bool
-}{
+}
+
+// stateright holds the results of Stateright 0.31: distinct states, generated states, depth, and
+// whether it finds a history that is not linearizable. An invariant that always holds was added to
+// make it explore all states.
+var stateright = []staterightCount{
 	{"register-single", "1", "1", "nondup", 5, 5, 5, false},
 	{"register-single", "2", "1", "nondup", 93, 121, 9, false},
 	{"register-single", "3", "1", "nondup", 4243, 6778, 13, false},
@@ -117,12 +119,7 @@ var stateright = []struct {
 
 // depthLimitedCounts holds the counts of Stateright 0.31 with target_max_depth, for models that are
 // too large or infinite.
-var depthLimitedCounts = []struct {
-	model, clients, servers, network string
-	distinct, generated              uint64
-	depth                            int
-	violated                         bool
-}{
+var depthLimitedCounts = []staterightCount{
 	{"register-abd", "4", "3", "nondup", 10292, 21565, 9, false},
 	{"register-abd", "4", "2", "dup", 7289, 20053, 11, false},
 	{"register-abd", "3", "3", "dup", 1453, 3370, 7, false},

@@ -25,11 +25,7 @@ func TestCanonical(t *testing.T) {
 		{"zab-spec", nil},
 		{"zab-spec", map[string]string{"servers": "2", "txns": "2", "timeouts": "1", "restarts": "1"}},
 	} {
-		at := slices.IndexFunc(All(), func(e explore.Definition) bool { return e.Name == test.name })
-		model, _, err := All()[at].Build(test.set)
-		if err != nil {
-			t.Fatal(err)
-		}
+		model := mustBuild(t, test.name, test.set)
 		orbits := visitOrbits(t, test.name, model)
 		r := mustExplore(t, test.name, test.set, explore.Options{Workers: 2, Symmetry: true})
 		if r.Distinct != uint64(orbits) || orbits < 5 {
