@@ -3,6 +3,7 @@ package programs
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"quorumlab/network/server/simulated/realserver"
@@ -82,6 +83,9 @@ func (d *serverDraft) drawOutline() (*plan.Outline, error) {
 	if until, err := time.ParseDuration(d.Values["swarm.until"]); err == nil {
 		d.faultsEnd = until
 	}
+	if most, _ := strconv.Atoi(d.Values["swarm.nodes"]); most > shape.nodes {
+		shape.nodes += d.Below(most - shape.nodes + 1)
+	}
 	d.writeServerCluster(shape)
 	d.writeServerWorkload(shape.nodes)
 	if shape.hasQuietEnd && !d.IsSafetyOnly {
@@ -103,6 +107,7 @@ func (d *serverDraft) drawOutline() (*plan.Outline, error) {
 		return nil, err
 	}
 	run := &o.Run
+	run.Swarm.MaxNodes = 0 // The size has been drawn.
 	replacesDisk := shape.replacesDisk && len(run.Cluster.Nodes) >= 3 && !d.IsFixed("swarm")
 	if replacesDisk && d.Seed/uint64(len(serverShapes))%2 == 0 {
 		d.drawOlderDisk(run)

@@ -85,7 +85,10 @@ func Parse(file string, data []byte, vocabulary Vocabulary, overrides ...string)
 // Build is Parse for a document that code has made. Its problems have no place, and the result has no Text.
 func Build(document Mapping, vocabulary Vocabulary, overrides ...string) (*Scenario, error) {
 	s := &Scenario{}
-	return s, s.build(document.encode(encoder{}), vocabulary, overrides)
+	if err := s.build(document.encode(encoder{}), vocabulary, overrides); err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 // build fills s from a document with overrides. It sets Canonical only for one that has a Text, because that is expensive.

@@ -13,7 +13,7 @@ import (
 
 // Some commands cannot check all that a run expects. A swarm replaces the faults for which the
 // bounds were written, and the model checker has no clock. This file is the only place that removes
-// expectations from a run. It records a reason for each, which the reports then show.
+// a user's expectations from a run. It records a reason for each, which the reports then show.
 
 // ExpectationItem is one thing that a scenario expects of a run: the verdict on a property, a limit
 // on a measurement, or an event that must occur.

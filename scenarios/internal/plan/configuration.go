@@ -43,7 +43,7 @@ const maxSpecialtyDraws = 20
 
 // drawConfiguration draws the cluster and the parameters until the protocol accepts them. It
 // returns the protocol's last error if it never does.
-func (d *draft) drawConfiguration() (err error) {
+func (d *protocolDraft) drawConfiguration() (err error) {
 	d.drawApplications()
 	for attempt := range maxConfigurationDraws {
 		d.drawNodes()
@@ -72,7 +72,7 @@ func (d *draft) drawConfiguration() (err error) {
 
 // newNode returns the first server. If its parameters need regions, it first deals the voters out to the regions
 // a and b, and sometimes c. The links ignore them, since faults already delay and cut any set of nodes.
-func (d *draft) newNode() (protocols.Node, error) {
+func (d *protocolDraft) newNode() (protocols.Node, error) {
 	const name = protocols.RegionsParameter
 	node, err := d.Protocol.New(d.config)
 	if wrong, ok := errors.AsType[*protocols.ParameterError](err); !ok || wrong.Name != name || d.IsFixed("parameters."+name) {
@@ -90,7 +90,7 @@ func (d *draft) newNode() (protocols.Node, error) {
 
 // drawApplications draws one of the protocol's sets of applications, if it has any, and the number
 // of nodes of each kind.
-func (d *draft) drawApplications() {
+func (d *protocolDraft) drawApplications() {
 	if sets := d.Protocol.Lab.SweepApplications; len(sets) > 0 {
 		set := d.Pick(sets...)
 		d.applications = spec.Applications{}
@@ -105,7 +105,7 @@ func (d *draft) drawApplications() {
 
 // drawNodes draws the number of servers, how many of them vote at first, and the length of a tick.
 // Three voters are the most likely, because most bugs need no more and each node costs time.
-func (d *draft) drawNodes() {
+func (d *protocolDraft) drawNodes() {
 	voters, spares := d.Pick(1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5), 0
 	if d.OneIn(50) {
 		voters = 6 + d.Below(2)
@@ -144,7 +144,7 @@ func (d *draft) drawNodes() {
 
 // fixedNumber returns the number of nodes that an override gives for a path, or else drawn. The
 // override may be a number or a list of names. The parser of scenarios reports an invalid one.
-func (d *draft) fixedNumber(path string, drawn int) int {
+func (d *protocolDraft) fixedNumber(path string, drawn int) int {
 	if strings.HasPrefix(d.Values[path], "[") {
 		return strings.Count(d.Values[path], ",") + 1
 	}
@@ -155,7 +155,7 @@ func (d *draft) fixedNumber(path string, drawn int) int {
 }
 
 // drawParameters draws a value for each parameter that no override fixes.
-func (d *draft) drawParameters() {
+func (d *protocolDraft) drawParameters() {
 	d.parameters = map[string]string{}
 	for _, p := range d.combined.Parameters {
 		values := ValuesOf(d.Protocol, p)
@@ -177,7 +177,7 @@ func (d *draft) drawParameters() {
 }
 
 // writeCluster writes the protocol, its parameters, the cluster and the links.
-func (d *draft) writeCluster() {
+func (d *protocolDraft) writeCluster() {
 	d.SetProtocol(d.parameters, d.applications)
 	cluster := spec.Mapping{"nodes", len(d.config.Nodes)}
 	if d.config.Members != nil {
@@ -188,7 +188,7 @@ func (d *draft) writeCluster() {
 }
 
 // drawLinks returns the section `links`.
-func (d *draft) drawLinks() spec.Mapping {
+func (d *protocolDraft) drawLinks() spec.Mapping {
 	links := spec.Mapping{"delay", d.DrawLatency(d.delayMax), "stream-timeout", d.Pick(d.timeout/2, d.timeout, 4*d.timeout)}
 	if d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(sim.FaultLinks)) {
 		return links

@@ -89,7 +89,7 @@ func (s *stages) waiveUnderDataLoss(run *spec.Run) {
 			waived = append(waived, noteRulesOf(s.lab, protocol)...)
 		}
 		if s.HaltsAtDataLoss {
-			waived = append(waived, property.Liveness)
+			run.Liveness = 0
 		}
 	}
 	if waived == nil {

@@ -10,7 +10,7 @@ const (
 // SeedsOf returns the first count seeds whose runs have the given specialty.
 func (g *Generator) SeedsOf(kind specialty, count int) (seeds []uint64) {
 	for seed := uint64(1); len(seeds) < count; seed++ {
-		d := &draft{Draft: g.newDraft(seed)}
+		d := &protocolDraft{Draft: g.newDraft(seed)}
 		if d.drawSpecialty(); d.specialty == kind {
 			seeds = append(seeds, seed)
 		}

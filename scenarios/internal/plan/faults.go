@@ -12,7 +12,7 @@ import (
 )
 
 // writeSwarm writes the section `swarm`, from which the faults are drawn. The latencies have been drawn to fit the timeouts.
-func (d *draft) writeSwarm() {
+func (d *protocolDraft) writeSwarm() {
 	var kinds []string
 	for _, kind := range sim.FaultClasses() {
 		if d.allows(kind) {
@@ -37,7 +37,7 @@ func (d *draft) writeSwarm() {
 }
 
 // allows reports whether the swarm may draw faults of the given kind.
-func (d *draft) allows(kind sim.FaultClass) bool {
+func (d *protocolDraft) allows(kind sim.FaultClass) bool {
 	switch {
 	case d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(kind)):
 		return false
@@ -52,7 +52,7 @@ func (d *draft) allows(kind sim.FaultClass) bool {
 }
 
 // outlineFaults settles which faults are to be drawn, and schedules those that the run has of its own.
-func (d *draft) outlineFaults(o *Outline) {
+func (d *protocolDraft) outlineFaults(o *Outline) {
 	run, settings := &o.Run, &o.Run.Swarm
 	allowsDrift := !d.IsFixed("swarm.faults") || slices.Contains(settings.Faults, sim.FaultClock)
 	d.fitSwarm(settings)
@@ -68,7 +68,7 @@ func (d *draft) outlineFaults(o *Outline) {
 	} else if !d.IsFixed("swarm.faults") {
 		settings.Faults = weighFaults(settings.Faults, changesQuorums)
 	}
-	d.drawRollout(run) // An edit at time 0 comes first, to precede the first start.
+	d.drawRollout(run) // This must come first, so that its edit at time 0 precedes the first start.
 	d.drawTuning(run)
 	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && allowsDrift {
 		d.drawDrift(run)
@@ -77,11 +77,12 @@ func (d *draft) outlineFaults(o *Outline) {
 		settings.Every.Max = max(settings.Every.Max, 4*d.timeout)
 		d.drawChangingQuorums(run)
 	}
-	// Replication promises nothing once the only copy is gone. A protocol that can neither repair a disk nor halt does not handle its loss at all.
-	hasOneCopy, mayRepair := len(d.config.Voters()) == 1 && !d.Protocol.Sharded, d.can.DiskRepair || d.applications != nil
-	o.KeepsData = hasOneCopy || !mayRepair && !d.can.DiskLoss
+	hasOneCopy := len(d.config.Voters()) == 1 && !d.Protocol.Sharded // Replication promises nothing once that is gone.
+	mayRepair := d.can.DiskRepair || d.applications != nil
+	o.KeepsData = hasOneCopy || !mayRepair && !d.can.DiskLoss // A protocol that can neither repair nor halt does not handle a loss.
 	o.HaltsAtDataLoss = !mayRepair && !d.Protocol.Sharded && !d.IsFixed("liveness")
-	o.KeepsConfiguration, o.VariesSuccessors, o.WaitingEnd = d.specialty == rollout, true, d.probesEnd
+	o.KeepsConfiguration = d.specialty == rollout
+	o.VariesSuccessors, o.WaitingEnd = true, d.probesEnd
 	if d.interruptsEveryTransfer() && !d.IsFixed("liveness") {
 		run.Liveness = 0
 	}
@@ -93,7 +94,7 @@ func (d *draft) outlineFaults(o *Outline) {
 const patternRuns, libraryPatternRuns = 4, 2
 
 // choosePatterns may give run patterns of faults. It sets their times, also if the user has chosen them.
-func (d *draft) choosePatterns(run *spec.Run) {
+func (d *protocolDraft) choosePatterns(run *spec.Run) {
 	runs := patternRuns
 	_, isLibrary := protocols.As[protocols.OpaqueNode](d.node)
 	if isLibrary {
@@ -130,7 +131,7 @@ func (d *draft) choosePatterns(run *spec.Run) {
 }
 
 // mayChoosePatterns reports whether the cluster and the overrides leave room for a pattern. A list of faults only limits the choice.
-func (d *draft) mayChoosePatterns() bool {
+func (d *protocolDraft) mayChoosePatterns() bool {
 	fixesTimes := slices.ContainsFunc(d.Overrides, func(override string) bool {
 		return SetsAny(override, "swarm", "until") && !SetsAny(override, "swarm.faults")
 	})
@@ -138,7 +139,7 @@ func (d *draft) mayChoosePatterns() bool {
 }
 
 // isDrawn reports whether the run's faults are drawn from a list with the given kind.
-func (d *draft) isDrawn(kind sim.FaultClass) bool {
+func (d *protocolDraft) isDrawn(kind sim.FaultClass) bool {
 	if list, isFixed := d.Values["swarm.faults"]; isFixed {
 		return strings.Contains(list, string(kind))
 	}
@@ -146,13 +147,13 @@ func (d *draft) isDrawn(kind sim.FaultClass) bool {
 }
 
 // isNewProtocol reports whether the protocol is neither an adapted library, nor a built-in one with rules for its steps.
-func (d *draft) isNewProtocol() bool {
+func (d *protocolDraft) isNewProtocol() bool {
 	_, isLibrary := protocols.As[protocols.OpaqueNode](d.node)
 	return !isLibrary && !d.planner.lab.ReliesOnStepRules(d.Protocol)
 }
 
 // hasSmallChunks reports whether the run sends snapshots in many small chunks.
-func (d *draft) hasSmallChunks() bool {
+func (d *protocolDraft) hasSmallChunks() bool {
 	return slices.ContainsFunc(d.combined.Parameters, func(p protocols.Parameter) bool {
 		value := d.parameters[p.Name]
 		return value != p.Default && slices.Contains(strings.Fields(d.Protocol.Lab.SweepTransferValues[p.Name]), value)
@@ -161,7 +162,7 @@ func (d *draft) hasSmallChunks() bool {
 
 // interruptsEveryTransfer reports whether the run has a large snapshot, and settings that replace the leader after a few
 // writes. Each leader begins the transfer anew, so it may never end. Such a run is a good test of safety only.
-func (d *draft) interruptsEveryTransfer() bool {
+func (d *protocolDraft) interruptsEveryTransfer() bool {
 	splitsLargeValues := d.hasGrayFailures && d.hasSmallChunks()
 	return d.guarantees.ElectsWithoutFault && (d.hasManyKeys() || d.hasAddedLoad || splitsLargeValues)
 }
@@ -172,7 +173,7 @@ const addedLoadChunks = 400
 
 // allowForLargeSnapshot lengthens the time for recovery, and the probes in it, by a round trip for each of those chunks.
 // The next is sent only after an answer.
-func (d *draft) allowForLargeSnapshot(run *spec.Run) {
+func (d *protocolDraft) allowForLargeSnapshot(run *spec.Run) {
 	transfer := addedLoadChunks * 2 * d.delayMax
 	run.Liveness += transfer
 	run.Until += transfer
@@ -206,7 +207,7 @@ const leaseExpiryTimeouts = 40
 // drawDrift lets the clocks drift as much as the protocol tolerates. The worst case for a lease is a
 // slow clock at its holder and fast clocks elsewhere, so most changes are of that kind. In a
 // run about leases the holder is then cut off, so that its lease runs out during an election.
-func (d *draft) drawDrift(run *spec.Run) {
+func (d *protocolDraft) drawDrift(run *spec.Run) {
 	fast := int64(d.guarantees.DriftMax * (spec.OneMillion / 100))
 	set := func(at time.Duration, node spec.Target, drift int64) {
 		entry := spec.Entry{At: at, Action: spec.ClockFault{Node: node, Drift: &drift}}

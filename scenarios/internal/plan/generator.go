@@ -39,6 +39,7 @@ var drawnPaths = []struct{ path, hint string }{
 	{"parameters", "set one parameter at a time, as in parameters.reads=local"},
 	{"cluster", "set one value at a time, as in cluster.nodes=5"},
 	{"swarm", "set one value at a time, as in swarm.down=1"},
+	{"swarm.fixed-timing=false", "set links.delay or cluster.disk.latency"},
 	{"protocol", "name the other protocol instead"},
 	{"timeline", "set swarm.faults, or write a scenario"},
 	{"applications", "write a scenario"},
@@ -79,7 +80,7 @@ func checkOverrides(overrides []string) error {
 		path, _, _ := strings.Cut(override, "=")
 		section, _, _ := strings.Cut(path, ".")
 		for _, drawn := range drawnPaths {
-			if path == drawn.path || section == drawn.path && section != "parameters" && section != "cluster" && section != "swarm" {
+			if override == drawn.path || path == drawn.path || section == drawn.path && section != "parameters" && section != "cluster" && section != "swarm" {
 				return fmt.Errorf("--set %s: a generated run draws `%s` itself\n  hint: %s", override, section, drawn.hint)
 			}
 		}
@@ -120,7 +121,7 @@ func (g *Generator) Draw(seed uint64) (*Run, error) {
 		}
 		hasVaried = hasVaried || problem.Message != firstProblem.Message
 		if len(g.fixed.Overrides) == 0 || attempt == maxRunDraws || attempt == maxEqualErrors && !hasVaried {
-			return nil, d.explain()
+			return nil, d.explain(problem)
 		}
 		random = d.Random
 	}
@@ -141,7 +142,7 @@ func (g *Generator) drawOutline(d *Draft) (*Outline, error) {
 			return outline, err
 		}
 	}
-	return (&draft{Draft: d}).drawOutline()
+	return (&protocolDraft{Draft: d}).drawOutline()
 }
 
 func (g *Generator) finish(o *Outline, seed uint64) *Run {

@@ -21,20 +21,20 @@ const (
 )
 
 // isLong reports whether the run has a specialty that looks for leaks.
-func (d *draft) isLong() bool { return d.specialty == manyFaults || d.specialty == longFault }
+func (d *protocolDraft) isLong() bool { return d.specialty == manyFaults || d.specialty == longFault }
 
 // hasShortLogs reports whether the drawn configuration keeps all its lists short.
-func (d *draft) hasShortLogs() bool {
+func (d *protocolDraft) hasShortLogs() bool {
 	return slices.Max(append(slices.Sorted(maps.Values(d.guarantees.LengthsMax)), 0)) <= shortLogLength
 }
 
 // mayHaveLongFault reports whether the run may have one long fault in place of the usual ones.
-func (d *draft) mayHaveLongFault() bool {
+func (d *protocolDraft) mayHaveLongFault() bool {
 	return len(d.config.Nodes) > 1 && !d.isRestricted && !d.IsFixed("swarm", "until")
 }
 
 // drawLongPeriod returns the length of the period of faults in a long run.
-func (d *draft) drawLongPeriod() time.Duration {
+func (d *protocolDraft) drawLongPeriod() time.Duration {
 	if d.OneIn(veryLongRuns) {
 		return veryLongFactor * longTimeouts * d.timeout
 	}

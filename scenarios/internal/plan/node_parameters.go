@@ -22,7 +22,7 @@ const tunedRuns = 5
 const rolloutTimeouts = 24
 
 // drawTuning may give each server values of its own from the start, and others from a later restart on.
-func (d *draft) drawTuning(run *spec.Run) {
+func (d *protocolDraft) drawTuning(run *spec.Run) {
 	if !d.OneIn(tunedRuns) || d.specialty != noSpecialty || d.IsFixed("swarm") || !d.allows(sim.FaultCrash) {
 		return
 	}
@@ -37,7 +37,7 @@ func (d *draft) drawTuning(run *spec.Run) {
 
 // drawOwnParameters returns other values for some of the parameters that tune a node. It returns nil if it
 // has drawn none, or if they would change what the cluster promises.
-func (d *draft) drawOwnParameters() (own map[string]string) {
+func (d *protocolDraft) drawOwnParameters() (own map[string]string) {
 	config := d.config
 	config.Parameters = maps.Clone(config.Parameters)
 	for _, p := range d.Protocol.Parameters {
@@ -72,7 +72,7 @@ func ValuesOf(protocol protocols.Protocol, p protocols.Parameter) []string {
 }
 
 // chooseRollout draws the rollout of a run with that specialty, and sets the parameters that all nodes share in it.
-func (d *draft) chooseRollout() {
+func (d *protocolDraft) chooseRollout() {
 	if d.specialty != rollout {
 		return
 	}
@@ -82,7 +82,7 @@ func (d *draft) chooseRollout() {
 
 // drawRollout adds the operator's edits and restarts to run. The operator may overlook a server, and may be
 // replacing one that has failed for good.
-func (d *draft) drawRollout(run *spec.Run) {
+func (d *protocolDraft) drawRollout(run *spec.Run) {
 	if d.specialty != rollout {
 		return
 	}

@@ -139,13 +139,7 @@ func (s *stages) drawParameters(given map[string]string) map[string]string {
 }
 
 // withTiming gives half of the runs random delays of links and disks, because constant timing hides bugs.
-//
-// A slow subject has too few seeds for independent faults, so most of its runs get patterns. Half of those get fast links and
-// disks, with which a new leader can commit before the old one notices.
 func (s *stages) withTiming(run spec.Run) spec.Run {
-	if run.Episodic {
-		return run
-	}
 	links, disk, settings := &run.Links, &run.Cluster.Disk, &run.Swarm
 	if hasFaults(&run) && !settings.FixedTiming && !s.OneIn(2) {
 		low := s.Between(100*time.Microsecond, 10*time.Millisecond)
@@ -162,6 +156,13 @@ func (s *stages) withTiming(run spec.Run) spec.Run {
 		fsync := s.Between(50*time.Microsecond, 5*time.Millisecond)
 		disk.Latency = network.UniformDelay(fsync, 4*fsync)
 	}
+	return run
+}
+
+// withPatterns gives most runs of a slow subject patterns, because it has too few seeds for independent faults. Half of those
+// get fast links and disks, with which a new leader can commit before the old one notices.
+func (s *stages) withPatterns(run spec.Run) spec.Run {
+	links, disk, settings := &run.Links, &run.Cluster.Disk, &run.Swarm
 	isOpen := settings.Interval == 0 && len(settings.Patterns) == 0
 	if isOpen && s.can.IsSlow && guest.LeaderNote(&s.protocol) != "" && swarm.HasPatterns(&run, s.protocol) && !s.OneIn(4) {
 		if s.OneIn(2) && !settings.FixedTiming {

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,7 +18,7 @@ import (
 
 // latencyPaths lists the paths of a scenario that decide whether links and disks are fast and reliable
 // enough for the protocol's timeouts.
-var latencyPaths = []string{"links", "cluster.disk", "cluster.tick", "cluster.clocks", "swarm.fixed-timing"}
+var latencyPaths = []string{"links", "cluster.disk", "cluster.tick", "cluster.clocks"}
 
 // recoveryPaths lists the other paths that decide whether a cluster can recover, and show that it has,
 // before the run ends.
@@ -48,7 +49,7 @@ func (g *Generator) RequiresLiveness() bool { return g.fixed.IsFixed("liveness")
 const commitTermination = "ac5"
 
 // progressProperties returns the properties that a correct cluster violates if it is too slow.
-func (d *draft) progressProperties() []string {
+func (d *protocolDraft) progressProperties() []string {
 	names := []string{property.Liveness, property.Convergence, commitTermination}
 	for _, i := range d.combined.Lab.Invariants {
 		if invariant.IsCheckedAtEnd(i) {
@@ -60,12 +61,13 @@ func (d *draft) progressProperties() []string {
 
 // explain returns the error for a draft that cannot be built. Only its text can show where the problem is. The user has never
 // seen that, so the error names the overrides without which the problem does not occur.
-func (d *Draft) explain() error {
+func (d *Draft) explain(built *spec.Problem) error {
 	parse := func(overrides []string) error {
 		_, err := spec.Parse("generated:"+d.Protocol.Name, []byte(d.document.YAML()), *d.planner.vocabulary, overrides...)
 		return err
 	}
 	problem, _ := errors.AsType[*spec.Problem](parse(d.Overrides))
+	problem = cmp.Or(problem, built)
 	if strings.HasPrefix(problem.File, "--set ") || len(d.Overrides) == 0 {
 		return problem
 	}
@@ -88,7 +90,7 @@ func (d *Draft) explain() error {
 const maxOverlappingFaults = 8
 
 // fitSwarm adapts the settings of the swarm to the overrides.
-func (d *draft) fitSwarm(swarm *spec.Swarm) {
+func (d *protocolDraft) fitSwarm(swarm *spec.Swarm) {
 	if d.guarantees.NeedsClocks { // The swarm would let clocks jump; see drawDrift for what is safe.
 		swarm.Faults = slices.DeleteFunc(slices.Clone(swarm.Faults), func(kind sim.FaultClass) bool { return kind == sim.FaultClock })
 	}

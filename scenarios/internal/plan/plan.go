@@ -5,6 +5,8 @@
 //
 //	workload and cluster (open.go) ─► faults (package swarm) ─► operations ─► expectations ─► final reads
 //
+// A slow run (slow.go) leaves this way after the first stage. It replaces the outline's latencies, timeouts and length.
+//
 // Everything is drawn from named streams of the seed. Changing the order of the draws changes the run that
 // a seed produces, so a failure that must last is kept as a scenario.
 package plan
@@ -115,16 +117,20 @@ func (p *Planner) complete(o Outline, seed uint64) spec.Run {
 	if o.IsSlow {
 		return s.slow(run)
 	}
-	run = s.withTiming(run)
+	if !run.Episodic {
+		run = s.withPatterns(s.withTiming(run))
+	}
 	run = withFaults(run, swarm.Draw(run, s.protocol, s.style, o.Limits, seed, s.Random))
 	run = s.withOperations(run)
 	run = s.withExpectations(run)
-	if o.HasFinalReads && (o.FinalReadsAt == 0 || run.Liveness > 0) { // Without time to spare, the cluster need not answer.
+	readsAfterEnd := o.FinalReadsAt == 0
+	if o.HasFinalReads && (readsAfterEnd || run.Liveness > 0) { // Without time to spare, the cluster need not answer.
 		run = p.lab.WithFinalReads(run, o.FinalReadsAt)
 	}
 	return run
 }
 
+// withFaults merges the faults into the timeline. Entries with the same time keep the order in which they were added.
 func withFaults(run spec.Run, faults swarm.Faults) spec.Run {
 	run.Timeline = slices.Concat(run.Timeline, faults.Entries)
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })

@@ -17,8 +17,8 @@ import (
 // many short runs with different configurations than by one long run. All times are multiples of
 // the protocol's failure timeout. What is drawn and expected comes from protocols.Lab and protocols.Capabilities.
 
-// draft holds the choices that have been made so far for the outline of a protocol's run.
-type draft struct {
+// protocolDraft holds the choices that have been made so far for the outline of a protocol's run.
+type protocolDraft struct {
 	*Draft
 	// specialty is the rare situation that the run is about, if any.
 	specialty specialty
@@ -27,7 +27,7 @@ type draft struct {
 }
 
 // drawOutline returns an error if the outline contradicts an override, or if the protocol accepts no configuration.
-func (d *draft) drawOutline() (*Outline, error) {
+func (d *protocolDraft) drawOutline() (*Outline, error) {
 	d.drawSpecialty()
 	configErr := d.drawConfiguration()
 	d.drawSchedule()
@@ -46,7 +46,8 @@ func (d *draft) drawOutline() (*Outline, error) {
 		o.MaxLoad = service.MaxLoad
 	}
 	d.expect(&o.Run)
-	if o.IsSlow = d.drawIsSlow(&o.Run); o.IsSlow {
+	o.IsSlow = d.drawIsSlow(&o.Run)
+	if o.IsSlow {
 		o.Run.Until = d.quietEnd                              // A slow run lasts at least twice as long as this.
 		delete(o.Run.Expect.Properties, property.BoundedCost) // Its sessions outlive the periods in which growth is measured.
 		return o, nil
@@ -63,13 +64,13 @@ func (d *draft) drawOutline() (*Outline, error) {
 const slowRuns = 64
 
 // drawIsSlow decides Outline.IsSlow. A snapshot of many keys takes more round trips than a slow run lasts.
-func (d *draft) drawIsSlow(run *spec.Run) bool {
+func (d *protocolDraft) drawIsSlow(run *spec.Run) bool {
 	isUsual := !d.isRestricted && !d.hasOwnFaults() && !d.hasManyKeys() && !d.isLong() && d.specialty != rollout
 	return d.OneIn(slowRuns) && isUsual && len(d.Overrides) == 0 && run.Liveness > 0 && minimumTimeouts(d.combined, run.Parameters) != nil
 }
 
 // usualRecovery returns Sweep.EarlyLiveness and Sweep.EarlyEnd.
-func (d *draft) usualRecovery() (liveness, end time.Duration) {
+func (d *protocolDraft) usualRecovery() (liveness, end time.Duration) {
 	liveness, end = d.probesEnd-d.faultsEnd, d.quietEnd
 	if d.hasGrayFailures || d.ownFaults == distantNode || d.hasAddedLoad {
 		return grayLivenessTimeouts * d.timeout, end + grayLivenessTimeouts*d.timeout

@@ -20,13 +20,13 @@ import (
 var changingQuorumFaults = []sim.FaultClass{sim.FaultHold, sim.FaultLinks, sim.FaultSlow, sim.FaultMembership, sim.FaultHandover}
 
 // mayChangeQuorums reports whether the run may have partitions and crashes besides those that the
-// nemesis draws.
-func (d *draft) mayChangeQuorums() bool {
+// swarm draws.
+func (d *protocolDraft) mayChangeQuorums() bool {
 	return len(d.config.Nodes) > 2 && !d.Protocol.Sharded && !d.isRestricted && !d.hasGrayFailures && !d.IsFixed("swarm", "until")
 }
 
 // drawChangingQuorums adds a sequence of partitions to run, each of which cuts off a minority.
-func (d *draft) drawChangingQuorums(run *spec.Run) {
+func (d *protocolDraft) drawChangingQuorums(run *spec.Run) {
 	leaderQuarters, restartQuarters, losesDisks := d.Pick(0, 2, 4, 4), d.Pick(0, 0, 2, 4), d.can.DiskRepair && d.OneIn(2)
 	deposesNewLeaders := d.Protocol.HasLeader() && d.OneIn(3)
 	for at := d.timeout * d.Pick[time.Duration](2, 3); ; {
@@ -54,10 +54,12 @@ func (d *draft) drawChangingQuorums(run *spec.Run) {
 }
 
 // drawServer returns a random server that votes at first.
-func (d *draft) drawServer() spec.Target { return spec.Target{Node: d.Pick(d.config.Voters()...)} }
+func (d *protocolDraft) drawServer() spec.Target {
+	return spec.Target{Node: d.Pick(d.config.Voters()...)}
+}
 
 // drawMinority returns a cut between a minority of the voters, which includes first, and the rest.
-func (d *draft) drawMinority(first spec.Target) spec.Cut {
+func (d *protocolDraft) drawMinority(first spec.Target) spec.Cut {
 	minority := []spec.Target{first}
 	for range (len(d.config.Voters())-1)/2 - 1 {
 		if other := d.drawServer(); !slices.Contains(minority, other) {
@@ -69,7 +71,7 @@ func (d *draft) drawMinority(first spec.Target) spec.Cut {
 
 // drawRestart adds a short outage of a random server at the given time. If mayLoseDisk is true, the
 // server may lose data that the others can restore.
-func (d *draft) drawRestart(run *spec.Run, at time.Duration, mayLoseDisk bool) {
+func (d *protocolDraft) drawRestart(run *spec.Run, at time.Duration, mayLoseDisk bool) {
 	node := d.drawServer()
 	add := func(at time.Duration, action spec.Action) {
 		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: action})

@@ -58,7 +58,7 @@ const (
 )
 
 // drawSchedule draws the latencies, and the lengths of the run's periods.
-func (d *draft) drawSchedule() {
+func (d *protocolDraft) drawSchedule() {
 	d.drawLongerTick()
 	d.timeout = d.Protocol.Timeouts.Unit(d.config.Parameters, d.config.Tick)
 	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.IsFixed("swarm.faults") && !d.OneIn(4)
@@ -104,20 +104,20 @@ func (d *draft) drawSchedule() {
 // them off could take longer. The clients may still have all their operations to send when the faults
 // end, and a node that has lost its log gains on the leader only once they are done. Without batching
 // and pipelining, each of the two takes a round trip for each entry.
-func (d *draft) allowForBacklog(entries int) {
+func (d *protocolDraft) allowForBacklog(entries int) {
 	if !d.isOverloaded { // Such a run has no limit.
 		d.liveness = max(d.liveness, 2*time.Duration(entries)*CommitLatency(d.delayMax, d.fsyncMax))
 	}
 }
 
 // writeLength writes the length of the run, and the deadline for a client's operation.
-func (d *draft) writeLength() {
+func (d *protocolDraft) writeLength() {
 	d.Set("until", d.faultsEnd+d.liveness*3/2, "deadline", d.timeout)
 }
 
 // drawLongerTick may lengthen the tick of a run in which a disk hangs or a leader cannot commit for
 // long. Nodes give up on those after a fixed time, which with long ticks comes before other timeouts.
-func (d *draft) drawLongerTick() {
+func (d *protocolDraft) drawLongerTick() {
 	stalls := d.specialty == grayFailures || d.specialty == grayNode || d.specialty == catchUp
 	if stalls && d.guarantees.ToleratesGrayFailures && d.applications == nil && !d.IsFixed("cluster.tick") {
 		d.config.Tick *= d.Pick[time.Duration](1, 1, 1, 3, 5, 6, 8)
@@ -125,12 +125,12 @@ func (d *draft) drawLongerTick() {
 }
 
 // hasManyKeys reports whether the run starts with so many keys that a snapshot has many parts.
-func (d *draft) hasManyKeys() bool {
+func (d *protocolDraft) hasManyKeys() bool {
 	return d.specialty == manyKeys || d.ownFaults == catchUp || d.ownFaults == distantNode
 }
 
 // toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.
-func (d *draft) toleratedLatency() time.Duration {
+func (d *protocolDraft) toleratedLatency() time.Duration {
 	tick := d.config.Tick
 	if d.Protocol.Timeouts.Latencies == nil || d.isRestricted {
 		return tick
@@ -147,12 +147,12 @@ func (d *draft) toleratedLatency() time.Duration {
 
 // isChecked reports whether a run of the drawn cluster has a verdict on the named property, although
 // its scenario does not mention it.
-func (d *draft) isChecked(name string) bool {
+func (d *protocolDraft) isChecked(name string) bool {
 	return name == property.Linearizable || name == property.StrictestIsolation() || d.combined.HasInvariant(name)
 }
 
 // expect makes run expect what its configuration promises, except where an override says otherwise.
-func (d *draft) expect(run *spec.Run) {
+func (d *protocolDraft) expect(run *spec.Run) {
 	expected, waived := map[string]string{}, slices.Concat(d.guarantees.Waived, d.rollout.Waived)
 	if !d.isRestricted && !d.IsFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) || d.IsFixed(latencyPaths...) {
 		waived = slices.Concat(waived, d.guarantees.Conditional)
@@ -197,6 +197,6 @@ func (d *draft) expect(run *spec.Run) {
 }
 
 // toleratesAll reports whether the conditional guarantees hold under all the given kinds of fault.
-func (d *draft) toleratesAll(kinds []sim.FaultClass) bool {
+func (d *protocolDraft) toleratesAll(kinds []sim.FaultClass) bool {
 	return !slices.ContainsFunc(kinds, func(kind sim.FaultClass) bool { return !slices.Contains(d.guarantees.ToleratedFaults, string(kind)) })
 }

@@ -49,7 +49,8 @@ func (p *Planner) SlowSwarm(original spec.Run, seed uint64) (spec.Run, bool) {
 	}
 	original.Required = nil // The seed's ordinary swarm already checks or reports each expectation.
 	s, run := p.settle(outlineOf(original), seed)
-	if run.Unchecked = nil; minimumTimeouts(s.protocol, run.Parameters) == nil {
+	run.Unchecked = nil
+	if minimumTimeouts(s.protocol, run.Parameters) == nil {
 		return spec.Run{}, false
 	}
 	s.Random = random
@@ -76,7 +77,8 @@ func (s *stages) slow(run spec.Run) spec.Run {
 	run.Parameters, longest = RaiseTimeouts(s.protocol, run.Parameters, run.Cluster.Tick, latency)
 	half := max(slowPhaseLatencies*(latency+run.Cluster.Tick), slowPhaseTimeouts*longest, run.Until)
 	run = stretched(s.withOperations(run), 2*half, longest)
-	if run.Liveness = 0; len(run.Script) > 0 {
+	run.Liveness = 0
+	if len(run.Script) > 0 {
 		run.Liveness = half
 	}
 	expected := map[string]string{}

@@ -52,13 +52,13 @@ type specialtyRules struct {
 	// runs is how many of specialtyRuns runs have the specialty. The cheaper they are, the more it gets.
 	runs int
 	// suits reports whether the drawn configuration promises what the specialty tests. If it is nil, all do.
-	suits func(*draft) bool
+	suits func(*protocolDraft) bool
 
 	// The remaining fields are for a specialty whose faults replace the usual ones. Those take a
 	// node away, so it needs three voters.
 
 	// allows reports whether the drawn cluster can have those faults.
-	allows func(*draft) bool
+	allows func(*protocolDraft) bool
 	// timeouts is the length of the period of faults, in failure timeouts, unless the run is long.
 	timeouts time.Duration
 	// pattern names the faults, in the table of package swarm. Without one, the swarm draws none.
@@ -86,21 +86,21 @@ const (
 var specialties = [...]specialtyRules{
 	hugeValues:   {runs: 2},
 	manyKeys:     {runs: 2},
-	catchUp:      {runs: 1, allows: (*draft).maySometimesCatchUp, timeouts: catchUpTimeouts, pattern: swarm.CatchUp},
-	rollback:     {runs: 2, suits: (*draft).noticesDivergence, allows: (*draft).mayRollBack, timeouts: rollbackTimeouts, pattern: swarm.Rollback},
-	grayFailures: {runs: 2, suits: (*draft).toleratesGrayFailures},
-	grayNode:     {runs: 5, suits: (*draft).toleratesGrayFailures, allows: (*draft).mayLoseOneNode, timeouts: grayNodeTimeouts, pattern: swarm.GrayNode},
-	leaseExpiry:  {runs: 3, suits: (*draft).hasDriftingLeases, allows: (*draft).mayLoseLeader, timeouts: leaseExpiryTimeouts}, // See drawDrift.
-	manyFaults:   {runs: 1, suits: (*draft).hasShortLogs},
-	longFault:    {runs: 3, suits: (*draft).hasShortLogs, allows: (*draft).mayHaveLongFault, pattern: swarm.LongFault},
-	rollout:      {runs: 10, allows: func(d *draft) bool { return d.OneIn(2) }, timeouts: rolloutTimeouts},
-	distantNode:  {runs: 1, suits: (*draft).hasShortLogs, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, pattern: swarm.DistantNode},
-	dense:        {allows: (*draft).mayBeDense, timeouts: denseTimeouts, pattern: swarm.Dense}, // See denseRuns.
-	damagedLog:   {runs: 8, allows: (*draft).mayDamageLog, timeouts: damagedLogTimeouts, pattern: swarm.DamagedLog},
+	catchUp:      {runs: 1, allows: (*protocolDraft).maySometimesCatchUp, timeouts: catchUpTimeouts, pattern: swarm.CatchUp},
+	rollback:     {runs: 2, suits: (*protocolDraft).noticesDivergence, allows: (*protocolDraft).mayRollBack, timeouts: rollbackTimeouts, pattern: swarm.Rollback},
+	grayFailures: {runs: 2, suits: (*protocolDraft).toleratesGrayFailures},
+	grayNode:     {runs: 5, suits: (*protocolDraft).toleratesGrayFailures, allows: (*protocolDraft).mayLoseOneNode, timeouts: grayNodeTimeouts, pattern: swarm.GrayNode},
+	leaseExpiry:  {runs: 3, suits: (*protocolDraft).hasDriftingLeases, allows: (*protocolDraft).mayLoseLeader, timeouts: leaseExpiryTimeouts}, // See drawDrift.
+	manyFaults:   {runs: 1, suits: (*protocolDraft).hasShortLogs},
+	longFault:    {runs: 3, suits: (*protocolDraft).hasShortLogs, allows: (*protocolDraft).mayHaveLongFault, pattern: swarm.LongFault},
+	rollout:      {runs: 10, allows: func(d *protocolDraft) bool { return d.OneIn(2) }, timeouts: rolloutTimeouts},
+	distantNode:  {runs: 1, suits: (*protocolDraft).hasShortLogs, allows: (*protocolDraft).mayCatchUp, timeouts: catchUpTimeouts, pattern: swarm.DistantNode},
+	dense:        {allows: (*protocolDraft).mayBeDense, timeouts: denseTimeouts, pattern: swarm.Dense}, // See denseRuns.
+	damagedLog:   {runs: 8, allows: (*protocolDraft).mayDamageLog, timeouts: damagedLogTimeouts, pattern: swarm.DamagedLog},
 }
 
 // drawSpecialty draws the specialty of the run.
-func (d *draft) drawSpecialty() {
+func (d *protocolDraft) drawSpecialty() {
 	random := sim.Stream(d.Seed, "specialty "+d.Protocol.Name, 0)
 	drawn := random.Below(specialtyRuns)
 	for kind := range specialties {
@@ -118,63 +118,63 @@ func (d *draft) drawSpecialty() {
 }
 
 // suitsSpecialty reports whether the drawn configuration promises what the run's specialty tests.
-func (d *draft) suitsSpecialty() bool {
+func (d *protocolDraft) suitsSpecialty() bool {
 	suits := specialties[d.specialty].suits
 	return suits == nil || suits(d)
 }
 
 // chooseOwnFaults decides whether the faults of the run's specialty replace the usual ones.
-func (d *draft) chooseOwnFaults() {
+func (d *protocolDraft) chooseOwnFaults() {
 	if allows := specialties[d.specialty].allows; allows != nil && d.suitsSpecialty() && allows(d) {
 		d.ownFaults = d.specialty
 	}
 }
 
 // hasOwnFaults reports whether chooseOwnFaults has decided that they do.
-func (d *draft) hasOwnFaults() bool { return d.ownFaults != noSpecialty }
+func (d *protocolDraft) hasOwnFaults() bool { return d.ownFaults != noSpecialty }
 
 // needsThreeVoters reports whether a majority must remain when the specialty takes one node away.
 func (s specialty) needsThreeVoters() bool { return specialties[s].allows != nil }
 
-func (d *draft) noticesDivergence() bool {
+func (d *protocolDraft) noticesDivergence() bool {
 	return d.guarantees.DetectsDivergence || d.guarantees.HaltsOnDivergence
 }
 
-func (d *draft) toleratesGrayFailures() bool { return d.guarantees.ToleratesGrayFailures }
+func (d *protocolDraft) toleratesGrayFailures() bool { return d.guarantees.ToleratesGrayFailures }
 
-func (d *draft) mayLoseLeader() bool { return d.Protocol.HasLeader() && d.mayLoseOneNode() }
+func (d *protocolDraft) mayLoseLeader() bool { return d.Protocol.HasLeader() && d.mayLoseOneNode() }
 
-func (d *draft) mayDamageLog() bool {
+func (d *protocolDraft) mayDamageLog() bool {
 	return d.can.DiskRepair && d.can.Emits(protocols.VotesLost) && d.mayLoseLeader()
 }
 
-func (d *draft) mayCatchUp() bool { return d.can.Sessions && d.mayLoseLeader() }
+func (d *protocolDraft) mayCatchUp() bool { return d.can.Sessions && d.mayLoseLeader() }
 
 // maySometimesCatchUp halves the number of the most expensive runs, each of which costs as much as ten others.
-func (d *draft) maySometimesCatchUp() bool { return d.mayCatchUp() && d.OneIn(2) }
+func (d *protocolDraft) maySometimesCatchUp() bool { return d.mayCatchUp() && d.OneIn(2) }
 
 // largeDriftPercent is the least drift of clocks at which a run is about leases. With less, a lease
 // that is too long overlaps the next one only for an instant.
 const largeDriftPercent = 10
 
-func (d *draft) hasDriftingLeases() bool {
+func (d *protocolDraft) hasDriftingLeases() bool {
 	return d.guarantees.NeedsClocks && d.guarantees.DriftMax >= largeDriftPercent
 }
 
 // mayLoseOneNode reports whether the run may have its specialty's faults, and the
 // cluster then makes progress without one of its voters.
-func (d *draft) mayLoseOneNode() bool {
+func (d *protocolDraft) mayLoseOneNode() bool {
 	voters := d.config.Voters()
 	return d.applications == nil && d.node != nil && len(voters) > 2 && d.mayChangeQuorums() &&
 		d.Protocol.GuaranteesProgress(d.config.Parameters, voters, voters[1:])
 }
 
 // mayRollBack reports whether the run may have unnoticed rollbacks in place of the usual faults.
-func (d *draft) mayRollBack() bool {
+func (d *protocolDraft) mayRollBack() bool {
 	return d.applications == nil && len(d.config.Voters()) > 2 && d.mayChangeQuorums()
 }
 
 // mayBeDense reports whether the run may have the dense pattern in place of the usual faults.
-func (d *draft) mayBeDense() bool {
+func (d *protocolDraft) mayBeDense() bool {
 	return len(d.config.Voters()) > 2 && d.mayChoosePatterns() && d.isDrawn(sim.FaultPartition)
 }

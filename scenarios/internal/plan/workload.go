@@ -35,7 +35,7 @@ const lateProbesMax = 30
 
 // writeWorkload writes the clients and their operations. The clients c1, c2, … load the cluster
 // while faults last. The clients probe1, probe2, … begin afterwards, so they have no backlog.
-func (d *draft) writeWorkload() {
+func (d *protocolDraft) writeWorkload() {
 	places := d.applications[clientApplication]
 	if d.applications == nil {
 		for _, id := range d.config.Nodes {
@@ -73,7 +73,7 @@ func (d *draft) writeWorkload() {
 }
 
 // drawLoaderCount returns the number of clients that load the cluster.
-func (d *draft) drawLoaderCount() int {
+func (d *protocolDraft) drawLoaderCount() int {
 	if d.ownFaults == catchUp {
 		return catchUpClients
 	}
@@ -82,7 +82,7 @@ func (d *draft) drawLoaderCount() int {
 
 // drawClient returns a client that is located at the given node. It may retry at the other nodes or
 // at the same one, if the protocol recognizes a request that it has executed before.
-func (d *draft) drawClient(name, place string, timeout time.Duration) spec.Mapping {
+func (d *protocolDraft) drawClient(name, place string, timeout time.Duration) spec.Mapping {
 	client := spec.Mapping{"name", name, "timeout", timeout}
 	if !d.IsFixed("cluster.nodes") || d.applications != nil { // Otherwise the nodes may have other names.
 		client = append(client, "at", place)
@@ -94,7 +94,7 @@ func (d *draft) drawClient(name, place string, timeout time.Duration) spec.Mappi
 }
 
 // mayRetry reports whether clients may repeat their requests.
-func (d *draft) mayRetry() bool { return d.can.Sessions && d.applications == nil }
+func (d *protocolDraft) mayRetry() bool { return d.can.Sessions && d.applications == nil }
 
 // One client in insistentClients repeats a request up to insistentRetries times. The first two clients never do,
 // so that the load goes on.
@@ -102,13 +102,13 @@ const insistentClients, insistentRetries = 4, 30
 
 // insistentClient returns a client whose retries outlast the faults. A client that gives up hides a request that
 // a node will never serve.
-func (d *draft) insistentClient(name, place string) spec.Mapping {
+func (d *protocolDraft) insistentClient(name, place string) spec.Mapping {
 	return spec.Mapping{"name", name, "at", place, "timeout", 3 * d.timeout / 2, "retry", slices.Repeat([]string{place}, insistentRetries)}
 }
 
 // drawRetries returns the nodes at which a client retries a request after its home node. A retry at the same node may
 // find the first attempt still waiting there.
-func (d *draft) drawRetries(home string) []string {
+func (d *protocolDraft) drawRetries(home string) []string {
 	all := []string{"all"}
 	if d.IsFixed("cluster.nodes") { // The nodes may have other names.
 		return all
@@ -135,7 +135,7 @@ func writesTo(size int, keys ...string) operations {
 }
 
 // stream returns an element of the section `workload.random`. An empty list stands for all clients.
-func (d *draft) stream(clients []string, from, until, interval time.Duration, o operations) spec.Mapping {
+func (d *protocolDraft) stream(clients []string, from, until, interval time.Duration, o operations) spec.Mapping {
 	stream := spec.Mapping{"clients", clients, "from", from, "until", until, "rate", fmt.Sprintf("%d/m", max(1, time.Minute/interval))}
 	if d.Protocol.Lab.Service != nil { // It draws its own requests.
 		return stream
@@ -159,7 +159,7 @@ func (d *draft) stream(clients []string, from, until, interval time.Duration, o 
 
 // writeOperations writes the random operations of the clients that load the cluster (loaders) and of
 // those that test its recovery (probes). An empty list stands for all clients.
-func (d *draft) writeOperations(loaders, probes []string) {
+func (d *protocolDraft) writeOperations(loaders, probes []string) {
 	usual := d.drawOperations()
 	var streams []spec.Mapping
 	write := func(clients []string, from, until, interval time.Duration, o operations) {
@@ -199,7 +199,7 @@ func (d *draft) writeOperations(loaders, probes []string) {
 }
 
 // drawProbes returns the streams of the clients that test the cluster's recovery. usual is what the other clients do.
-func (d *draft) drawProbes(probes []string, usual operations, areLarge bool) []spec.Mapping {
+func (d *protocolDraft) drawProbes(probes []string, usual operations, areLarge bool) []spec.Mapping {
 	// The probes are of one kind, so that a few of them show whether a node serves it.
 	writes := writesTo(0, "probe")
 	reads := operations{keys: writes.keys, read: 1}
@@ -229,13 +229,13 @@ func (d *draft) drawProbes(probes []string, usual operations, areLarge bool) []s
 
 // steadyInterval returns the time between two operations of each of so many clients, at which a node that
 // takes a round trip for each entry still gains on the leader.
-func (d *draft) steadyInterval(clients int) time.Duration {
+func (d *protocolDraft) steadyInterval(clients int) time.Duration {
 	return time.Duration(max(1, clients)) * max(d.timeout/6, 2*CommitLatency(d.delayMax, d.fsyncMax))
 }
 
 // drawOperations returns the usual operations of the clients. There are few keys, so that operations conflict. It writes
 // the keys' initial values, if they need any.
-func (d *draft) drawOperations() operations {
+func (d *protocolDraft) drawOperations() operations {
 	if d.Protocol.Lab.Service != nil {
 		return operations{}
 	}

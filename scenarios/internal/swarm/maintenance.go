@@ -208,7 +208,7 @@ func (s *swarm) drawMembershipChange() spec.Reconfigure {
 //
 // The scenario's time limits depend on the tick, so the tick changes only if the scenario
 // explicitly lists `edit` among its random faults. Parameters do not change if the run also
-// simulates client applications, which rely on them.
+// simulates client applications, which rely on them, or if its limits keep them.
 func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	if !s.reserveDowntime(node.Node, at, duration) {
 		return

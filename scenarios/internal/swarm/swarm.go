@@ -42,7 +42,8 @@ func Draw(run spec.Run, protocol protocols.Protocol, style Style, limits Limits,
 		run: &run, protocol: protocol, can: run.Capabilities(), seed: seed, nodes: len(run.Cluster.Nodes),
 	}
 	isPreempted := takePreemption(&run)
-	if s.drawTimeline(); isPreempted {
+	s.drawTimeline()
+	if isPreempted {
 		s.drawPreemption()
 	}
 	for i := range s.bursts {

@@ -23,6 +23,10 @@ func TestFixedTimingRequiresOnlySafety(t *testing.T) {
 			}
 		}
 	}
+	same := drawRuns(t, r, "raft", 5, "swarm.fixed-timing=true")
+	if !slices.ContainsFunc(same, func(s *spec.Scenario) bool { return s.Runs[0].Liveness > 0 }) {
+		t.Error("an override that changes nothing has switched liveness off")
+	}
 	if expected := drawRuns(t, r, "paxoscommit", 1, "links.delay=300ms")[0].Runs[0].Expect.Properties; expected["ac5"] != expect.Any || expected["ac1"] == expect.Any {
 		t.Errorf("a slow run of a commit protocol expects %v", expected)
 	}
