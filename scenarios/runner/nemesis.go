@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"quorumlab/checker/faultlog"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -26,7 +26,7 @@ func (r *Runner) ProtocolOf(run *spec.Run) (protocols.Protocol, bool) {
 func (x *Execution) startNemesis(options Options) (err error) {
 	config := nemesis.Config{
 		Run: x.run, Seed: options.Seed, Backend: x.backend, World: x.World(), Simulator: x.sim, Membership: x.members,
-		Faults: faultLog{&x.recorder.Faults}, Interventions: options.Interventions, Log: x.logNemesisEvent,
+		Faults: &x.recorder.Faults, Interventions: options.Interventions, Log: x.logNemesisEvent,
 	}
 	if x.nemesis, err = nemesis.New(config); err != nil {
 		return err
@@ -39,25 +39,15 @@ func (x *Execution) startNemesis(options Options) (err error) {
 
 // logNemesisEvent adds a line from the fault injector, such as a requested membership change or its
 // outcome, to the event log of the run.
-func (x *Execution) logNemesisEvent(e nemesis.Event) {
+func (x *Execution) logNemesisEvent(step *sim.Step, isRequest bool, text i18n.Message) {
 	if x.log == nil {
 		return
 	}
 	kind := NoteEvent
-	if e.IsRequest {
+	if isRequest {
 		kind = FaultEvent
 	}
-	x.log.add(&sim.Step{Time: e.Time, Number: e.Step}, kind, e.Text)
-}
-
-// faultLog gives the fault injector access to the checker's record of the faults that took effect.
-// It implements nemesis.FaultLog.
-type faultLog struct{ *faultlog.FaultTracker }
-
-// RecordAdminRequest adds a membership change or a leadership transfer to the run's record of
-// faults. It appears there as a fault that happens at the given time and has no duration.
-func (f faultLog) RecordAdminRequest(kind sim.FaultClass, at time.Duration) {
-	f.RecordInstant(kind, at)
+	x.log.add(step, kind, text)
 }
 
 // HasFaults reports whether a run has any scheduled fault.

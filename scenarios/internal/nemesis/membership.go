@@ -221,7 +221,7 @@ func (n *Nemesis) reconfigure(r spec.Reconfigure) {
 	if len(members) < max(1, r.MinMembers) || slices.Equal(members, current) {
 		return
 	}
-	n.config.Faults.RecordAdminRequest(sim.FaultMembership, n.world.Now)
+	n.config.Faults.RecordInstant(sim.FaultMembership, n.world.Now)
 	n.operator.changeMembers(members)
 }
 

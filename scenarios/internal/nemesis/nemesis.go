@@ -6,6 +6,7 @@ import (
 	"sort"
 	"time"
 
+	"quorumlab/checker/faultlog"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -34,34 +35,6 @@ type Backend interface {
 	Conditions(from, to protocols.NodeID) network.Conditions
 }
 
-// FaultLog records the faults that took effect in a run. The fault injector consults it so that a
-// disk fault marked `if-recoverable` does not destroy the last intact copies of the data.
-type FaultLog interface {
-	// IsDown reports whether a node has crashed or halted and has not been restarted.
-	IsDown(node protocols.NodeID) bool
-	// NeedsRepair reports whether, at the given time, a node had yet to recover the data that its
-	// disk lost.
-	NeedsRepair(node protocols.NodeID, at time.Duration) bool
-	// RecordAdminRequest records a membership change or a leadership transfer, which count as
-	// faults although they are not sim.Fault values.
-	RecordAdminRequest(kind sim.FaultClass, at time.Duration)
-}
-
-// Event is a line that the fault injector adds to the event log of a run, about a membership change
-// or a leadership transfer.
-type Event struct {
-	// Time is when the event happened, measured from the start of the run.
-	Time time.Duration
-	// Step is the number of the step that caused the event, or 0 if the fault injector itself
-	// caused it.
-	Step uint64
-	// IsRequest is true for the request of a membership change or a leadership transfer, and false
-	// for its outcome.
-	IsRequest bool
-	// Text describes the event.
-	Text i18n.Message
-}
-
 // Config holds everything that the fault injector (Nemesis) needs for one run of a scenario.
 type Config struct {
 	// Run holds the timeline, the schedule of faults to inject. Its random operations must already
@@ -80,13 +53,14 @@ type Config struct {
 	// Membership tracks which nodes vote. The caller must keep it up to date, by passing it the
 	// events (notes) that the nodes report.
 	Membership *Membership
-	// Faults records the faults that took effect.
-	Faults FaultLog
+	// Faults records the faults that took effect. The nemesis consults it so that a disk fault marked
+	// `if-recoverable` does not destroy the last intact copies of the data.
+	Faults *faultlog.FaultTracker
 	// Interventions are actions that a user made by hand in the debugger, such as crashing a node.
 	// They are sorted by the step after which they apply.
 	Interventions []trace.Intervention
-	// Log adds an event to the event log of the run.
-	Log func(Event)
+	// Log adds the request of a membership change or a leadership transfer, or else its outcome, to the event log.
+	Log func(step *sim.Step, isRequest bool, text i18n.Message)
 }
 
 // Nemesis injects the scheduled faults of one run into the simulator or into a cluster of real

@@ -82,7 +82,7 @@ func (o *operator) transferLeadership(successor spec.Target) {
 		to, text = 0, i18n.New("nemesis.transfer.requested-any", "Leader", n.world.Setup().Name(leader))
 	}
 	o.transferInFlight = true
-	n.config.Faults.RecordAdminRequest(sim.FaultHandover, n.world.Now)
+	n.config.Faults.RecordInstant(sim.FaultHandover, n.world.Now)
 	o.logRequest(text)
 	n.backend.SendAdminRequest(o.client+1, []protocols.NodeID{leader}, o.nextOperationNumber(), protocols.TransferLeadership{To: to})
 }
@@ -197,13 +197,13 @@ func (o *operator) onReconfigureReply(step *sim.Step) {
 // logRequest adds a line about a requested membership change or leadership transfer to the run's
 // event log.
 func (o *operator) logRequest(text i18n.Message) {
-	o.nemesis.config.Log(Event{Time: o.nemesis.world.Now, IsRequest: true, Text: text})
+	o.nemesis.config.Log(&sim.Step{Time: o.nemesis.world.Now}, true, text)
 }
 
 // logReply adds the outcome of a membership change or a leadership transfer to the
 // run's event log.
 func (o *operator) logReply(step *sim.Step, text i18n.Message) {
-	o.nemesis.config.Log(Event{Time: step.Time, Step: step.Number, Text: text})
+	o.nemesis.config.Log(step, false, text)
 }
 
 // listNames returns the names of the given nodes, separated by commas.
