@@ -88,21 +88,18 @@ func (r *Runner) generateOperations(run *spec.Run, options Options) spec.Run {
 // prepare sets up the cluster and the observers of a run, without executing a step. The run's
 // random operations must already have been generated.
 func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
-	wrap, err := r.mutantWrapper(options.Mutant, run.Protocol)
+	mutant, err := r.findMutant(options.Mutant, run.Protocol)
 	if err != nil {
 		return nil, err
 	}
 	if err := planInterventions(run, options.Interventions); err != nil {
 		return nil, err
 	}
-	setup, err := r.newSetup(run, wrap)
+	setup, err := r.newSetup(run)
 	if err != nil {
 		return nil, err
 	}
-	if wrap != nil {
-		m, _ := r.Catalog.Mutant(options.Mutant)
-		setup.SkipConfigCheck = m.SkipConfigCheck
-	}
+	setup.Wrap, setup.SkipConfigCheck = mutant.Wrap, mutant.SkipConfigCheck
 	waiveChangedTimeline(run, options)
 	x := &Execution{run: run, expect: Expectations(run), members: nemesis.NewMembership(run)}
 	x.expect.MaxSearchSteps, x.expect.Waived = options.MaxSearchSteps, options.IgnoreExpectations

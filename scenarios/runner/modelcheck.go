@@ -53,15 +53,11 @@ func (r *Runner) ColdModel(name, mutant string) (*explore.Definition, error) {
 	if err != nil {
 		return nil, err
 	}
-	var m protocols.Mutant
-	if m.Wrap, err = r.mutantWrapper(mutant, name); err != nil {
+	m, err := r.findMutant(mutant, name)
+	if err != nil {
 		return nil, err
 	}
-	if m.Wrap != nil {
-		known, _ := r.Catalog.Mutant(mutant) // mutantWrapper has found it.
-		m.Name, m.SkipConfigCheck = known.Name, known.SkipConfigCheck
-	}
-	return r.protocolModel(protocol, m)
+	return r.protocolModel(protocol, protocols.Mutant{Name: m.Name, Wrap: m.Wrap, SkipConfigCheck: m.SkipConfigCheck})
 }
 
 // protocolModel returns the model with which the model checker explores a protocol. m is a known
@@ -119,10 +115,11 @@ func (r *Runner) ModelConfig(name, mutant string) (config nodes.Config, err erro
 	if config.Protocol, err = r.Catalog.Lookup(name); err != nil {
 		return config, err
 	}
-	if config.Wrap, err = r.mutantWrapper(mutant, name); err != nil {
+	m, err := r.findMutant(mutant, name)
+	if err != nil {
 		return config, err
 	}
-	config.History, config.NewStateMachine = historyChecks(&spec.Run{}), kv.Factory(config.Protocol, nil)
+	config.Wrap, config.History, config.NewStateMachine = m.Wrap, historyChecks(&spec.Run{}), kv.Factory(config.Protocol, nil)
 	config.Codec, err = r.modelCodec()
 	return config, err
 }
@@ -135,7 +132,7 @@ func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 	if run.Capabilities().IsOpaque {
 		return nil, ErrSimulatorOnly
 	}
-	wrap, err := r.mutantWrapper(mutant, run.Protocol)
+	m, err := r.findMutant(mutant, run.Protocol)
 	if err != nil {
 		return nil, err
 	}
@@ -143,16 +140,13 @@ func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 	if err != nil {
 		return nil, err
 	}
-	setup, err := r.newSetup(run, nil)
+	setup, err := r.newSetup(run)
 	if err != nil {
 		return nil, err
 	}
 	subject := search.Subject{
-		Protocol: setup.Protocol, Codec: codec, Specification: r.SpecificationOf(setup.Protocol.Name),
+		Protocol: setup.Protocol, Mutant: m, Codec: codec, Specification: r.SpecificationOf(setup.Protocol.Name),
 		History: func(protocols.Config) *nodes.HistoryChecks { return historyChecks(run) },
-	}
-	if wrap != nil {
-		subject.Mutant, _ = r.Catalog.Mutant(mutant) // mutantWrapper has already found the mutant.
 	}
 	simulator := searchSimulator{r, Options{Seed: searchSeed, Mutant: mutant, SkipHash: true}, r.suffixProperties(run)}
 	return search.ScenarioModel(subject, search.Scenario{

@@ -245,21 +245,18 @@ func (r *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec
 	return execution.Check(ctx)
 }
 
-// mutantWrapper returns the function that plants the named known bug (a mutant) in a node, or nil
-// if the name is "". It returns an error if the bug is unknown or belongs to another protocol.
-func (r *Runner) mutantWrapper(mutant, protocol string) (func(protocols.Node) protocols.Node, error) {
-	if mutant == "" {
-		return nil, nil
+// findMutant returns the named known bug, or the zero value if the name is "". It returns an error
+// if the bug is unknown or belongs to another protocol.
+func (r *Runner) findMutant(name, protocol string) (protocols.Mutant, error) {
+	if name == "" {
+		return protocols.Mutant{}, nil
 	}
-	m, err := r.Catalog.Mutant(mutant)
-	if err != nil {
-		return nil, err
-	}
-	if m.Protocol != "" && m.Protocol != protocol {
-		return nil, fmt.Errorf("mutant %s is for the protocol %s, but this run uses %s\n  hint: try it with the scenario %s",
+	m, err := r.Catalog.Mutant(name)
+	if err == nil && m.Protocol != "" && m.Protocol != protocol {
+		err = fmt.Errorf("mutant %s is for the protocol %s, but this run uses %s\n  hint: try it with the scenario %s",
 			m.Name, m.Protocol, protocol, m.Scenario)
 	}
-	return m.Wrap, nil
+	return m, err
 }
 
 // traceHeader returns the first line of a run's trace, which holds all that is needed to repeat the

@@ -27,9 +27,8 @@ func auditedSteps(seed uint64) uint64 {
 	return 100
 }
 
-// newSetup returns the immutable configuration of the simulated cluster for a run. The optional
-// function wrap is applied to every node, for example to plant a bug in it.
-func (r *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
+// newSetup returns the immutable configuration of the simulated cluster for a run.
+func (r *Runner) newSetup(run *spec.Run) (*sim.Setup, error) {
 	protocol, known := r.vocabulary.Protocol(run)
 	if !known {
 		return nil, fmt.Errorf("scenarios: there is no protocol %q", run.Protocol)
@@ -44,7 +43,7 @@ func (r *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Nod
 	}
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
-		Wrap: wrap, Links: run.Links.Kind, Codec: codec, Clients: newClients(run),
+		Links: run.Links.Kind, Codec: codec, Clients: newClients(run),
 		NewStateMachine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }

@@ -11,7 +11,7 @@ import (
 // observers and no faults. It calls editClient for each client, which may change that client's list
 // of operations.
 func (r *Runner) NewSimulator(run *spec.Run, editClient func(*sim.Client)) (*sim.Simulator, error) {
-	setup, err := r.newSetup(run, nil)
+	setup, err := r.newSetup(run)
 	if err != nil {
 		return nil, err
 	}
