@@ -122,7 +122,7 @@ func isSetUp(run *spec.Run, e *spec.Entry) bool {
 			_, isHeal := e.Action.(spec.Heal)
 			return isHeal && (run.Failure == "" || e.At < run.FailureAt)
 		})
-		length := runner.LengthOf(e.Action)
+		length := spec.LengthOf(e.Action)
 		return (length == 0 || e.At+length >= run.Until) && !isHealed && e.On == nil && (run.Failure != "" || e.At == 0)
 	}
 	return false

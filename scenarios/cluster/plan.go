@@ -166,7 +166,7 @@ func playableProtocols(known registry.Catalog, mutant string) ([]string, error) 
 
 // drawsFaults reports whether run gets random faults in place of its own.
 func (s *Selection) drawsFaults(run *spec.Run) bool {
-	return s.Mode == sweep.Swarm || s.Mode == "" && run.HasSwarm() && !runner.HasFaults(run)
+	return s.Mode == sweep.Swarm || s.Mode == "" && run.HasSwarm() && !run.HasFaults()
 }
 
 // addRun adds one of a scenario's runs to those that will be played on real processes. It first

@@ -24,7 +24,7 @@ func Expectations(run *spec.Run) checker.Expectations {
 // verdicts. The description holds the run's name, its latency limit for operations, its expected
 // results, and whether it has faults.
 func (r *Runner) Exploration(run *spec.Run) nodes.Exploration {
-	return nodes.Exploration{Plan: r.planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
+	return nodes.Exploration{Plan: r.planOf(run), Expect: Expectations(run), HasFaults: run.HasFaults()}
 }
 
 // HasTransactions reports whether the clients of a run issue list-append transactions.

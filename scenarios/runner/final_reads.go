@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
-	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
@@ -45,7 +44,7 @@ func FinalReadsTime(run *spec.Run) time.Duration {
 		last = max(last, run.Script[i].At)
 	}
 	for _, entry := range run.Timeline {
-		end := entry.At + entry.Within + nemesis.LengthOf(entry.Action)
+		end := entry.At + entry.Within + spec.LengthOf(entry.Action)
 		if end > 2*run.Until {
 			end = entry.At + entry.Within
 		}

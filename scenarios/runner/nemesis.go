@@ -50,26 +50,20 @@ func (x *Execution) logNemesisEvent(step *sim.Step, isRequest bool, text i18n.Me
 	x.log.add(step, kind, text)
 }
 
-// HasFaults reports whether a run has any scheduled fault.
-func HasFaults(run *spec.Run) bool { return nemesis.HasFaults(run) }
-
 // LastFaultEnd returns the time after which no fault of the run begins or ends.
 func LastFaultEnd(run *spec.Run) (last time.Duration) {
 	for _, entry := range run.Timeline {
-		last = max(last, entry.At+entry.Within+nemesis.LengthOf(entry.Action))
+		last = max(last, entry.At+entry.Within+spec.LengthOf(entry.Action))
 	}
 	return last
 }
-
-// LengthOf returns for how long a fault lasts, or 0 if it does not say.
-func LengthOf(action spec.Action) time.Duration { return nemesis.LengthOf(action) }
 
 // HasPlayedAllFaults reports whether each fault of the timeline has begun, and has lasted as long as the timeline says.
 // A handover is only a request, and does not count.
 func (r *Result) HasPlayedAllFaults() bool {
 	for i, entry := range r.Run.Timeline {
 		firing := r.Playback.Firings[i]
-		if kind := entry.Action.Kind(); kind != "" && kind != sim.FaultHandover && (!firing.HasFired || firing.Time+nemesis.LengthOf(entry.Action) > r.Duration) {
+		if kind := entry.Action.Kind(); kind != "" && kind != sim.FaultHandover && (!firing.HasFired || firing.Time+spec.LengthOf(entry.Action) > r.Duration) {
 			return false
 		}
 	}

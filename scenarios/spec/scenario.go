@@ -211,6 +211,11 @@ func (r *Run) writesKey(key string) bool { return key != "swarm" || r.HasSwarm()
 // seeds (swarm testing).
 func (r *Run) HasSwarm() bool { return len(r.Swarm.Faults) > 0 }
 
+// HasFaults reports whether the run's timeline has any fault.
+func (r *Run) HasFaults() bool {
+	return slices.ContainsFunc(r.Timeline, func(e Entry) bool { return e.Action.Kind() != "" })
+}
+
 // HasNarration reports whether the run has a line of commentary or a question.
 func (r *Run) HasNarration() bool {
 	return slices.ContainsFunc(r.Timeline, func(e Entry) bool { return e.IsNarration() })

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
@@ -81,6 +82,23 @@ func (e *Entry) Narration() (text string, choices []Choice, ok bool) {
 func (e *Entry) IsNarration() bool {
 	_, _, ok := e.Narration()
 	return ok
+}
+
+// IsRepair reports whether an entry of a timeline restarts a node or heals links.
+func IsRepair(entry Entry) bool {
+	switch entry.Action.(type) {
+	case Restart, Heal:
+		return true
+	}
+	return false
+}
+
+// LengthOf returns the value of an action's key `for`, or 0 if it has none.
+func LengthOf(action Action) time.Duration {
+	if field := reflect.ValueOf(action).FieldByName("For"); field.IsValid() {
+		return time.Duration(field.Int())
+	}
+	return 0
 }
 
 // Texts returns all texts that the entry can show to the reader: its commentary, or its question

@@ -192,7 +192,7 @@ func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.
 	for _, state := range slices.Backward(b.faultStates) {
 		for i, entry := range b.Run.Timeline {
 			before, time, takesPlace := b.plannedAt(i)
-			if state.Step > maxStep || !takesPlace || time != b.Time(state.Step) || entry.IsNarration() || isRepair(entry.Action) || b.isCancelled(i+1) {
+			if state.Step > maxStep || !takesPlace || time != b.Time(state.Step) || entry.IsNarration() || spec.IsRepair(entry) || b.isCancelled(i+1) {
 				continue
 			}
 			if before < state.Step && !b.isRepairedAt(state.Step, before) {
@@ -210,7 +210,7 @@ func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.
 func (b *Branch) isRepairedAt(step, earliest int) bool {
 	for i, entry := range b.Run.Timeline {
 		before, time, takesPlace := b.plannedAt(i)
-		if takesPlace && isRepair(entry.Action) && time == b.Time(step) && earliest < before && before < step {
+		if takesPlace && spec.IsRepair(entry) && time == b.Time(step) && earliest < before && before < step {
 			return true
 		}
 	}
@@ -221,14 +221,4 @@ func (b *Branch) isRepairedAt(step, earliest int) bool {
 // schedules. entryNumber is the fault's position in the scenario's timeline, from 1.
 func (b *Branch) isCancelled(entryNumber int) bool {
 	return slices.ContainsFunc(b.Interventions, func(i trace.Intervention) bool { return i.Cancel == entryNumber })
-}
-
-// isRepair reports whether a scheduled action of a scenario ends a fault, as a restart or the
-// healing of a partition does.
-func isRepair(action spec.Action) bool {
-	switch action.(type) {
-	case spec.Heal, spec.Restart:
-		return true
-	}
-	return false
 }

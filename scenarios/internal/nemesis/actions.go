@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -64,14 +63,6 @@ func (n *Nemesis) perform(action spec.Action) error {
 		return n.completeFsync(a)
 	}
 	panic(fmt.Sprintf("nemesis: unknown action %T", action))
-}
-
-// LengthOf returns the value of an action's key `for`, or 0 if it has none.
-func LengthOf(action spec.Action) time.Duration {
-	if field := reflect.ValueOf(action).FieldByName("For"); field.IsValid() {
-		return time.Duration(field.Int())
-	}
-	return 0
 }
 
 // injectAt injects a fault at the target, which is a node or a role such as "leader". It does

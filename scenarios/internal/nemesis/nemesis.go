@@ -399,8 +399,3 @@ func (n *Nemesis) LeaderAwaitedUntil(i int) time.Duration {
 	}
 	return n.world.Now
 }
-
-// HasFaults reports whether a run has any scheduled fault.
-func HasFaults(run *spec.Run) bool {
-	return slices.ContainsFunc(run.Timeline, func(entry spec.Entry) bool { return entry.Action.Kind() != "" })
-}

@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
@@ -27,7 +26,7 @@ func (s *stages) withExpectations(run spec.Run) spec.Run {
 // random faults replace them. It keeps liveness, the properties that must hold, Maelstrom's
 // measurements, and expectations from the command line.
 func waiveUnderDrawnFaults(run *spec.Run) {
-	hadFaults := nemesis.HasFaults(run)
+	hadFaults := run.HasFaults()
 	run.Waive(func(item spec.ExpectationItem) i18n.Message {
 		isGeneral := item.Key == property.Liveness && item.Verdict == "" || item.Key == property.Stats || item.Verdict == expect.Holds
 		isMinimumWork := run.Episodic && !hadFaults && item.Condition != nil && item.Condition.RequiresProgress()

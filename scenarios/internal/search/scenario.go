@@ -128,8 +128,7 @@ func (s *Scenario) newModel(config nodes.Config, values explore.Values, specific
 func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
 	plan, defaults := nemesis.PlanSearch(run, from), map[string]string{"clients": "2", "operations": "1"}
 	// Without faults, the search starts just before the first request, so it must include that client.
-	hasFaults := slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() != "" })
-	if !hasFaults && len(run.Script) > 0 {
+	if !run.HasFaults() && len(run.Script) > 0 {
 		first := slices.MinFunc(run.Script, func(a, b spec.Operation) int { return cmp.Compare(a.At, b.At) })
 		if first.At > from && first.Client > 2 && first.Client <= maxClients {
 			defaults["clients"] = strconv.Itoa(int(first.Client))

@@ -63,7 +63,7 @@ func (s *swarm) addEntry(entry spec.Entry) {
 // A gray failure that stays, and a handover to a node that stays down, are meant for the time after the repairs. If they came
 // later than WaitingEnd, the time for recovery would begin anew, which could hide that the cluster has exceeded it.
 func (s *swarm) latestStart(entry spec.Entry) time.Duration {
-	kind, length := entry.Action.Kind(), nemesis.LengthOf(entry.Action)
+	kind, length := entry.Action.Kind(), spec.LengthOf(entry.Action)
 	if entry.At >= s.run.Swarm.Until || length == 0 && (kind == sim.FaultDisk || kind == sim.FaultLinks) {
 		return s.WaitingEnd
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -49,7 +48,7 @@ func TestPatternsUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
 			s.drawPatterns(ChoosePatterns(&run, withLeader, seed))
 			for _, e := range s.entries {
 				drawn[e.Action.Kind()] = true
-				if e.At < run.Swarm.From || e.At+e.Within+nemesis.LengthOf(e.Action) >= run.Swarm.Until {
+				if e.At < run.Swarm.From || e.At+e.Within+spec.LengthOf(e.Action) >= run.Swarm.Until {
 					t.Errorf("seed %d: %+v is outside the period of faults", seed, e)
 				}
 			}
@@ -117,7 +116,7 @@ func TestSolePatternsFitAShortPeriodAndItsFaults(t *testing.T) {
 				t.Errorf("%s, seed %d: there is no fault", p.name, seed)
 			}
 			for _, e := range s.entries {
-				length := nemesis.LengthOf(e.Action)
+				length := spec.LengthOf(e.Action)
 				if e.At < run.Swarm.From || length < 0 || e.At+e.Within+length > run.Swarm.Until {
 					t.Errorf("%s, seed %d: %+v is outside the period of faults", p.name, seed, e)
 				}

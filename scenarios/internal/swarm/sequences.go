@@ -470,7 +470,7 @@ func (s *swarm) addInPeriod(entry spec.Entry) {
 	if entry.On == nil && entry.Within == 0 && nemesis.NeedsLeader(entry.Action) {
 		entry.Within = max(time.Millisecond, s.run.Swarm.Length.Min)
 	}
-	if entry.At+entry.Within+nemesis.LengthOf(entry.Action) < s.until {
+	if entry.At+entry.Within+spec.LengthOf(entry.Action) < s.until {
 		s.addEntry(entry)
 	}
 }

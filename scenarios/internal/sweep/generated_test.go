@@ -254,7 +254,7 @@ func TestGeneratedFaultsDoNotWaitPastTheRepairs(t *testing.T) {
 				continue
 			}
 			checked++
-			length := nemesis.LengthOf(entry.Action)
+			length := spec.LengthOf(entry.Action)
 			hasEnd := length > 0 || entry.Action.Kind() == sim.FaultMembership || entry.Action.Kind() == sim.FaultHandover
 			if entry.Within == 0 || hasEnd && entry.At+entry.Within+length > timeline[heal].At {
 				t.Errorf("seed %d: %+v may outlast the repairs at %v", seed+1, entry, timeline[heal].At)

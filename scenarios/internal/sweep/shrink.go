@@ -241,7 +241,7 @@ func (s *shrinker) isMeasurement() bool {
 
 // seedsFor returns the number of seeds for each of some candidates that share an allowance of work.
 func (s *shrinker) seedsFor(allowance uint64, candidates int) int {
-	faults := slices.DeleteFunc(slices.Clone(s.run.Timeline), isRepair)
+	faults := slices.DeleteFunc(slices.Clone(s.run.Timeline), spec.IsRepair)
 	if s.isMeasurement() || len(faults) <= fewFaults && len(s.run.Script) <= fewOperations {
 		return 1
 	}

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -24,7 +23,7 @@ func (s *shrinker) round(allowance uint64) (isComplete bool) {
 	for parts := 2; !isComplete && uint64(parts)*s.cost() <= 2*allowance && !s.isExhausted(); parts *= 2 {
 		isComplete = parts >= max(len(s.run.Timeline), len(s.run.Script))
 		// A fault's repair stays for now. Without the fault it does nothing.
-		s.removeEntries(parts, s.seedsFor(allowance, parts), func(e spec.Entry) bool { return !isRepair(e) })
+		s.removeEntries(parts, s.seedsFor(allowance, parts), func(e spec.Entry) bool { return !spec.IsRepair(e) })
 		s.removeIdleRepairs()
 		s.removeOperations(parts, s.seedsFor(allowance, parts))
 		if parts <= 8 {
@@ -32,7 +31,7 @@ func (s *shrinker) round(allowance uint64) (isComplete bool) {
 		}
 	}
 	if isComplete {
-		s.removeEntries(s.size(), 1, isRepair)
+		s.removeEntries(s.size(), 1, spec.IsRepair)
 		s.closeGaps(s.seedsFor(allowance, s.size()))
 	}
 	s.simplifyCluster(s.seedsFor(allowance, 8))
@@ -253,15 +252,6 @@ func (s *shrinker) removeIdleRepairs() {
 	}
 }
 
-// isRepair reports whether an entry of a timeline restarts a node or heals links.
-func isRepair(entry spec.Entry) bool {
-	switch entry.Action.(type) {
-	case spec.Restart, spec.Heal:
-		return true
-	}
-	return false
-}
-
 // withoutNarration returns a copy of the run without its narration and its claims. Narration stays
 // only if a later fault may depend on the event or the time that it waits for.
 func withoutNarration(run spec.Run) spec.Run {
@@ -311,10 +301,10 @@ func withoutPeriod(run spec.Run, from, to time.Duration) spec.Run {
 	from = to - (to - from).Truncate(time.Millisecond) // Round times stay round.
 	isInside := func(t time.Duration) bool { return from <= t && t < to }
 	move := func(t time.Duration) time.Duration { return max(min(t, from), t-(to-from)) }
-	shorter := withoutEntries(run, func(i int) bool { return isInside(run.Timeline[i].At) && !isRepair(run.Timeline[i]) })
+	shorter := withoutEntries(run, func(i int) bool { return isInside(run.Timeline[i].At) && !spec.IsRepair(run.Timeline[i]) })
 	for i := range shorter.Timeline {
 		entry := &shorter.Timeline[i]
-		if length := nemesis.LengthOf(entry.Action); length > 0 {
+		if length := spec.LengthOf(entry.Action); length > 0 {
 			entry.Action = withLength(entry.Action, max(move(entry.At+length)-move(entry.At), time.Millisecond))
 		}
 		entry.At = move(entry.At)
