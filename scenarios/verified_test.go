@@ -9,9 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/runner"
 )
 
 // A page has its generated part between these two lines.
@@ -51,33 +52,28 @@ func describeProtocols(t *testing.T, lab *scenarios.Lab) (summary, models string
 	var table, details strings.Builder
 	table.WriteString("\n| Protocol | Models | Planted bugs | Found by the default `check` | With bounds of their own | Only by sweeps |\n|---|--:|--:|--:|--:|--:|\n")
 	for _, protocol := range lab.Catalog.Protocols {
-		plan, err := lab.CheckPlan(protocol.Name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		mutants := lab.MutantsOf(protocol.Name)
+		rows, properties := describeModels(t, lab, protocol)
 		var withOwnBounds, skipped []string
-		for _, m := range plan.Mutants {
+		for _, m := range mutants {
 			if m.Check.SkipReason != "" {
 				skipped = append(skipped, m.Name)
 			} else if m.Check.DefaultModel == "" {
 				withOwnBounds = append(withOwnBounds, m.Name)
 			}
 		}
-		found := strconv.Itoa(len(plan.Mutants) - len(withOwnBounds) - len(skipped))
-		if found == "0" && len(plan.Mutants) > 0 {
+		found := strconv.Itoa(len(mutants) - len(withOwnBounds) - len(skipped))
+		if found == "0" && len(mutants) > 0 {
 			found = "not tried"
 		}
-		fmt.Fprintf(&table, "| %s | %d | %d | %s | %d | %d |\n", protocol.Name, len(plan.Models), len(plan.Mutants), found, len(withOwnBounds), len(skipped))
-		searched, swept := propertiesOf(t, lab, protocol, plan)
+		fmt.Fprintf(&table, "| %s | %d | %d | %s | %d | %d |\n", protocol.Name, len(protocol.Lab.CheckModels), len(mutants), found, len(withOwnBounds), len(skipped))
+		searched, swept := propertiesOf(t, lab, protocol, properties)
 		fmt.Fprintf(&details, "\n## %s\n\n", protocol.Name)
 		writeNames(&details, "Exercised in some model", searched)
 		writeNames(&details, "Left to sweeps", swept)
 		writeNames(&details, "Bugs that `check --mutant` finds within bounds chosen for them", withOwnBounds)
 		writeNames(&details, "Bugs that only sweeps find", skipped)
-		details.WriteString("\n| Model | Bounds |\n|---|---|\n")
-		for _, model := range plan.Models {
-			fmt.Fprintf(&details, "| %s | %s |\n", model.Name, describeBounds(protocol, model))
-		}
+		details.WriteString("\n| Model | Bounds |\n|---|---|\n" + rows)
 	}
 	var others []string
 	for _, m := range lab.Catalog.Mutants() {
@@ -91,17 +87,37 @@ func describeProtocols(t *testing.T, lab *scenarios.Lab) (summary, models string
 	return table.String(), details.String()
 }
 
+// describeModels builds every model of a protocol, and returns the rows and the properties of those in the default check.
+func describeModels(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol) (rows string, properties []explore.Property) {
+	definition, err := lab.ColdModel(protocol.Name, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, planned := range protocol.Lab.AllCheckModels() {
+		model, settings, err := definition.Build(protocols.ParseSettings(planned.Bounds))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(model.(*nodes.Model).Bounds()) == 0 {
+			t.Errorf("%s: the model %s is not described", protocol.Name, planned.Name)
+		}
+		if i < len(protocol.Lab.CheckModels) {
+			rows += fmt.Sprintf("| %s | %s |\n", planned.Name, describeBounds(protocol, planned, settings))
+			properties = append(properties, model.Properties()...)
+		}
+	}
+	return rows, properties
+}
+
 // propertiesOf returns the properties that some model of the default check exercises, and the others that generated runs have.
-func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol, plan *runner.CheckPlan) (searched, swept []string) {
+func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol, properties []explore.Property) (searched, swept []string) {
 	unexercised, err := os.ReadFile("testdata/unexercised.txt") // The check `check` of .ci/run verifies it.
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, model := range plan.Models {
-		for _, p := range model.Properties {
-			if !slices.Contains(strings.Split(string(unexercised), "\n"), protocol.Name+" "+p.Name) {
-				searched = append(searched, p.Name)
-			}
+	for _, p := range properties {
+		if !slices.Contains(strings.Split(string(unexercised), "\n"), protocol.Name+" "+p.Name) {
+			searched = append(searched, p.Name)
 		}
 	}
 	for _, invariant := range protocol.Lab.Invariants {
@@ -138,14 +154,14 @@ func writeNames(w *strings.Builder, title string, names []string) {
 }
 
 // describeBounds returns the size of a model, its budgets, and the settings that it or its protocol changes.
-func describeBounds(protocol protocols.Protocol, model runner.PlannedModel) string {
+func describeBounds(protocol protocols.Protocol, model protocols.CheckModel, settings explore.Values) string {
 	budgets := strings.Fields("nodes clients operations timers idle ticks crashes losses damage edits cuts breaks drops duplicates changes expirations")
 	own := protocols.ParseSettings(model.Bounds)
 	maps.Copy(own, protocol.Lab.CheckBounds)
 	others := slices.DeleteFunc(slices.Sorted(maps.Keys(own)), func(name string) bool { return slices.Contains(budgets, name) })
 	var words []string
 	for _, name := range slices.Concat(budgets, others) {
-		if value := model.Settings[name]; value != "" && (value != "0" || !slices.Contains(budgets, name)) {
+		if value := settings[name]; value != "" && (value != "0" || !slices.Contains(budgets, name)) {
 			words = append(words, name+"="+value)
 		}
 	}

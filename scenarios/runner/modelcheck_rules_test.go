@@ -96,20 +96,17 @@ func TestStepRulesOnlyWithObservers(t *testing.T) {
 	}
 }
 
-// TestCheckPlans checks that every model can be built, and that the default check is said to find all
+// TestCheckPlans checks that the default check is said to find all
 // bugs of the consensus protocols that the model checker can. `check --mutant all` verifies that claim.
 func TestCheckPlans(t *testing.T) {
 	found := 0
 	for _, name := range []string{"zab", "raft", "paxos"} {
-		plan, err := newTestLab(t).CheckPlan(name)
-		if err != nil {
-			t.Fatal(err)
+		lab := must(newTestLab(t).Catalog.Lookup(name)).Lab
+		if len(lab.AllCheckModels()) == len(lab.CheckModels) {
+			t.Errorf("%s has no deep model", name)
 		}
-		if len(plan.DeepModels) == 0 || len(plan.DeepModels[0].Description) == 0 {
-			t.Errorf("%s: no deep model is described", name)
-		}
-		for _, m := range plan.Mutants {
-			if slices.ContainsFunc(plan.Models, func(model PlannedModel) bool { return model.Name == m.Check.DefaultModel }) {
+		for _, m := range newTestLab(t).MutantsOf(name) {
+			if slices.ContainsFunc(lab.CheckModels, func(model protocols.CheckModel) bool { return model.Name == m.Check.DefaultModel }) {
 				found++
 			}
 		}
