@@ -99,7 +99,7 @@ func (t *Tree) describeFaults(before, after FaultState) i18n.Message {
 		}
 		parts = append(parts, t.describeCuts(cutsWithinSides(sides, after.Cut)))
 	}
-	return i18n.Clauses(slices.DeleteFunc(parts, i18n.Message.IsZero)...)
+	return i18n.Clauses(parts...)
 }
 
 // choiceActions returns an action for each event, such as a timeout, that the user has made happen in a playground.

@@ -1,7 +1,6 @@
 package stepper
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -71,13 +70,7 @@ func (c *Controller) showBeside(name string) []Task {
 
 // replaceBranch returns the tasks that execute b, and show it at the time that the user is viewing.
 func (c *Controller) replaceBranch(b *Branch) []Task {
-	execute := func(ctx context.Context) (*Branch, error) {
-		if _, err := b.Execute(ctx); err != nil {
-			return nil, err
-		}
-		return b, b.Check(ctx)
-	}
-	return StartTask(c, i18n.New("stepper.activity.branching"), execute, func(b *Branch, err error) []Task {
+	return StartTask(c, i18n.New("stepper.activity.branching"), b.executeAndCheck, func(b *Branch, err error) []Task {
 		if c.setError(err) {
 			return nil
 		}

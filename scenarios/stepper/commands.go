@@ -221,7 +221,7 @@ func (c *Controller) Target(command CommandName) int {
 	case command == Next:
 		return firstAbove(t.Branch().KeySteps(), t.Step(), t.StepCount())
 	case command == Previous:
-		return lastBelow(t.Branch().KeySteps(), t.Step(), 0)
+		return lastBelow(t.Branch().KeySteps(), t.Step())
 	}
 	var steps []int
 	for _, v := range t.Violations() {
@@ -241,12 +241,12 @@ func firstAbove(sorted []int, n, fallback int) int {
 	return fallback
 }
 
-// lastBelow returns the largest element of a sorted slice that is less than n, or else fallback.
-func lastBelow(sorted []int, n, fallback int) int {
+// lastBelow returns the largest element of a sorted slice that is less than n, or else 0.
+func lastBelow(sorted []int, n int) int {
 	if i, _ := slices.BinarySearch(sorted, n); i > 0 {
 		return sorted[i-1]
 	}
-	return fallback
+	return 0
 }
 
 // move shows the user the step that is n steps later in the current run, or earlier if n is
@@ -261,7 +261,7 @@ func (c *Controller) move(n int) {
 		t.GoToStep(firstAbove(c.filteredSteps, t.Step(), t.StepCount()))
 	}
 	for ; n < 0 && t.Step() > 0; n++ {
-		t.GoToStep(lastBelow(c.filteredSteps, t.Step(), 0))
+		t.GoToStep(lastBelow(c.filteredSteps, t.Step()))
 	}
 }
 

@@ -243,13 +243,14 @@ func (c *Controller) executor(b *Branch) func(context.Context) (*Branch, error) 
 	if !c.showsResultsAtOnce() && !b.source.IsPlayground() {
 		return b.Execute
 	}
-	return func(ctx context.Context) (*Branch, error) {
-		executed, err := b.Execute(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return executed, executed.Check(ctx)
+	return b.executeAndCheck
+}
+
+func (b *Branch) executeAndCheck(ctx context.Context) (*Branch, error) {
+	if _, err := b.Execute(ctx); err != nil {
+		return nil, err
 	}
+	return b, b.Check(ctx)
 }
 
 // enterBranch makes the debugger show b, a run that a background task has just executed. If err is

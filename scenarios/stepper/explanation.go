@@ -44,29 +44,24 @@ func explain(clusters []Cluster, past []sharedAction) i18n.Message {
 		if second, _ := clusters[other].Tree.findCause(request[other], outcomes[other]); !second.Equal(cause) {
 			return i18n.Sentences(because(cause, clauses[worst]), because(second, clauses[other]))
 		}
-		return sentences(because(cause, i18n.And(clauses...)), remark)
+		return i18n.Sentences(because(cause, i18n.And(clauses...)), remark)
 	case outcomes[other] == Answered && outcome.Gravity() >= Stale.Gravity():
 		if outcome == Lost {
 			clauses[other] = i18n.New("playground.result.kept", "Design", clusters[other].name(2))
 		}
 		if write := writeOfOnlyOne(clusters, past, a.operation.Key); write != nil && !clusters[other].Tree.isAcknowledged(write[other]) {
 			unaccepted := i18n.New("playground.remark.unaccepted", "Design", clusters[other].name(2), "Write", write.first().request.operation.DescribeRequest())
-			remark = sentences(unaccepted, remark)
+			remark = i18n.Sentences(unaccepted, remark)
 		}
 	}
 	if other == worst {
-		return sentences(because(cause, clauses[0]), remark)
+		return i18n.Sentences(because(cause, clauses[0]), remark)
 	}
-	return sentences(i18n.New("playground.why.two", "Cause", cause, "First", clauses[0], "Second", clauses[1]), remark)
+	return i18n.Sentences(i18n.New("playground.why.two", "Cause", cause, "First", clauses[0], "Second", clauses[1]), remark)
 }
 
 func because(cause, result i18n.Message) i18n.Message {
 	return i18n.New("playground.why.one", "Cause", cause, "Result", result)
-}
-
-// sentences joins those of the messages that are not empty.
-func sentences(parts ...i18n.Message) i18n.Message {
-	return i18n.Sentences(slices.DeleteFunc(parts, i18n.Message.IsZero)...)
 }
 
 // findCause returns why a request has the given outcome, and a further sentence. Either may be empty.

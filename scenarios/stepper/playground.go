@@ -117,7 +117,6 @@ type experiment struct {
 // chosenDesign is a design with the user's settings.
 type chosenDesign struct {
 	Design
-	nodes int
 	// parameters holds the values of the design and of the user, and changed names those of the user that differ.
 	parameters map[string]string
 	changed    []string
@@ -137,7 +136,7 @@ func (c choice) resolve(lab *scenarios.Lab, nodes int) (d chosenDesign, refusal 
 	if err != nil {
 		return d, i18n.Plain(err.Error())
 	}
-	d.nodes, d.parameters = nodes, map[string]string{}
+	d.parameters = map[string]string{}
 	maps.Copy(d.parameters, declared)
 	if resize := d.protocol.Lab.Resize; resize != nil {
 		resize(d.parameters, nodes)

@@ -199,7 +199,7 @@ func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 	t.markCommittedElsewhere(nodes)
 	if t.at.Step > 0 && slices.ContainsFunc(nodes, func(n SceneNode) bool { return n.HasLog }) {
 		earlier := []*sim.World{t.PreviousWorld()}
-		if key := lastBelow(t.at.Branch.KeySteps(), t.at.Step, 0); key > 0 {
+		if key := lastBelow(t.at.Branch.KeySteps(), t.at.Step); key > 0 {
 			earlier = append(earlier, t.worlds.keyWorldAt(Position{t.at.Branch, key}))
 		}
 		for _, before := range earlier {

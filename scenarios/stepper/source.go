@@ -308,7 +308,7 @@ func NewTraceSource(lab *scenarios.Lab, data []byte) (*Source, error) {
 		if h.Seed != s.Seed || h.Mutant != s.Mutant || string(h.Document) != string(first.Document) || slices.Contains(s.TracedRuns, h.Run) {
 			return nil, fmt.Errorf("section %d of the trace is not another run of scenario %s with seed %d", i+1, scenario.Name, s.Seed)
 		}
-		if !slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == h.Run }) {
+		if scenario.RunIndex(h.Run) < 0 {
 			return nil, fmt.Errorf("section %d of the trace is of run %q, which its scenario does not have", i+1, h.Run)
 		}
 		s.TracedRuns = append(s.TracedRuns, h.Run)
