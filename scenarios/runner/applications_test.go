@@ -30,7 +30,7 @@ clients: [{at: shop}]
 workload: {script: [{at: 1s, transfer: {from: a, to: b, amount: 3}}, {at: 1s, transfer: {from: b, to: a, amount: 1}}]}
 expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node: bank1, count: 4}]}}`},
 	} {
-		report, err := lab.Run(t.Context(), parseScenario(t, lab, "name: test\nuntil: 15s\n"+test.document)[0], Options{Seed: 1})
+		report, err := lab.Run(t.Context(), parseScenario(t, lab, "name: test\nuntil: 15s\n"+test.document), Options{Seed: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,10 +60,7 @@ func TestApplicationEvents(t *testing.T) {
 			`<run.event.more-lock-handoffs>`,
 		}},
 	} {
-		scenario, err := lab.LoadBuiltin(test.scenario)
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := loadBuiltin(t, test.scenario)
 		scenario.Runs = slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return r.Name != test.run })
 		for seed := range uint64(10) {
 			report, err := lab.Run(t.Context(), scenario, Options{Seed: seed + 1})

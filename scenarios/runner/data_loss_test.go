@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"strings"
 	"testing"
 
 	"quorumlab/checker/expect"
@@ -10,10 +9,7 @@ import (
 
 // A swarm waives a property exactly if it has drawn a fault that the protocol need not survive.
 func TestSwarmWaivesWhatADataLossMayViolate(t *testing.T) {
-	r, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := newTestLab(t)
 	losesData := spec.DiskFault.LosesData
 	rollsBack := func(f spec.DiskFault) bool { return f.Older > 0 }
 	never := func(spec.DiskFault) bool { return false }
@@ -31,10 +27,7 @@ func TestSwarmWaivesWhatADataLossMayViolate(t *testing.T) {
 		{"raft", "leader-completeness", never},
 	} {
 		text := "name: loss\nprotocol: " + test.protocol + "\nuntil: 20s\nswarm: {faults: [disk]}\nexpect: {all: {linearizable: holds}}\n"
-		scenario, err := r.Parse("loss.yaml", strings.NewReader(text))
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := parseScenario(t, r, text)
 		hasRollback := false
 		for seed := range uint64(40) {
 			run, isExcused := r.Swarm(scenario.Runs[0], seed), false

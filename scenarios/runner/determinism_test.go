@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -37,10 +36,7 @@ func TestNondeterminismOfAUsersProtocolIsFoundAtItsStep(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		scenario, err := r.Parse("fickle.yaml", strings.NewReader("{name: fickle, protocol: fickle, until: 1s}"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := parseScenario(t, r, "{name: fickle, protocol: fickle, until: 1s}")
 		result, err := r.Execute(t.Context(), scenario, &scenario.Runs[0], Options{Seed: 1})
 		if err != nil || result.Failure == nil || result.Failure.Deterministic || result.Failure.Step != 1 {
 			t.Errorf("in New: %v: the failure is %+v (%v), want nondeterminism at step 1", isInNew, result.Failure, err)

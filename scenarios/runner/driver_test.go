@@ -83,15 +83,9 @@ func TestEditedQuorumsAreRefused(t *testing.T) {
 
 // An unknown field in every message, as a newer version might send, does not change a run.
 func TestMessagesOfOtherVersions(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
 	for _, name := range []string{"cap-partition", "zab-observer", "paxos-lost-disk", "primarybackup-failover", "2pc-readers", "zookeeper-lock"} {
-		scenario, err := lab.LoadBuiltin(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := loadBuiltin(t, name)
 		for i := range scenario.Runs {
 			run := lab.Swarm(scenario.Runs[i], 1)
 			renewed := 0
@@ -101,9 +95,7 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 					for _, f := range step.Sent {
 						link := w.Network.Link(f.From, f.To)
 						if at, found := link.Index(f.ID); found && !f.Marker {
-							if link.Queue[at].Message, err = must(lab.codec()).FromNewer(link.Queue[at].Message); err != nil {
-								t.Fatal(err)
-							}
+							link.Queue[at].Message = must(must(lab.codec()).FromNewer(link.Queue[at].Message))
 							renewed++
 						}
 					}

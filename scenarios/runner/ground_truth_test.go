@@ -3,7 +3,6 @@ package runner
 import (
 	"context"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -32,14 +31,8 @@ workload:
 `
 
 func TestGroundTruth(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("truth.yaml", strings.NewReader(truthScenario))
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
+	scenario := parseScenario(t, lab, truthScenario)
 	result, err := lab.Execute(context.Background(), scenario, &scenario.Runs[0], Options{Seed: 1, GroundTruth: true})
 	if err != nil {
 		t.Fatal(err)

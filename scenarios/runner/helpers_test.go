@@ -117,14 +117,23 @@ type observerFunc func(w *sim.World, step *sim.Step)
 
 func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 
-// parseScenario parses a scenario, and returns it as a slice of one.
-func parseScenario(t testing.TB, lab *Runner, text string) []*spec.Scenario {
+// parseScenario parses a scenario, and fails the test on an error.
+func parseScenario(t testing.TB, lab *Runner, text string) *spec.Scenario {
 	t.Helper()
 	scenario, err := lab.Parse("text.yaml", strings.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return []*spec.Scenario{scenario}
+	return scenario
+}
+
+func loadBuiltin(t testing.TB, name string) *spec.Scenario {
+	t.Helper()
+	scenario, err := newTestLab(t).LoadBuiltin(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return scenario
 }
 
 // sharedLab makes one runner for all tests, because building its codecs takes milliseconds.

@@ -21,14 +21,8 @@ import (
 // returns the runner, the result and the trace.
 func runCAPScenario(t *testing.T, interventions ...trace.Intervention) (*Runner, *Result, []byte) {
 	t.Helper()
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.LoadBuiltin("cap-partition")
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
+	scenario := loadBuiltin(t, "cap-partition")
 	run, err := findRun(scenario, "stale-answer")
 	if err != nil {
 		t.Fatal(err)
@@ -97,10 +91,7 @@ func TestInterventionsCrashAndDelay(t *testing.T) {
 
 func TestInvalidInterventions(t *testing.T) {
 	lab, result, _ := runCAPScenario(t)
-	scenario, err := lab.LoadBuiltin("cap-partition")
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := loadBuiltin(t, "cap-partition")
 	for want, interventions := range map[string][]trace.Intervention{
 		"found 0 of them":                           {{After: 1}},
 		"found 2 of them":                           {{Cancel: 1, Choose: &sim.Choice{Kind: sim.Sync, Node: 1}}},

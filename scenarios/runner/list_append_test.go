@@ -36,7 +36,7 @@ expect:
 func TestTransactionsOnLists(t *testing.T) {
 	lab := newTestLab(t)
 	for replication, want := range map[string]verdict.Status{"sync": verdict.Holds, "async": verdict.Violated} {
-		scenario := parseScenario(t, lab, strings.ReplaceAll(listAppendScenario, "REPLICATION", replication))[0]
+		scenario := parseScenario(t, lab, strings.ReplaceAll(listAppendScenario, "REPLICATION", replication))
 		report, err := lab.Run(context.Background(), scenario, Options{Seed: 3})
 		if err != nil {
 			t.Fatal(err)
@@ -69,7 +69,7 @@ func TestTransactionsOnLists(t *testing.T) {
 
 // Random transactions contain reads, vary in length, and never append the same element twice.
 func TestTransactionsAreDrawn(t *testing.T) {
-	scenario := parseScenario(t, newTestLab(t), strings.ReplaceAll(listAppendScenario, "REPLICATION", "sync"))[0]
+	scenario := parseScenario(t, newTestLab(t), strings.ReplaceAll(listAppendScenario, "REPLICATION", "sync"))
 	run := workload.Generate(scenario.Runs[0], 7)
 	seen, reads, longest := map[spec.ListStep]bool{}, 0, 0
 	for _, o := range run.Script {

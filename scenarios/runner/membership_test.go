@@ -108,11 +108,7 @@ func newTrivialRunner(t testing.TB) *Runner {
 func runTrivialProtocol(t *testing.T, text string) *Result {
 	t.Helper()
 	lab := newTrivialRunner(t)
-	scenario, err := lab.Parse("council.yaml", strings.NewReader(
-		"{name: council, protocol: council, cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, "+text+"}"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := parseScenario(t, lab, "{name: council, protocol: council, cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, "+text+"}")
 	result, err := lab.Execute(context.Background(), scenario, &scenario.Runs[0], Options{Seed: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -179,11 +175,8 @@ func TestCoreFollowsTheMembers(t *testing.T) {
 		{"{at: 1s, crash: n1}, {at: 2s, reconfigure: {members: [n4]}},", "core: [n5, n1, n2, n3, n4]", "1(down)2345 | "},
 		{"{at: 1s, crash: n1}, {at: 1s, crash: n2},", "core: [n3, n2, n1, n4, n5], size: 1", "23 | 1(down)45"}, // n2 is needed
 	} {
-		scenario, err := lab.Parse("council.yaml", strings.NewReader("{name: council, protocol: council, "+
-			"cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, timeline: ["+c.before+" {at: 5s, "+c.core+"}]}"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := parseScenario(t, lab, "{name: council, protocol: council, "+
+			"cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, timeline: ["+c.before+" {at: 5s, "+c.core+"}]}")
 		x, err := lab.prepare(scenario, &scenario.Runs[0], Options{Seed: 1})
 		if err != nil {
 			t.Fatal(err)
@@ -214,11 +207,8 @@ func TestCoreFollowsTheMembers(t *testing.T) {
 // three, and that the drawn runs survive being written as YAML and parsed again.
 func TestSwarmsChangeMembers(t *testing.T) {
 	lab := newTrivialRunner(t)
-	scenario, err := lab.Parse("council.yaml", strings.NewReader("{name: council, title: t, protocol: council, "+
-		"cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, swarm: {faults: [membership, crash, partition], from: 1s, until: 7s}}"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := parseScenario(t, lab, "{name: council, title: t, protocol: council, "+
+		"cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, swarm: {faults: [membership, crash, partition], from: 1s, until: 7s}}")
 	seen := map[string]int{}
 	for seed := range uint64(200) {
 		run := lab.Swarm(scenario.Runs[0], seed)
@@ -255,12 +245,9 @@ func TestSwarmsChangeMembers(t *testing.T) {
 // and the seed.
 func TestATraceWithAnOperatorReplays(t *testing.T) {
 	lab := newTrivialRunner(t)
-	scenario, err := lab.Parse("council.yaml", strings.NewReader("{name: council, title: t, protocol: council, "+
+	scenario := parseScenario(t, lab, "{name: council, title: t, protocol: council, "+
 		"cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, workload: {random: {rate: 5/s}}, timeline: ["+
-		"{at: 2s, crash: n1}, {at: 3s, reconfigure: {remove: a-follower, add: a-spare}}, {at: 4s, restart: n1}]}"))
-	if err != nil {
-		t.Fatal(err)
-	}
+		"{at: 2s, crash: n1}, {at: 3s, reconfigure: {remove: a-follower, add: a-spare}}, {at: 4s, restart: n1}]}")
 	var b bytes.Buffer
 	report, err := lab.Run(context.Background(), scenario, Options{Seed: 7, Trace: &b})
 	if err != nil {
@@ -302,21 +289,15 @@ liveness: {within: 8s}
 // TestLeadershipTransfer checks that the named node becomes leader, even during a membership
 // change, and that the cluster continues after a transfer to a crashed node.
 func TestLeadershipTransfer(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
 	for _, protocol := range []string{"zab", "paxos", "raft"} {
-		scenario, err := lab.Parse("handover.yaml", strings.NewReader(scenarioHead(protocol, 4)+`
+		scenario := parseScenario(t, lab, scenarioHead(protocol, 4)+`
 			clients: [{at: n1, retry: all}], workload: {random: {from: 1s, until: 11s, rate: 5/s}}, liveness: {within: 3s},
 			timeline: [
 				{at: 3s, lead: n1}, {at: 4s, reconfigure: {members: [n1, n2, n3]}}, {at: 4s, lead: n2},
 				{at: 5s, lead: n2}, {at: 6s, lead: n3}, {at: 7s, crash: n2}, {at: 7200ms, lead: n2}],
 			expect: {all: {linearizable: holds, happens: [
-				{note: leading, node: n2, count: ">= 1"}, {note: leading, node: n3, count: ">= 1"}, {fault: handover, count: ">= 3"}]}}}`))
-		if err != nil {
-			t.Fatal(err)
-		}
+				{note: leading, node: n2, count: ">= 1"}, {note: leading, node: n3, count: ">= 1"}, {fault: handover, count: ">= 3"}]}}}`)
 		result, err := lab.Execute(t.Context(), scenario, &scenario.Runs[0], Options{Seed: 1})
 		if err != nil {
 			t.Fatal(err)
@@ -333,7 +314,7 @@ func TestLeadershipTransfer(t *testing.T) {
 			t.Errorf("exploration from 7s on says that it omits %q", omitted)
 		}
 	}
-	_, err = lab.Parse("handover.yaml", strings.NewReader(scenarioHead("twopc", 3)+"timeline: [{at: 1s, lead: n2}]}"))
+	_, err := lab.Parse("handover.yaml", strings.NewReader(scenarioHead("twopc", 3)+"timeline: [{at: 1s, lead: n2}]}"))
 	if err == nil || !strings.Contains(err.Error(), "does not support leadership transfers") {
 		t.Errorf("a handover in a protocol without one: %v", err)
 	}

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"testing"
@@ -64,10 +63,7 @@ func TestSettingsEnableSteps(t *testing.T) {
 func countSteps(t *testing.T, protocol, kind string, set map[string]string) uint64 {
 	t.Helper()
 	model := defaultModel(t, protocol, set)
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxStates: 100_000})
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := searchModel(t, model, explore.Options{Workers: 1, MaxStates: 100_000})
 	return r.StepsByKind[slices.Index(model.Kinds(), kind)]
 }
 
@@ -77,9 +73,7 @@ func TestCoverageOfWorkers(t *testing.T) {
 	states := uint64(effort.Of(10_000, 30_000, 100_000))
 	covered := func(workers int) []explore.Branch {
 		model := defaultModel(t, "zab", nil)
-		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: workers, MaxStates: states}); err != nil {
-			t.Fatal(err)
-		}
+		searchModel(t, model, explore.Options{Workers: workers, MaxStates: states})
 		return model.Coverage()
 	}
 	want := covered(1)

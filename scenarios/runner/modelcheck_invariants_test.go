@@ -2,10 +2,8 @@ package runner
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"testing"
 
@@ -61,11 +59,7 @@ func TestSearchChecksOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	entries, err := newTestLab(t).ProtocolModels("")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, values, err := entries[slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == "twopc" })].Build(map[string]string{"nodes": "2"})
+	_, values, err := definitionOf(t, "twopc", "").Build(map[string]string{"nodes": "2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,10 +67,7 @@ func TestSearchChecksOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2})
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := searchModel(t, model, explore.Options{Workers: 2})
 	if f := r.Findings[explore.PropertyIndex(model, "never ")]; f.Verdict != verdict.Holds {
 		t.Errorf("%+v", f)
 	}
@@ -101,10 +92,7 @@ func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 		{"outbox", "lost", verdict.Violated},
 		{"audit", "main", verdict.Vacuous}, // The auditor never stops, so no state is final.
 	} {
-		scenario, err := lab.LoadBuiltin(test.scenario)
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := loadBuiltin(t, test.scenario)
 		run, err := findRun(scenario, test.run)
 		if err != nil {
 			t.Fatal(err)

@@ -1,10 +1,8 @@
 package runner
 
 import (
-	"context"
 	"maps"
 	"runtime"
-	"slices"
 	"testing"
 
 	"quorumlab/checker/effort"
@@ -40,8 +38,8 @@ func TestLimitsHideNothing(t *testing.T) {
 		}
 		limited := maps.Clone(test.set)
 		maps.Copy(limited, test.limit)
-		whole, parts := searchAndRecord(t, unlimitedModel(t, test.protocol, "", test.set), nodes)
-		model := unlimitedModel(t, test.protocol, "", limited)
+		whole, parts := searchAndRecord(t, unlimitedModel(t, test.protocol, test.set), nodes)
+		model := unlimitedModel(t, test.protocol, limited)
 		less, fewer := searchAndRecord(t, model, nodes)
 		if less.Distinct >= whole.Distinct {
 			t.Errorf("%s %v %v: %d states, without limits %d", test.protocol, test.set, test.limit, less.Distinct, whole.Distinct)
@@ -91,19 +89,10 @@ func TestLimitedModelsMatchTheSimulator(t *testing.T) {
 			} else {
 				set["drops"], set["duplicates"] = "2", "2"
 			}
-			model := unlimitedModel(t, protocol.Name, "", set)
+			model := unlimitedModel(t, protocol.Name, set)
 			stepper := explore.NewStepper(model)
 			for walk := range effort.Of(1, 1, 20) {
-				random := sim.Stream(uint64(walk), "limited walk", 0)
-				path := &explore.Path{States: stepper.Initial()}
-				for range 100 {
-					states, labels := stepper.Successors(path.States[len(path.States)-1])
-					if len(states) == 0 {
-						break
-					}
-					at := int(random.Uint64() % uint64(len(states)))
-					path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
-				}
+				path := randomWalk(stepper, sim.Stream(uint64(walk), "limited walk", 0), 100)
 				if err := model.Replay(path); err != nil {
 					t.Fatalf("%s from %s, walk %d: %v", protocol.Name, start, walk, err)
 				}
@@ -135,19 +124,8 @@ func TestDefaultModels(t *testing.T) {
 		if test.large && !effort.Long() || testing.Short() && test.set["idle"] == "" {
 			continue
 		}
-		entries, err := newTestLab(t).ProtocolModels("")
-		if err != nil {
-			t.Fatal(err)
-		}
-		at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == test.protocol })
-		model, _, err := entries[at].Build(test.set)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2})
-		if err != nil {
-			t.Fatal(err)
-		}
+		model := defaultModel(t, test.protocol, test.set)
+		r := searchModel(t, model, explore.Options{Workers: 2})
 		if !r.IsComplete() {
 			t.Errorf("%s %v: not all was explored", test.protocol, test.set)
 		}
@@ -172,9 +150,7 @@ func TestModelMemoryEstimate(t *testing.T) {
 		defaultModel(t, protocol, nil) // The first model of a process also loads what all share.
 		before := heapBytes()
 		model := defaultModel(t, protocol, nil)
-		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, MaxStates: 200_000}); err != nil {
-			t.Fatal(err)
-		}
+		searchModel(t, model, explore.Options{Workers: 2, MaxStates: 200_000})
 		taken, said := float64(heapBytes()-before), float64(model.Bytes())
 		if said < 0.7*taken || said > 1.2*taken {
 			t.Errorf("%s says %.1f MB and takes %.1f", protocol, said/1e6, taken/1e6)
@@ -202,9 +178,6 @@ func searchAndRecord(t *testing.T, m explore.Model, nodes int) (*explore.Result,
 		}
 		parts[[2]int{-1, int(words[len(words)-3])}] = true
 	}
-	r, err := explore.Run(t.Context(), m, explore.Options{Workers: 1, Visit: record})
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := searchModel(t, m, explore.Options{Workers: 1, Visit: record})
 	return r, parts
 }

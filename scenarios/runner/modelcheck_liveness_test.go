@@ -2,9 +2,7 @@ package runner
 
 import (
 	"bytes"
-	"context"
 	"maps"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,19 +44,11 @@ func TestModelLiveness(t *testing.T) {
 	} {
 		set := map[string]string{"eventually": "on"}
 		maps.Copy(set, test.set)
-		entries, err := newTestLab(t).ProtocolModels("")
+		model, values, err := definitionOf(t, test.protocol, "").Build(set)
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == test.protocol })
-		model, values, err := entries[at].Build(set)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, MaxStates: 300_000})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := searchModel(t, model, explore.Options{Workers: 2, MaxStates: 300_000})
 		f := r.Findings[explore.PropertyIndex(model, test.property)]
 		t.Logf("%s %v: %s %s, %d states, %v", test.protocol, set, test.property, f.Verdict, r.Distinct, r.Elapsed)
 		if f.Verdict != test.verdict {
@@ -131,10 +121,6 @@ func TestAbortNeedsAReason(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	entries, err := newTestLab(t).ProtocolModels("")
-	if err != nil {
-		t.Fatal(err)
-	}
 	wrap := func(n protocols.Node) protocols.Node { return &FalseAborter{n} }
 	for _, test := range []struct {
 		wrap    func(protocols.Node) protocols.Node
@@ -153,8 +139,7 @@ func TestAbortNeedsAReason(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == protocol })
-			_, values, err := entries[at].Build(test.set)
+			_, values, err := definitionOf(t, protocol, "").Build(test.set)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -166,10 +151,7 @@ func TestAbortNeedsAReason(t *testing.T) {
 			if number < 0 {
 				t.Fatalf("%s %v: it is not asked", protocol, test.set)
 			}
-			r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1})
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := searchModel(t, model, explore.Options{Workers: 1})
 			if f := r.Findings[number]; f.Verdict != test.verdict {
 				t.Errorf("%s %v: ac4 %s, want %s", protocol, test.set, f.Verdict, test.verdict)
 			}

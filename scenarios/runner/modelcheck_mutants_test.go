@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"context"
 	"slices"
 	"testing"
 
@@ -38,10 +37,7 @@ func TestSearchFindsMutants(t *testing.T) {
 			continue
 		}
 		model := mutantModel(t, m, m.Name)
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StopAtViolation: true, MaxStates: 2_000_000})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := searchModel(t, model, explore.Options{Workers: 1, StopAtViolation: true, MaxStates: 2_000_000})
 		at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Property.Name == m.Check.Violates })
 		if at < 0 || r.Findings[at].Verdict != verdict.Violated {
 			t.Errorf("%s: %s is not broken in %d states", m.Name, m.Check.Violates, r.Distinct)
@@ -58,10 +54,7 @@ func TestSearchFindsMutants(t *testing.T) {
 			continue
 		}
 		control := mutantModel(t, m, "")
-		r, err = explore.Run(context.Background(), control, explore.Options{Workers: 1, MaxDepth: m.Check.Steps + 1})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r = searchModel(t, control, explore.Options{Workers: 1, MaxDepth: m.Check.Steps + 1})
 		for _, f := range r.Findings {
 			if f.Verdict == verdict.Violated {
 				t.Errorf("%s: the control run violates %s", m.Name, f.Property.Name)
@@ -96,20 +89,9 @@ func mutantModel(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 // fsync, and therefore has no locks after a restart.
 func TestSearchChecksLocks(t *testing.T) {
 	for mutant, want := range map[string]verdict.Status{"2pc-yes-before-prepared": verdict.Violated, "": verdict.Unknown} {
-		entries, err := newTestLab(t).ProtocolModels(mutant)
-		if err != nil {
-			t.Fatal(err)
-		}
-		at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == "twopc" })
-		model, _, err := entries[at].Build(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxDepth: 8})
-		if err != nil {
-			t.Fatal(err)
-		}
-		at = slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Property.Name == "in-doubt-locks" })
+		model := buildModel(t, definitionOf(t, "twopc", mutant), nil)
+		r := searchModel(t, model, explore.Options{Workers: 1, MaxDepth: 8})
+		at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Property.Name == "in-doubt-locks" })
 		if f := r.Findings[at]; f.Verdict != want {
 			t.Errorf("%q: %s %s, want %s", mutant, f.Property.Name, f.Verdict, want)
 		}

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"context"
 	"slices"
 	"testing"
 
@@ -14,10 +13,7 @@ import (
 func TestPowerLossDropsSentMessages(t *testing.T) {
 	for power, want := range map[string]bool{"on": true, "off": false} {
 		model := defaultModel(t, "zab", map[string]string{"operations": "1", "breaks": "0", "power": power})
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := searchModel(t, model, explore.Options{Workers: 2})
 		for _, f := range r.Findings {
 			if !isClean(f) {
 				t.Errorf("power=%s: %s %s", power, f.Property.Name, f.Verdict)

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -68,10 +67,7 @@ func TestRunsAreNoLongerThanPublished(t *testing.T) {
 			m.Check = protocols.MutantCheck{Scenario: start}
 		}
 		model := mutantModel(t, m, m.Name)
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StopAtViolation: true, MaxStates: 2_000_000})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := searchModel(t, model, explore.Options{Workers: 1, StopAtViolation: true, MaxStates: 2_000_000})
 		at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Verdict == verdict.Violated })
 		if at < 0 {
 			t.Errorf("%s: nothing is broken", m.Name)

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"context"
 	"slices"
 	"testing"
 	"time"
@@ -31,21 +30,7 @@ func ruleModel(t *testing.T, name, settings string, wrap func(protocols.Node) pr
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, _, err := definition.Build(protocols.ParseSettings(settings))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return model.(*nodes.Model)
-}
-
-// searchAll explores every state of a model.
-func searchAll(t *testing.T, model *nodes.Model) *explore.Result {
-	t.Helper()
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
+	return buildModel(t, definition, protocols.ParseSettings(settings))
 }
 
 // logHider is a node that does not read its log when it starts.
@@ -67,8 +52,8 @@ func TestSearchComparesIncarnations(t *testing.T) {
 	const settings = "nodes=2 idle=0 losses=0 edits=0 rules="
 	with, without := ruleModel(t, "twopc", settings+"on", nil), ruleModel(t, "twopc", settings+"off", nil)
 	at := explore.PropertyIndex(with, "recovery")
-	r := searchAll(t, with)
-	if want := searchAll(t, without).Distinct; r.Findings[at].Verdict != verdict.Holds || r.Distinct != want {
+	r := searchModel(t, with, explore.Options{Workers: 2})
+	if want := searchModel(t, without, explore.Options{Workers: 2}).Distinct; r.Findings[at].Verdict != verdict.Holds || r.Distinct != want {
 		t.Errorf("recovery %s in %d states, want that it holds in %d", r.Findings[at].Verdict, r.Distinct, want)
 	}
 	if explore.PropertyIndex(without, "recovery") >= 0 || !slices.ContainsFunc(without.Bounds(), func(m i18n.Message) bool { return m.ID == "model.bound.no-step-rules" }) {
@@ -76,7 +61,7 @@ func TestSearchComparesIncarnations(t *testing.T) {
 	}
 
 	buggy := ruleModel(t, "twopc", settings+"on", func(n protocols.Node) protocols.Node { return &logHider{n} })
-	f := searchAll(t, buggy).Findings[at]
+	f := searchModel(t, buggy, explore.Options{Workers: 2}).Findings[at]
 	if f.Verdict != verdict.Violated {
 		t.Fatalf("a node that ignores its log: recovery %s", f.Verdict)
 	}

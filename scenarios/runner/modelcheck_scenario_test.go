@@ -3,7 +3,6 @@ package runner
 import (
 	"context"
 	"slices"
-	"strings"
 	"testing"
 
 	"quorumlab/checker/explore"
@@ -17,10 +16,7 @@ import (
 func parseModel(t *testing.T, document string, set map[string]string) (*nodes.Model, error) {
 	t.Helper()
 	lab := newTestLab(t)
-	scenario, err := lab.Parse("test.yaml", strings.NewReader("name: test\n"+document))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := parseScenario(t, lab, "name: test\n"+document)
 	entry, err := lab.ScenarioModel(scenario, &scenario.Runs[0], "")
 	if err != nil {
 		t.Fatal(err)
@@ -40,14 +36,8 @@ func searchScenario(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spe
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, _, err := entry.Build(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxStates: 200_000})
-	if err != nil {
-		t.Fatal(err)
-	}
+	model := buildModel(t, entry, nil)
+	r := searchModel(t, model, explore.Options{Workers: 1, MaxStates: 200_000})
 	return model, r
 }
 
@@ -67,10 +57,7 @@ func TestCheckBuiltinScenarios(t *testing.T) {
 		{"mysql-ab", "weak", "linearizable", 2},
 		{"paxos-late-ballots", "main", "", 0},
 	} {
-		scenario, err := lab.LoadBuiltin(test.scenario)
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := loadBuiltin(t, test.scenario)
 		run, err := findRun(scenario, test.run)
 		if err != nil {
 			t.Fatal(err)
@@ -104,10 +91,7 @@ func TestCheckBuiltinScenarios(t *testing.T) {
 // nodes have no accounts.
 func TestConservationWithoutAccounts(t *testing.T) {
 	lab := newTestLab(t)
-	scenario, err := lab.LoadBuiltin("tcc")
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := loadBuiltin(t, "tcc")
 	for i, want := range []verdict.Status{verdict.Violated, verdict.Holds} {
 		_, r := searchScenario(t, lab, scenario, &scenario.Runs[i])
 		found := func(f explore.Finding) bool { return f.Property.Name == "conservation" && f.Verdict == want }
@@ -134,10 +118,7 @@ timeline: [{at: 5s, partition: {isolate: n1}}]
 expect: {all: {read-uncommitted: violated, sequential: holds}}
 `
 	lab := newTestLab(t)
-	scenario, err := lab.Parse("test.yaml", strings.NewReader(document))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := parseScenario(t, lab, document)
 	_, r := searchScenario(t, lab, scenario, &scenario.Runs[0])
 	want := map[string]verdict.Status{"read-uncommitted": verdict.Violated, "sequential": verdict.Unknown}
 	for _, v := range lab.CheckFindings(&scenario.Runs[0], r.Findings) {
@@ -165,10 +146,7 @@ func TestStartsAfterFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxStates: 1000})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := searchModel(t, model, explore.Options{Workers: 1, MaxStates: 1000})
 		if at := slices.Index(model.Kinds(), test.kind); r.StepsByKind[at] == 0 {
 			t.Errorf("%s: %d times %s", test.document, r.StepsByKind[at], test.kind)
 		}
@@ -190,10 +168,7 @@ check: {from: 5s}
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := searchModel(t, model, explore.Options{Workers: 1})
 	at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Verdict == verdict.Reachable })
 	if at < 0 {
 		t.Fatal("no client is answered")
@@ -207,7 +182,7 @@ check: {from: 5s}
 // although links and disks take half a minute.
 func TestTimelineControlsDeliveries(t *testing.T) {
 	lab := newTestLab(t)
-	scenario, err := lab.Parse("test.yaml", strings.NewReader(`
+	scenario := parseScenario(t, lab, `
 name: test
 protocol: primarybackup
 cluster: {nodes: 2, tick: 30s}
@@ -221,10 +196,7 @@ timeline:
   - {at: 4s, deliver: [n2 -> n1, n2 -> n1]}
 until: 10s
 expect: {main: {happens: [{operation: write, outcome: ok}]}}
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	report, err := lab.Run(context.Background(), scenario, Options{Seed: 1})
 	if err != nil {
 		t.Fatal(err)

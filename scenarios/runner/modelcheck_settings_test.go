@@ -1,13 +1,10 @@
 package runner
 
 import (
-	"context"
-	"slices"
 	"strings"
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 )
 
@@ -43,10 +40,7 @@ func TestClockSkewAndMembershipSettings(t *testing.T) {
 		{"zab", set{"crashes": "0", "breaks": "0", "operations": "1", "start": "leader", "members": "2", "changes": "1"}, 0},
 	} {
 		model := defaultModel(t, test.protocol, test.set)
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, StopAtViolation: true})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := searchModel(t, model, explore.Options{Workers: 2, StopAtViolation: true})
 		for _, f := range r.Findings {
 			switch {
 			case f.Property.Name == "linearizable" && test.steps > 0:
@@ -62,27 +56,8 @@ func TestClockSkewAndMembershipSettings(t *testing.T) {
 	}
 }
 
-// defaultModel returns the model of a protocol with the defaults of `check` and the given settings.
-func defaultModel(t *testing.T, protocol string, set map[string]string) *nodes.Model {
-	t.Helper()
-	entries, err := newTestLab(t).ProtocolModels("")
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == protocol })
-	model, _, err := entries[at].Build(set)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return model.(*nodes.Model)
-}
-
 // TestInvalidSettings checks that settings which a model cannot have are refused with the reason.
 func TestInvalidSettings(t *testing.T) {
-	entries, err := newTestLab(t).ProtocolModels("")
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, test := range []struct {
 		protocol string
 		set      map[string]string
@@ -94,8 +69,7 @@ func TestInvalidSettings(t *testing.T) {
 		{"zab", map[string]string{"changes": "1", "eventually": "on"}, "set changes=0 or eventually=off"},
 		{"twopc", map[string]string{"changes": "1"}, `found the unknown parameter "changes"`},
 	} {
-		at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == test.protocol })
-		if _, _, err := entries[at].Build(test.set); err == nil || !strings.Contains(err.Error(), test.want) {
+		if _, _, err := definitionOf(t, test.protocol, "").Build(test.set); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s %v: %v, want %q", test.protocol, test.set, err, test.want)
 		}
 	}

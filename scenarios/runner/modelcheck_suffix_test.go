@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/internal/nemesis"
@@ -63,14 +62,8 @@ expect: {all: {linearizable: any, convergence: holds}}
 		if err != nil {
 			t.Fatal(err)
 		}
-		model, _, err := entry.Build(test.set)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, MaxStates: 50_000})
-		if err != nil {
-			t.Fatal(err)
-		}
+		model := buildModel(t, entry, test.set)
+		r := searchModel(t, model, explore.Options{Workers: 1, MaxStates: 50_000})
 		name := scenario.Name + " " + run.Name + ", " + test.property
 		at := explore.PropertyIndex(model, test.property)
 		if at < 0 {
@@ -86,7 +79,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		if f.Path == nil {
 			continue
 		}
-		reason := model.(*nodes.Model).DescribeViolation(f.Path, test.property)
+		reason := model.DescribeViolation(f.Path, test.property)
 		if len(f.Path.Steps) != test.steps || !reason.Has("model.violation.in-suffix") || !explore.Demonstrates(model, f.Path, at) {
 			t.Errorf("%s: violated in %d steps, want %d: %s", name, len(f.Path.Steps), test.steps, reason)
 		}
@@ -96,12 +89,9 @@ expect: {all: {linearizable: any, convergence: holds}}
 // TestSearchPlan checks that the pause of an application is reported as omitted, and that a suffix
 // does not restart a node which the scenario leaves down.
 func TestSearchPlan(t *testing.T) {
-	scenario, err := newTestLab(t).Parse("pause.yaml", strings.NewReader(`
+	scenario := parseScenario(t, newTestLab(t), `
 {name: pause, protocol: primarybackup, applications: {lock: [ann]}, cluster: {nodes: [db]}, until: 9s,
- timeline: [{at: 1s, pause: ann, for: 5s}, {at: 2s, crash: [db, ann]}, {at: 3s, restart: ann}]}`))
-	if err != nil {
-		t.Fatal(err)
-	}
+ timeline: [{at: 1s, pause: ann, for: 5s}, {at: 2s, crash: [db, ann]}, {at: 3s, restart: ann}]}`)
 	run := &scenario.Runs[0]
 	if left := UnexploredFaults(run, "0s"); len(left) != 1 || !left[0].Has("nemesis.omitted.entry") {
 		t.Errorf("not explored: %q", left)

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"testing"
@@ -15,39 +14,74 @@ import (
 	"quorumlab/sim"
 )
 
-// unlimitedModel returns the model of a protocol with only the given settings, without the
-// protocol's default bounds and limits.
-func unlimitedModel(t *testing.T, protocol, mutant string, set map[string]string) *nodes.Model {
+// definitionOf returns what `check` builds the models of a protocol from.
+func definitionOf(t *testing.T, protocol, mutant string) *explore.Definition {
 	t.Helper()
 	entries, err := newTestLab(t).ProtocolModels(mutant)
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == protocol })
-	all := map[string]string{} // Override the defaults of check, so that no limit applies.
-	p, err := catalog.All().Lookup(protocol)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, parameter := range search.AllSettings(p, nil) {
-		all[parameter.Name] = parameter.Default
-	}
-	maps.Copy(all, set)
-	model, _, err := entries[at].Build(all)
+	return &entries[slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == protocol })]
+}
+
+func buildModel(t *testing.T, definition *explore.Definition, set map[string]string) *nodes.Model {
+	t.Helper()
+	model, _, err := definition.Build(set)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return model.(*nodes.Model)
 }
 
+// defaultModel returns the model of a protocol with the defaults of `check` and the given settings.
+func defaultModel(t *testing.T, protocol string, set map[string]string) *nodes.Model {
+	t.Helper()
+	return buildModel(t, definitionOf(t, protocol, ""), set)
+}
+
+// unlimitedModel returns the model of a protocol with only the given settings, without the
+// protocol's default bounds and limits.
+func unlimitedModel(t *testing.T, protocol string, set map[string]string) *nodes.Model {
+	t.Helper()
+	all := map[string]string{}
+	for _, parameter := range search.AllSettings(must(catalog.All().Lookup(protocol)), nil) {
+		all[parameter.Name] = parameter.Default
+	}
+	maps.Copy(all, set)
+	return defaultModel(t, protocol, all)
+}
+
+func searchModel(t *testing.T, model explore.Model, options explore.Options) *explore.Result {
+	t.Helper()
+	r, err := explore.Run(t.Context(), model, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// randomWalk returns a path of at most the given length from the initial state.
+func randomWalk(stepper *explore.Stepper, random sim.Random, length int) *explore.Path {
+	path := &explore.Path{States: stepper.Initial()}
+	for i := range length {
+		states, labels := stepper.Successors(path.States[i])
+		if len(states) == 0 {
+			break
+		}
+		at := int(random.Uint64() % uint64(len(states)))
+		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
+	}
+	return path
+}
+
 // TestSmallModels searches small models completely, and checks that the simulator can repeat each
 // counterexample.
 func TestSmallModels(t *testing.T) {
 	for _, test := range []struct {
-		protocol, mutant string
-		set              map[string]string
-		violated         string // "" if all holds
-		steps            int    // of the shortest run
+		protocol string
+		set      map[string]string
+		violated string // "" if all holds
+		steps    int    // of the shortest run
 	}{
 		{protocol: "primarybackup", set: map[string]string{"nodes": "2", "clients": "2", "operations": "2"}},
 		{protocol: "primarybackup", set: map[string]string{"nodes": "2", "clients": "1", "operations": "2", "crashes": "1", "breaks": "1"}},
@@ -60,12 +94,9 @@ func TestSmallModels(t *testing.T) {
 		{protocol: "twopc", set: map[string]string{"nodes": "2", "crashes": "1"}},
 		{protocol: "primarybackup", set: map[string]string{"nodes": "2", "clients": "2", "breaks": "1", "cuts": "1"}},
 	} {
-		model := unlimitedModel(t, test.protocol, test.mutant, test.set)
+		model := unlimitedModel(t, test.protocol, test.set)
 		for workers := 1; workers <= 2; workers++ {
-			r, err := explore.Run(context.Background(), model, explore.Options{Workers: workers})
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := searchModel(t, model, explore.Options{Workers: workers})
 			for _, f := range r.Findings {
 				want := verdict.Holds
 				switch {
@@ -120,20 +151,13 @@ func TestModelsMatchTheSimulator(t *testing.T) {
 		for _, budget := range budgets {
 			set[budget] = "3"
 		}
-		model := unlimitedModel(t, protocol.Name, "", set)
+		model := unlimitedModel(t, protocol.Name, set)
 		stepper := explore.NewStepper(model)
 		kinds := make([]int, len(model.Kinds()))
 		for walk := range effort.Of(4, 4, 30) {
-			random := sim.Stream(uint64(walk), "walk", 0)
-			path := &explore.Path{States: stepper.Initial()}
-			for range 120 {
-				states, labels := stepper.Successors(path.States[len(path.States)-1])
-				if len(states) == 0 {
-					break
-				}
-				at := int(random.Uint64() % uint64(len(states)))
-				path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
-				kinds[labels[at].Kind()]++
+			path := randomWalk(stepper, sim.Stream(uint64(walk), "walk", 0), 120)
+			for _, label := range path.Steps {
+				kinds[label.Kind()]++
 			}
 			if err := model.Replay(path); err != nil {
 				t.Fatalf("%s, walk %d: %v", protocol.Name, walk, err)
@@ -150,19 +174,8 @@ func TestModelsMatchTheSimulator(t *testing.T) {
 // TestReplyCountsForTheNewTerm checks a reply in the very step that establishes a leader. The reply
 // belongs to that term, so a later leader of a lower term need not have delivered the request.
 func TestReplyCountsForTheNewTerm(t *testing.T) {
-	entries, err := newTestLab(t).ProtocolModels("")
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == "paxos" })
-	model, _, err := entries[at].Build(map[string]string{"contacts": "all"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, MaxDepth: effort.Of(16, 16, 22)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	model := defaultModel(t, "paxos", map[string]string{"contacts": "all"})
+	r := searchModel(t, model, explore.Options{Workers: 2, MaxDepth: effort.Of(16, 16, 22)})
 	for _, f := range r.Findings {
 		if f.Verdict == verdict.Violated {
 			t.Errorf("%s is violated in %d steps", f.Property.Name, len(f.Path.Steps))

@@ -10,7 +10,7 @@ import (
 // TestEpisodesLeaveTimeToRecover checks that with any seed a good part of an episodic swarm is free
 // of faults, in intervals long enough for an election and for clients to reconnect.
 func TestEpisodesLeaveTimeToRecover(t *testing.T) {
-	lab, _ := loadLongSwarm(t)
+	lab := newTestLab(t)
 	for _, name := range []string{"torture", "zookeeper-torture"} {
 		scenario, err := lab.LoadBuiltin(name, "workload.random=[]")
 		if err != nil {

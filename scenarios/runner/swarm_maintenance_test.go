@@ -11,24 +11,10 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// loadLongSwarm returns a runner and a scenario whose swarm can be stretched to any length.
-func loadLongSwarm(t *testing.T) (*Runner, *spec.Scenario) {
-	t.Helper()
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	torture, err := lab.LoadBuiltin("torture")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return lab, torture
-}
-
 // TestLongSwarmsIncludeMaintenance checks that a ten-minute swarm has each maintenance job at least
 // ten times, and never loses two disks at once.
 func TestLongSwarmsIncludeMaintenance(t *testing.T) {
-	lab, torture := loadLongSwarm(t)
+	lab, torture := newTestLab(t), loadBuiltin(t, "torture")
 	for seed := range uint64(effort.Of(1, 2, 40)) {
 		run := lab.Swarm(WithDuration(torture.Runs[0], 10*time.Minute), seed)
 		jobs := map[string]int{}
@@ -79,7 +65,7 @@ func TestLongSwarmsIncludeMaintenance(t *testing.T) {
 // TestLongSwarmsServeClients checks that the faults of one phase do not keep clients from being
 // served in the later phases.
 func TestLongSwarmsServeClients(t *testing.T) {
-	lab, torture := loadLongSwarm(t)
+	lab, torture := newTestLab(t), loadBuiltin(t, "torture")
 	for seed := range uint64(effort.Of(1, 1, 10)) {
 		run := lab.Swarm(WithDuration(torture.Runs[0], 2*time.Minute), seed)
 		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, SkipHash: true})

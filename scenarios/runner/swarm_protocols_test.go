@@ -12,10 +12,7 @@ import (
 // TestSwarmsCoverEveryProtocol checks that the built-in swarms of each protocol together draw every
 // variant of fault that requiredVariants lists.
 func TestSwarmsCoverEveryProtocol(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
 	entries, err := lab.Library()
 	if err != nil {
 		t.Fatal(err)
@@ -27,10 +24,7 @@ func TestSwarmsCoverEveryProtocol(t *testing.T) {
 	}
 	delete(missing, "zookeeper-primarybackup") // Its two parts have swarms of their own.
 	for _, entry := range entries {
-		scenario, err := lab.LoadBuiltin(entry.Name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := loadBuiltin(t, entry.Name)
 		for i := range scenario.Runs {
 			run := scenario.Runs[i]
 			if !run.HasSwarm() {

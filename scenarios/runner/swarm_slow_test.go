@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -14,24 +13,15 @@ import (
 // TestSlowClustersAreStable runs every replicated protocol and the service at the slowest
 // conditions that a sweep draws, from the written-out scenario that a failure would leave.
 func TestSlowClustersAreStable(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
 	for _, name := range []string{
 		"zab-leader-crash", "paxos-restarts", "raft-leader-crash", "primarybackup-restarts", "quorum-restarts",
 		"zookeeper-failover", "zookeeper-paxos",
 	} {
 		t.Run(name, func(t *testing.T) {
-			scenario, err := lab.LoadBuiltin(name)
-			if err != nil {
-				t.Fatal(err)
-			}
+			scenario := loadBuiltin(t, name)
 			run, seed := findSlowestRun(t, lab, scenario.Runs[0])
-			written, err := lab.Parse("slow.yaml", strings.NewReader(SingleRun(scenario, run).Canonical))
-			if err != nil {
-				t.Fatal(err)
-			}
+			written := parseScenario(t, lab, SingleRun(scenario, run).Canonical)
 			result, err := lab.Execute(t.Context(), written, &written.Runs[0], Options{Seed: seed, SkipHash: true})
 			if err != nil {
 				t.Fatal(err)
@@ -72,15 +62,9 @@ func TestElectionsWithACause(t *testing.T) {
 		{"lost heartbeats are a cause", `protocol: raft, parameters: {electionTimeout: 3}, links: {loss: 20%}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			lab, err := New(BuiltinKits()...)
-			if err != nil {
-				t.Fatal(err)
-			}
+			lab := newTestLab(t)
 			text := "{name: stable, " + c.scenario + ", clients: [{name: c, at: n1}], workload: {random: {rate: 2/s}}, expect: {all: {liveness: holds}}}"
-			scenario, err := lab.Parse("stable.yaml", strings.NewReader(text))
-			if err != nil {
-				t.Fatal(err)
-			}
+			scenario := parseScenario(t, lab, text)
 			result, err := lab.Execute(t.Context(), scenario, &scenario.Runs[0], Options{Seed: 1, SkipHash: true})
 			if err != nil {
 				t.Fatal(err)

@@ -26,19 +26,13 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 		t.Fatal(err)
 	}
 	for _, entry := range entries {
-		scenario, err := lab.LoadBuiltin(entry.Name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := loadBuiltin(t, entry.Name)
 		runs = append(runs, scenario.Runs...)
 	}
 	for _, nodes := range []int{1, 2, 3, 4, 5, 7} {
 		for down := range nodes + 1 {
 			text := fmt.Sprintf("liveness: {within: 3s}, swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, until: 8s, down: %d}}", down)
-			scenario, err := lab.Parse("edge.yaml", strings.NewReader(scenarioHead("zab", nodes)+text))
-			if err != nil {
-				t.Fatal(err)
-			}
+			scenario := parseScenario(t, lab, scenarioHead("zab", nodes)+text)
 			runs = append(runs, scenario.Runs...)
 		}
 	}
@@ -46,10 +40,7 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 		if kind == sim.FaultMembership {
 			continue // not with Zab: see TestSwarmsChangeMembers
 		}
-		scenario, err := lab.Parse("one.yaml", strings.NewReader(scenarioHead("zab", 5)+"swarm: {faults: ["+string(kind)+"]}}"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := parseScenario(t, lab, scenarioHead("zab", 5)+"swarm: {faults: ["+string(kind)+"]}}")
 		runs = append(runs, scenario.Runs...)
 	}
 	return runs
@@ -58,10 +49,7 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 // TestSwarmsRender checks that a drawn run is unchanged after being written as YAML and parsed
 // again, and that it respects the swarm's limits.
 func TestSwarmsRender(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
 	runs := swarmRuns(t, lab)
 	rapid.Check(t, func(t *rapid.T) {
 		limits := rapid.SampledFrom(runs).Draw(t, "run")
@@ -247,15 +235,9 @@ func countDown(down []time.Duration, at time.Duration) int {
 // TestSwarmsDrawEverything checks that a few hundred seeds produce every kind of fault in each of
 // its variants.
 func TestSwarmsDrawEverything(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("all.yaml", strings.NewReader(scenarioHead("zab", 5)+
-		"swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, until: 11s, nodes: 7}}"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
+	scenario := parseScenario(t, lab, scenarioHead("zab", 5)+
+		"swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, until: 11s, nodes: 7}}")
 	seen := map[string]int{}
 	for seed := range uint64(300) {
 		run := lab.Swarm(scenario.Runs[0], seed)

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -11,11 +10,8 @@ import (
 // TestSwarmsExtendTheWorkload checks that scripted clients keep issuing operations like their own
 // during the fault phase, and no others except deletes.
 func TestSwarmsExtendTheWorkload(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("script.yaml", strings.NewReader(`name: script
+	lab := newTestLab(t)
+	scenario := parseScenario(t, lab, `name: script
 protocol: zab
 until: 30s
 clients: [{name: teller, at: n1}, {name: clerk, at: n2}]
@@ -26,10 +22,7 @@ workload:
     - {at: 2s, client: clerk, read: ann}
     - {at: 2s, client: clerk, write: note, value: v}
 swarm: {faults: [crash], from: 4s, until: 12s}
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	deletes := 0
 	for seed := range uint64(20) {
 		asked := map[spec.OperationKind]int{}

@@ -45,10 +45,7 @@ timeline:
 func playTimeline(t *testing.T, head string, options Options, entries ...string) *Result {
 	t.Helper()
 	lab := newTestLab(t)
-	scenario, err := lab.Parse("anchored.yaml", strings.NewReader(head+"- "+strings.Join(entries, "\n- ")))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := parseScenario(t, lab, head+"- "+strings.Join(entries, "\n- "))
 	if rendered, err := lab.Parse("rendered", strings.NewReader(spec.Render(scenario))); err != nil || spec.Render(rendered) != spec.Render(scenario) {
 		t.Errorf("the scenario changes when it is rendered and parsed: %v", err)
 	}

@@ -31,7 +31,7 @@ expect:
 // scenario like other operations.
 func TestTransfers(t *testing.T) {
 	lab := newTestLab(t)
-	scenario := parseScenario(t, lab, bankScenario)[0]
+	scenario := parseScenario(t, lab, bankScenario)
 	run := workload.Generate(scenario.Runs[0], 3)
 	for i := range run.Script {
 		o := &run.Script[i]

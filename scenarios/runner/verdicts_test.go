@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -243,11 +242,8 @@ func TestCheckerRegressions(t *testing.T) {
 // A client has only one operation in flight. The operations queued behind a blocked one count as
 // unanswered.
 func TestAvailabilityCountsWhatIsQueued(t *testing.T) {
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("isolated.yaml", strings.NewReader(`
+	lab := newTestLab(t)
+	scenario := parseScenario(t, lab, `
 name: isolated
 protocol: zab
 cluster: {nodes: 3}
@@ -258,10 +254,7 @@ workload:
   random: [{from: 5s, until: 15s, rate: 4/s, keys: [x], mix: {write: 1}, clients: [a, b]}]
 expect:
   all: {availability: {n1: 0%, n2: ">= 70%"}}
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	report, err := lab.Run(context.Background(), scenario, Options{Seed: 3})
 	if err != nil {
 		t.Fatal(err)

@@ -33,10 +33,7 @@ expect:
 
 func parseExpecting(t *testing.T, text string, overrides ...string) (*Runner, *spec.Scenario) {
 	t.Helper()
-	lab, err := New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
 	scenario, err := lab.Parse("expecting.yaml", strings.NewReader(text), overrides...)
 	if err != nil {
 		t.Fatal(err)

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -81,10 +80,7 @@ func newDamagedLab(t *testing.T, damage string) *Runner {
 func findProcedureViolation(t *testing.T, nodes, damage string, isWanted func(verdict.Verdict) bool) bool {
 	lab := newDamagedLab(t, damage)
 	text := "name: test\nprotocol: zookeeper\napplications: {operator: [ann]}\nuntil: 20s\ncluster: {tick: 100ms, nodes: " + nodes + "}"
-	scenario, err := lab.Parse("test", strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := parseScenario(t, lab, text)
 	seeds := uint64(20)
 	if damage != "" {
 		seeds = 100 // Only one run in seven abandons its last procedure, so twenty runs may well have none.
