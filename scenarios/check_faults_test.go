@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/builtin"
 	"quorumlab/sim/render"
 )
 
@@ -17,21 +16,15 @@ import (
 // added to the scenario, and maxStates limits the search unless it is 0.
 func checkRaftWrite(t *testing.T, extra string, maxStates uint64) *scenarios.CheckResult {
 	t.Helper()
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("write.yaml", strings.NewReader(`
+	lab := newLab(t)
+	scenario := parseScenario(t, lab, `
 name: write
 protocol: raft
 clients: [{name: a, retry: all}]
 workload: {script: [{at: 9s, client: a, write: x, value: v}]}
 until: 14s
 check: {from: 6s, timers: 0, idle: 0, crashes: 0}
-`+extra))
-	if err != nil {
-		t.Fatal(err)
-	}
+`+extra)
 	result, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{Search: explore.Options{Workers: 1, MaxStates: maxStates}})
 	if err != nil {
 		t.Fatalf("%s: %v", extra, err)

@@ -22,11 +22,7 @@ func untunedLab(t *testing.T, tolerated ...string) *scenarios.Lab {
 	protocol := skeleton.Protocol()
 	protocol.Lab.CheckBounds = nil
 	protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return protocols.Guarantees{ToleratedFaults: tolerated} }
-	lab, err := builtin.NewLab(protocol)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return lab
+	return newLab(t, protocol)
 }
 
 func TestCheckRaisesEachToleratedBound(t *testing.T) {
@@ -105,7 +101,7 @@ func TestGrowingCheckFitsTheProtocol(t *testing.T) {
 		"no late messages":      {nil, []protocols.NodeID{1, 2}, protocols.Guarantees{ToleratedFaults: []string{"disk"}}, verdict.Unknown},
 		"a lease before it all": {nil, []protocols.NodeID{1}, protocols.Guarantees{NeedsClocks: true}, verdict.Unknown},
 	} {
-		lab, err := builtin.NewLab(protocols.Protocol{
+		lab := newLab(t, protocols.Protocol{
 			Name: "sleeper", Links: protocols.Stream, Types: protocols.Types{"sleeper.Node": (*sleeper)(nil)},
 			New: func(c protocols.Config) (protocols.Node, error) {
 				read := c.ReadParameters(nil)
@@ -113,9 +109,6 @@ func TestGrowingCheckFitsTheProtocol(t *testing.T) {
 			},
 			Lab: protocols.Lab{Guarantees: func(protocols.Config) protocols.Guarantees { return test.guarantees }},
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 		if result := checkGrowing(t, lab, "sleeper", 500); result.Status() != test.want {
 			t.Errorf("%s: %s with %s", name, result.Status(), result.FormatSettings())
 		}
@@ -128,10 +121,7 @@ func TestModelChecksWhatItsParametersPromise(t *testing.T) {
 	protocol.Lab.Guarantees = func(c protocols.Config) protocols.Guarantees {
 		return protocols.Guarantees{Waived: []string{c.Parameters["waives"]}}
 	}
-	lab, err := builtin.NewLab(protocol)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, protocol)
 	definition, err := lab.ColdModel(protocol.Name, "")
 	if err != nil {
 		t.Fatal(err)
@@ -152,10 +142,7 @@ func TestModelChecksWhatItsClusterPromises(t *testing.T) {
 		}
 		return protocols.Guarantees{Extra: []string{"monotonic-reads", "serializable"}}
 	}
-	lab, err := builtin.NewLab(protocol)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, protocol)
 	definition, err := lab.ColdModel(protocol.Name, "")
 	if err != nil {
 		t.Fatal(err)

@@ -62,10 +62,7 @@ func ExampleLab_CheckModel() {
 }
 
 func TestCheckResumesOnlyItsOwnCheckpoint(t *testing.T) {
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t)
 	var saved bytes.Buffer
 	settings := map[string]string{"rms": "5"}
 	partial, err := lab.CheckModel(t.Context(), twoPhaseModel(), scenarios.CheckOptions{
@@ -118,14 +115,8 @@ func newTimerBugLab(t *testing.T) (*scenarios.Lab, *scenarios.Scenario) {
 		}
 		return &TimerBug{*node.(*skeleton.Node)}, nil
 	}
-	lab, err := builtin.NewLab(protocol)
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("bug.yaml", strings.NewReader("{name: bug, protocol: skeleton, until: 2s, workload: {script: [{at: 50ms, client: c1, write: x, value: a}]}}"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, protocol)
+	scenario := parseScenario(t, lab, "{name: bug, protocol: skeleton, until: 2s, workload: {script: [{at: 50ms, client: c1, write: x, value: a}]}}")
 	return lab, scenario
 }
 
@@ -205,10 +196,7 @@ func TestCheckListsWhatNeverOccurred(t *testing.T) {
 }
 
 func TestCheckListsUnusedMessageTypes(t *testing.T) {
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t)
 	scenario, err := lab.Load("cap-partition")
 	if err != nil {
 		t.Fatal(err)

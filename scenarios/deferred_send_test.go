@@ -2,7 +2,6 @@ package scenarios_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/raft"
-	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 )
 
@@ -36,14 +34,8 @@ func TestMessageThatBootstrapHoldsBackIsChecked(t *testing.T) {
 	p := bootstrap.Protocol(inner)
 	p.Name = "early"
 	p.Lab.Mutants = nil
-	lab, err := builtin.NewLab(p)
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("early", strings.NewReader("{name: early, protocol: early, until: 1s}"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, p)
+	scenario := parseScenario(t, lab, "{name: early, protocol: early, until: 1s}")
 	isFound := func(v verdict.Verdict) bool { return v.Status == verdict.Violated && v.Property == "force-order" }
 	if verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1}); !slices.ContainsFunc(verdicts, isFound) {
 		t.Errorf("the verdicts are %+v", verdicts)

@@ -2,7 +2,6 @@ package scenarios_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/builtin"
 )
 
 // cheater is a store on a single node. It is honest until it restarts, and then does what its parameter says.
@@ -64,7 +62,7 @@ func cheaterLab(t *testing.T) *scenarios.Lab {
 	t.Helper()
 	cheats := []string{"none", "forgets", "reverts", "stays-down", "starts-late", "falls-silent", "withholds"}
 	parameters := []protocols.Parameter{{Name: "cheat", Default: "none", Choices: cheats}}
-	lab, err := builtin.NewLab(protocols.Protocol{
+	return newLab(t, protocols.Protocol{
 		Name: "cheater", Links: protocols.Datagram, Parameters: parameters,
 		Types: protocols.Types{"cheater.Node": (*cheater)(nil), "cheater.Record": cheaterRecord{}},
 		New: func(c protocols.Config) (protocols.Node, error) {
@@ -72,10 +70,6 @@ func cheaterLab(t *testing.T) *scenarios.Lab {
 			return read.Result(&cheater{Cheat: c.Parameters["cheat"], Sessions: kv.SessionsFromConfig(read)})
 		},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return lab
 }
 
 // The scenario's own clients stop before the crash, so only the final reads can notice anything.
@@ -103,10 +97,7 @@ func TestFinalReadsInTheSimulator(t *testing.T) {
 		{[]string{"parameters.cheat=withholds"}, verdict.Unknown, "unread"},
 		{[]string{"timeline=[{at: 4s, crash: n1}]"}, verdict.Unknown, "none"},
 	} {
-		scenario, err := lab.Parse("cheat", strings.NewReader(text), test.overrides...)
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := parseScenario(t, lab, text, test.overrides...)
 		report, err := lab.Run(t.Context(), scenario, scenarios.Seed(1))
 		if err != nil {
 			t.Fatal(err)
@@ -123,10 +114,7 @@ func TestSilentNodeRefersNoFinalReader(t *testing.T) {
 	const text = `{name: silent, protocol: cheater, cluster: {nodes: 2}, parameters: {cheat: falls-silent}, until: 6s, clients: [{at: n1}],
 		workload: {random: {until: 3s, rate: 5/s, mix: {write: 1}}}, timeline: [{at: 4s, crash: n1, keep: all, for: 1s}]}`
 	lab := cheaterLab(t)
-	scenario, err := lab.Parse("silent", strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := parseScenario(t, lab, text)
 	report, err := lab.Run(t.Context(), scenario, scenarios.Seed(1))
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
@@ -24,10 +25,10 @@ import (
 
 var update = flag.Bool("update", false, "rewrite golden files")
 
-// newLab returns a lab with the built-in protocols.
-func newLab(t testing.TB) *scenarios.Lab {
+// newLab returns a lab with the built-in protocols and the given ones.
+func newLab(t testing.TB, own ...protocols.Protocol) *scenarios.Lab {
 	t.Helper()
-	lab, err := builtin.NewLab()
+	lab, err := builtin.NewLab(own...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,6 +39,15 @@ func newLab(t testing.TB) *scenarios.Lab {
 func loadBuiltin(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *spec.Scenario {
 	t.Helper()
 	scenario, err := lab.LoadBuiltin(name, sets...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return scenario
+}
+
+func parseScenario(t testing.TB, lab *scenarios.Lab, text string, sets ...string) *spec.Scenario {
+	t.Helper()
+	scenario, err := lab.Parse("test.yaml", strings.NewReader(text), sets...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,10 +21,7 @@ func TestLanguageInAMinute(t *testing.T) {
 		t.Fatal("doc.go teaches no scenario")
 	}
 	lab := newLab(t)
-	scenario, err := lab.Parse("doc.go", strings.NewReader(strings.ReplaceAll(block, "//\t", "")))
-	if err != nil {
-		t.Fatal(err)
-	}
+	scenario := parseScenario(t, lab, strings.ReplaceAll(block, "//\t", ""))
 	report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: 1})
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,6 @@ import (
 	"quorumlab/protocols/raft"
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
-	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 )
@@ -114,11 +113,8 @@ func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration, overr
 		server, err := newServer(config)
 		return &flawedNode{Inner: server, Flaw: flaw}, err
 	}
-	lab, err := builtin.NewLab(p)
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("flawed", strings.NewReader(`
+	lab := newLab(t, p)
+	scenario := parseScenario(t, lab, `
 name: flawed
 protocol: flawed
 parameters: {snapshot: 5, retain: 2}
@@ -129,10 +125,7 @@ timeline: [{at: 3s, reconfigure: {members: [n1, n2]}}]
 until: `+until.String()+`
 liveness: {within: 10s}
 expect: {all: {liveness: holds, bounded-cost: holds}}
-`), overrides...)
-	if err != nil {
-		t.Fatal(err)
-	}
+`, overrides...)
 	verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1})
 	return verdicts[slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == name })]
 }
@@ -218,7 +211,7 @@ func TestLivenessWaitsForDelayedMessages(t *testing.T) {
 func TestLivenessHoldsForAnIdleCommitProtocol(t *testing.T) {
 	lab := newLab(t)
 	for _, timeline := range []string{"[]", "[{at: 3s, links: {delay: 15s}, for: 2s}]"} {
-		scenario, err := lab.Parse("idle", strings.NewReader(`
+		scenario := parseScenario(t, lab, `
 name: idle
 protocol: twopc
 workload: {random: {from: 1s, until: 5s, rate: 5/s, keys: 6}, script: [{at: 40s, client: c1, read: k1}]}
@@ -226,10 +219,7 @@ timeline: `+timeline+`
 until: 60s
 liveness: {within: 10s}
 expect: {all: {liveness: holds}}
-`))
-		if err != nil {
-			t.Fatal(err)
-		}
+`)
 		for _, v := range verdictsOf(t, lab, scenario, runner.Options{Seed: 1}) {
 			if v.Property == property.Liveness && v.Status != verdict.Holds {
 				t.Errorf("with the faults %s it is %v: %s", timeline, v.Status, render.English(v.Detail))
@@ -324,10 +314,7 @@ func TestLivenessIsNeitherBlindNorUnfair(t *testing.T) {
 		"clients are far away": {`protocol: raft, links: {client-delay: {uniform: [1ms, 300ms]}}, until: 30s, liveness: {within: 10s},
 			clients: [{timeout: 500ms}], workload: {random: {until: 25s, rate: 2/s}}`, "", verdict.Holds},
 	} {
-		scenario, err := lab.Parse("once", strings.NewReader("{name: once, "+test.scenario+"}"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := parseScenario(t, lab, "{name: once, "+test.scenario+"}")
 		verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1, Mutant: test.mutant})
 		if v := verdicts[slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == property.Liveness })]; v.Status != test.want {
 			t.Errorf("%s: it is %v: %s", name, v.Status, render.English(v.Detail))
@@ -355,19 +342,13 @@ func TestServerMustAcceptConnections(t *testing.T) {
 		server, err := newServer(config)
 		return &closedServer{server}, err
 	}
-	lab, err := builtin.NewLab(p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, p)
 	for settings, messageID := range map[string]string{
 		"":                           "check.liveness.no-connection",
 		", parameters: {ttl: 10000}": "check.liveness.late", // The application never asks again.
 	} {
 		text := "{name: closed, protocol: zookeeper-closed, applications: {lock: [a]}, until: 60s, liveness: {within: 20s}" + settings + "}"
-		scenario, err := lab.Parse("closed", strings.NewReader(text))
-		if err != nil {
-			t.Fatal(err)
-		}
+		scenario := parseScenario(t, lab, text)
 		isFound := func(v verdict.Verdict) bool { return v.Status == verdict.Violated && v.Detail.Has(messageID) }
 		if verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1}); !slices.ContainsFunc(verdicts, isFound) {
 			t.Errorf("%s: the verdicts are %+v", text, verdicts)
@@ -376,16 +357,10 @@ func TestServerMustAcceptConnections(t *testing.T) {
 }
 
 func TestBriefDelayDoesNotHideALeak(t *testing.T) {
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("delay", strings.NewReader(`{name: delay, protocol: raft, parameters: {snapshot: 5, retain: 2}, until: 240s,
+	lab := newLab(t)
+	scenario := parseScenario(t, lab, `{name: delay, protocol: raft, parameters: {snapshot: 5, retain: 2}, until: 240s,
 		clients: [{at: n1, retry: all}], workload: {random: {rate: 30/m, mix: {write: 1}}}, expect: {all: {bounded-cost: holds}},
-		timeline: [{at: 3s, crash: a-follower, for: 135s}, {at: 79s, links: {delay: 20ms}, for: 4s}]}`))
-	if err != nil {
-		t.Fatal(err)
-	}
+		timeline: [{at: 3s, crash: a-follower, for: 135s}, {at: 79s, links: {delay: 20ms}, for: 4s}]}`)
 	for _, mutant := range []string{"", "raft-keeps-log-for-absent-follower"} {
 		for _, v := range verdictsOf(t, lab, scenario, runner.Options{Seed: 1, Mutant: mutant}) {
 			if v.Property == property.BoundedCost && (v.Status == verdict.Holds) != (mutant == "") {

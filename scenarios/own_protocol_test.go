@@ -108,11 +108,7 @@ func withInvariant(p protocols.Predicate) func(*protocols.Lab) {
 func chordScenario(t *testing.T, lab *scenarios.Lab, overrides ...string) *scenarios.Scenario {
 	const text = `{name: chord, protocol: chord, until: 2s, cluster: {disk: {latency: 50ms}}, workload: {script: [
   {at: 1s, client: c1, request: {type: chordLookup, key: 1}}, {at: 1s, client: c2, request: {type: chordLookup, key: 2}}]}}`
-	scenario, err := lab.Parse("chord.yaml", strings.NewReader(text), overrides...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return scenario
+	return parseScenario(t, lab, text, overrides...)
 }
 
 // runChord returns the verdicts and goals of chordScenario by name.
@@ -229,10 +225,7 @@ func TestOwnRequestsInGeneratedRunsAndCheck(t *testing.T) {
 	if report, err = lab.Sweep(t.Context(), options); err != nil || len(report.Failed) == 0 || report.Failed[0].Property != "linearizable" {
 		t.Fatalf("the wrong ring gives %+v, %v", report, err)
 	}
-	saved, err := lab.Parse("saved.yaml", strings.NewReader(report.Failed[0].Document.YAML()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	saved := parseScenario(t, lab, report.Failed[0].Document.YAML())
 	if again, err := lab.Run(t.Context(), saved, scenarios.RunOptions{Seed: report.Failed[0].Seed}); err != nil || again.Passed() {
 		t.Errorf("the saved scenario does not fail: %v", err)
 	}

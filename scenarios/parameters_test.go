@@ -6,16 +6,12 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/builtin"
 )
 
 // An invalid protocol parameter is reported before the run, with its position in the file and a
 // description of the parameter.
 func TestInvalidParametersHaveAPosition(t *testing.T) {
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t)
 	const head = "name: bad\nprotocol: "
 	for _, c := range []struct {
 		text string
@@ -62,10 +58,7 @@ func TestInvalidParametersHaveAPosition(t *testing.T) {
 
 // Every protocol accepts its own kind of link, and also streams.
 func TestStreamsServeAll(t *testing.T) {
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t)
 	for _, protocol := range catalog.All().Protocols {
 		for _, kind := range []protocols.LinkKind{protocol.Links, protocols.Stream} {
 			text := "name: good\nprotocol: " + protocol.Name + "\nlinks: {kind: " + string(kind) + "}\n"
@@ -79,10 +72,7 @@ func TestStreamsServeAll(t *testing.T) {
 // The model checker rejects datagram links for a protocol that assumes streams, as well as invalid
 // parameters. The error names the protocol exactly once.
 func TestModelsRejectInvalidSettings(t *testing.T) {
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t)
 	worlds, err := lab.ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)

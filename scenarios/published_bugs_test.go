@@ -14,7 +14,6 @@ import (
 	"quorumlab/protocols/skeleton"
 	"quorumlab/protocols/support/steprule"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/testdata/vr"
 )
 
@@ -65,10 +64,7 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 		// Its log is only in memory, so it rightly stays down once a majority has crashed.
 		{vr.Protocol("wrong", true, false), vr.Protocol("right", false, false), "", "commits-survive", []string{"expect.all.liveness=any"}},
 	} {
-		lab, err := builtin.NewLab(test.wrong, test.right)
-		if err != nil {
-			t.Fatal(err)
-		}
+		lab := newLab(t, test.wrong, test.right)
 		failuresOf := func(name, planted string, seeds uint64) []scenarios.Failure {
 			report, err := lab.Sweep(t.Context(), scenarios.SweepOptions{
 				Protocols: []string{name}, Mutant: planted, Overrides: test.overrides, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
@@ -91,10 +87,7 @@ func TestSweepsFindPublishedBugsWithoutTuning(t *testing.T) {
 
 // A node that does not show its state machine may never read Config.Machine, which holds the initial values.
 func TestOnlyReplicasGetInitialValues(t *testing.T) {
-	lab, err := builtin.NewLab(simplePaxos("replica"), vr.Protocol("other", false, false))
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, simplePaxos("replica"), vr.Protocol("other", false, false))
 	for _, name := range []string{"replica", "other"} {
 		hasInitialValues := false
 		for seed := range uint64(20) {
@@ -113,10 +106,7 @@ func TestOnlyReplicasGetInitialValues(t *testing.T) {
 func TestOwnStepRulesDoNotWeakenTheSearch(t *testing.T) {
 	own := simplePaxos("own")
 	own.Lab.Invariants = steprule.Invariants()
-	lab, err := builtin.NewLab(own)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, own)
 	combination, _ := lab.Catalog.Lookup("bootstrap-zab")
 	if lab.ReliesOnStepRules(own) || !lab.ReliesOnStepRules(combination) {
 		t.Error("only a built-in protocol may rely on its step rules")
@@ -125,10 +115,7 @@ func TestOwnStepRulesDoNotWeakenTheSearch(t *testing.T) {
 
 // A capability that a built-in protocol loses would weaken its sweeps without a word.
 func TestCapabilitiesOfTheCatalog(t *testing.T) {
-	lab, err := builtin.NewLab(skeleton.Protocol())
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, skeleton.Protocol())
 	for _, declared := range append(catalog.All().Protocols, skeleton.Protocol()) {
 		can, isStore := declared.DefaultCapabilities(), declared.Name == "quorumstore"
 		if can.Sessions == isStore || can.Transactions == isStore || !can.InitialValues || !can.DiskLoss || can.Convergence == declared.Sharded {

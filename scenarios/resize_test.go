@@ -2,7 +2,6 @@ package scenarios_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/builtin"
 )
 
 // These tests sweep and explore the rule by which ZooKeeper's servers resize their ensemble. A scenario
@@ -57,14 +55,8 @@ func loadEdited(t *testing.T, scenario string, resizesFrom time.Duration, versio
 		return &editedServer{Inner: server, Versions: versions, ResizesFrom: resizesFrom}, err
 	}
 	p.Types = p.Types.With(protocols.Types{"test.EditedServer": (*editedServer)(nil)})
-	lab, err := builtin.NewLab(p)
-	if err != nil {
-		t.Fatal(err)
-	}
-	parsed, err := lab.Parse("resize", strings.NewReader("name: resize\nprotocol: edited\n"+scenario))
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newLab(t, p)
+	parsed := parseScenario(t, lab, "name: resize\nprotocol: edited\n"+scenario)
 	return lab, parsed
 }
 
@@ -112,11 +104,8 @@ check: {from: 9s, clients: 0, timers: 3, fires: sessions, crashes: 1, idle: 0, p
 // Fuzzers change the members by reconfig, and a model of ZooKeeper checks every response. The ensemble
 // begins with the first server alone, and each of the others is configured only with that one and itself.
 func TestSweepOfServersThatNoFileNames(t *testing.T) {
-	lab, err := builtin.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("joining", strings.NewReader(`
+	lab := newLab(t)
+	scenario := parseScenario(t, lab, `
 name: joining
 protocol: zookeeper
 applications: {fuzzer: [ann, bob, kim]}
@@ -129,10 +118,7 @@ cluster: {nodes: [s1, s2, s3, s4], members: [s1], tick: 100ms}
 until: 15s
 swarm: {faults: [crash, pause, partition], from: 1s, until: 10s}
 expect: {all: {zookeeper-model: holds, linearizable: any, happens: [{note: configured, count: ">= 2"}]}}
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	report, err := lab.Sweep(t.Context(), scenarios.SweepOptions{Scenarios: []*scenarios.Scenario{scenario}, Mode: scenarios.Swarm, From: 1, To: uint64(effort.Of(10, 10, 100))})
 	if err != nil || len(report.Failed) > 0 {
 		t.Fatal(err, report.Failed)

@@ -15,16 +15,6 @@ import (
 	"quorumlab/sim"
 )
 
-// catalogRunner returns a runner for the built-in protocols.
-func catalogRunner(t *testing.T) *runner.Runner {
-	t.Helper()
-	r, err := runner.New(BuiltinKits()...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
-
 // mustSweep runs a sweep, and stops the test if it returns an error.
 func mustSweep(t *testing.T, r *runner.Runner, options Options) *Report {
 	t.Helper()
@@ -53,7 +43,7 @@ func drawRuns(t *testing.T, r *runner.Runner, protocol string, count uint64, ove
 }
 
 func TestGeneratedRunsOfEveryProtocolPass(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	report := mustSweep(t, r, Options{Protocols: r.Catalog.Names(), From: 1, To: 5, Jobs: 2, Refine: true})
 	if len(report.Failed) > 0 || !report.Inconclusive().IsZero() || report.Runs != 5*uint64(len(r.Catalog.Protocols)) {
 		t.Errorf("%d runs; failed: %+v; inconclusive: %v", report.Runs, report.Failed, report.Inconclusive())
@@ -61,7 +51,7 @@ func TestGeneratedRunsOfEveryProtocolPass(t *testing.T) {
 }
 
 func TestSweepCountsWhatABuiltinProtocolDeclares(t *testing.T) {
-	report := mustSweep(t, catalogRunner(t), Options{Protocols: []string{"raft"}, From: 1, To: 2, Jobs: 1})
+	report := mustSweep(t, newTestLab(t), Options{Protocols: []string{"raft"}, From: 1, To: 2, Jobs: 1})
 	for _, key := range []string{"raft: message RepairReply", "raft: parameter reads=lease"} {
 		if _, isCounted := report.Reached[key]; !isCounted {
 			t.Errorf("%q is not among %v", key, report.Reached)
@@ -71,7 +61,7 @@ func TestSweepCountsWhatABuiltinProtocolDeclares(t *testing.T) {
 
 // A trace embeds its scenario, so a generated run must survive being written and read.
 func TestGeneratedRunsAreRepeatableScenarios(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	for _, protocol := range []string{"raft", "twopc"} {
 		first := drawRuns(t, r, protocol, 12)
 		if !reflect.DeepEqual(first, drawRuns(t, r, protocol, 12)) {
@@ -93,7 +83,7 @@ func isRollback(e spec.Entry) bool {
 }
 
 func TestOverridesDecideWhatIsExpected(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	for reads, want := range map[string]string{"local": expect.Any, "lease": ""} {
 		for _, scenario := range drawRuns(t, r, "raft", 20, "parameters.reads="+reads, "parameters.drift=1%", "cluster.nodes=4") {
 			run, want := &scenario.Runs[0], want
@@ -120,7 +110,7 @@ func TestOverridesDecideWhatIsExpected(t *testing.T) {
 // A quorum store loses a write with the last of its w copies, so a run either keeps one of them or
 // does not expect linearizability.
 func TestGeneratedRunsExpectNoWriteToOutliveItsCopies(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	for _, w := range []string{"1", "2"} {
 		losses := 0
 		for i, scenario := range drawRuns(t, r, "quorumstore", 40, "cluster.nodes=3", "parameters.n=3", "parameters.r=3", "parameters.w="+w,
@@ -144,7 +134,7 @@ func TestGeneratedRunsExpectNoWriteToOutliveItsCopies(t *testing.T) {
 }
 
 func TestBudgetEndsAtTheFirstFailure(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	options := Options{Protocols: []string{"raft"}, From: 1, To: 8, Budget: time.Hour, Mutant: "raft-ack-before-durable"}
 	report := mustSweep(t, r, options)
 	if len(report.Failed) != 1 || report.FirstFailure.Seed != report.Done || !report.Complete {
@@ -206,7 +196,7 @@ func TestSeedsInFlightShareTheCPUTime(t *testing.T) {
 }
 
 func TestARunThatReachesItsLimitOfStepsFails(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	if limit := drawRuns(t, r, "raft", 1)[0].Runs[0].MaxSteps; limit == 0 {
 		t.Error("a generated run has no limit of steps")
 	}
@@ -218,7 +208,7 @@ func TestARunThatReachesItsLimitOfStepsFails(t *testing.T) {
 
 // An unnoticed rollback must really break safety, or the runs that have one test nothing.
 func TestReplicasConvergeAfterAnUnnoticedRollback(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	isViolated := func(v verdict.Verdict) bool { return v.Status == verdict.Violated }
 	for i, scenario := range drawRuns(t, r, "zab", 300) {
 		if !slices.ContainsFunc(scenario.Runs[0].Timeline, isRollback) {
@@ -243,7 +233,7 @@ func TestReplicasConvergeAfterAnUnnoticedRollback(t *testing.T) {
 // the time of the final repairs.
 func TestGeneratedFaultsDoNotWaitPastTheRepairs(t *testing.T) {
 	checked := 0
-	for seed, scenario := range drawRuns(t, catalogRunner(t), "raft", 60) {
+	for seed, scenario := range drawRuns(t, newTestLab(t), "raft", 60) {
 		timeline := scenario.Runs[0].Timeline
 		heal := slices.IndexFunc(timeline, func(e spec.Entry) bool {
 			_, isHeal := e.Action.(spec.Heal)
@@ -272,7 +262,7 @@ func TestSomeClientsRetryAtTheSameNode(t *testing.T) {
 	hasSuchClient := func(s *spec.Scenario) bool {
 		return len(s.Runs[0].Cluster.Nodes) > 1 && slices.ContainsFunc(s.Runs[0].Clients, retriesAtHome)
 	}
-	if !slices.ContainsFunc(drawRuns(t, catalogRunner(t), "raft", 10), hasSuchClient) {
+	if !slices.ContainsFunc(drawRuns(t, newTestLab(t), "raft", 10), hasSuchClient) {
 		t.Error("no client retries at its home node")
 	}
 }
@@ -280,7 +270,7 @@ func TestSomeClientsRetryAtTheSameNode(t *testing.T) {
 // Without batching and pipelining a node replays one entry for each round trip, and a snapshot
 // travels at one part for each. The limit on recovery must leave time for that.
 func TestGeneratedRunsLeaveTimeToCatchUp(t *testing.T) {
-	for i, scenario := range drawRuns(t, catalogRunner(t), "raft", 600) {
+	for i, scenario := range drawRuns(t, newTestLab(t), "raft", 600) {
 		run := &scenario.Runs[0]
 		isGray := run.Expect.Properties[property.Convergence] == "" && run.Expect.Properties[property.Liveness] == ""
 		if run.Liveness == 0 || isGray {
@@ -300,7 +290,7 @@ func TestGeneratedRunsLeaveTimeToCatchUp(t *testing.T) {
 // If an epoch ends after a few writes, no transfer of a large snapshot does.
 func TestShortEpochsWaiveLivenessWithManyKeys(t *testing.T) {
 	for counterMax, want := range map[string]bool{"8": false, "4294967295": true} {
-		runs := drawRuns(t, catalogRunner(t), "zab", 200, "parameters.counterMax="+counterMax)
+		runs := drawRuns(t, newTestLab(t), "zab", 200, "parameters.counterMax="+counterMax)
 		isRequired := slices.ContainsFunc(runs, func(s *spec.Scenario) bool { return len(s.Runs[0].Initial) > 50 && s.Runs[0].Liveness > 0 })
 		if isRequired != want {
 			t.Errorf("counterMax=%s: a run with many keys requires liveness: %t", counterMax, isRequired)
@@ -311,7 +301,7 @@ func TestShortEpochsWaiveLivenessWithManyKeys(t *testing.T) {
 // An expectation from the command line is enforced even if a drawn loss of data may violate it.
 func TestDataLossWaivesNoOverride(t *testing.T) {
 	overrides := []string{"cluster.nodes=3", "parameters.w=1", "swarm.faults=[disk]", "expect.all.linearizable=holds"}
-	for i, scenario := range drawRuns(t, catalogRunner(t), "quorumstore", 20, overrides...) {
+	for i, scenario := range drawRuns(t, newTestLab(t), "quorumstore", 20, overrides...) {
 		if got := scenario.Runs[0].Expect.Properties[property.Linearizable]; got != expect.Holds {
 			t.Errorf("seed %d: the run expects %q of linearizability, want %q", i+1, got, expect.Holds)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 func TestFixedTimingRequiresOnlySafety(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	for _, override := range []string{"links.delay=300ms", "cluster.disk.latency=500ms", "links.loss=50%", "cluster.tick=1ms", "swarm.faults=[edit]"} {
 		for _, scenario := range drawRuns(t, r, "raft", 5, override) {
 			if run := &scenario.Runs[0]; run.Liveness != 0 || run.Expect.Properties[property.Convergence] == expect.Holds {
@@ -44,7 +44,7 @@ func TestFixedTimingRequiresOnlySafety(t *testing.T) {
 
 func TestFixedClockFaultsRespectLeases(t *testing.T) {
 	drifts := 0
-	for _, scenario := range drawRuns(t, catalogRunner(t), "paxos", 10, "swarm.faults=[clock]", "parameters.reads=lease", "parameters.drift=1%") {
+	for _, scenario := range drawRuns(t, newTestLab(t), "paxos", 10, "swarm.faults=[clock]", "parameters.reads=lease", "parameters.drift=1%") {
 		for _, entry := range scenario.Runs[0].Timeline {
 			if clock, ok := entry.Action.(spec.ClockFault); ok {
 				if drifts++; clock.Jump != nil || max(*clock.Drift, -*clock.Drift) > spec.OneMillion/100 {
@@ -60,7 +60,7 @@ func TestFixedClockFaultsRespectLeases(t *testing.T) {
 
 // A lease that ends at time 0 stands for no lease, even if the clock shows less.
 func TestLeasesWorkWithNegativeClocks(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	for _, protocol := range []string{"raft", "paxos"} {
 		scenarios := parseScenario(t, r, `{name: negative, protocol: `+protocol+`, parameters: {reads: lease}, until: 6s, liveness: {within: 3s},
 			cluster: {nodes: 3, clocks: {n1: {skew: -1m}, n2: {skew: -2m}, n3: {skew: -3m}}}, clients: [{count: 2}],
@@ -72,7 +72,7 @@ func TestLeasesWorkWithNegativeClocks(t *testing.T) {
 }
 
 func TestDrawsFitTheOverrides(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	for override, fits := range map[string]func(nodes int) bool{
 		"swarm.down=4":              func(nodes int) bool { return nodes >= 4 },
 		"swarm.nodes=2":             func(nodes int) bool { return nodes <= 2 },

@@ -11,7 +11,7 @@ import (
 // The test executes only the runs that have a mutant's application, because the others take most of
 // the time and cannot find it.
 func TestGeneratedRunsFindBugsOfApplications(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	for protocol, applications := range map[string]map[string]string{
 		"raft": {
 			"resource-without-fence": "resource", "delete-without-owner-check": "lock", "lease-without-drift": "lock", "job-shard-kept": "job",

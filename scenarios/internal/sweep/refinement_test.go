@@ -61,12 +61,9 @@ func TestRefineFailureIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := Run(context.Background(), lab, Options{
+	report := mustSweep(t, lab, Options{
 		Scenarios: parseScenario(t, lab, string(scenario.Canonical)), From: 1, To: 1, Mode: Scripted, Mutant: "zab-ring-with-hole", Refine: true,
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	if len(report.Failed) != 1 || report.Failed[0].Property != refine.Property {
 		t.Fatalf("failed: %+v", report.Failed)
 	}

@@ -104,12 +104,9 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := Run(context.Background(), lab, Options{
+	report := mustSweep(t, lab, Options{
 		Scenarios: []*spec.Scenario{scenario}, From: 1, To: 4, Mutant: "zab-ack-before-durable",
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	modes := map[Mode]int{}
 	for _, failure := range report.Failed {
 		modes[failure.Mode]++
@@ -317,7 +314,7 @@ func TestShrinkOfASwarm(t *testing.T) {
 
 // The requests of ZooKeeper's fuzzers are in no script, and shrink all the same.
 func TestShrinkOfAFuzzersRequests(t *testing.T) {
-	r := catalogRunner(t)
+	r := newTestLab(t)
 	report := mustSweep(t, r, Options{
 		Protocols: []string{"zookeeper"}, From: 1, To: 50, Budget: time.Hour, Mutant: "zookeeper-multi-in-parts",
 		Overrides: []string{"parameters.fuzzFeatures=multi"}, // Other applications find this bug too.

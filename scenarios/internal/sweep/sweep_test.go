@@ -42,12 +42,9 @@ func parseScenario(t testing.TB, lab *runner.Runner, text string) []*spec.Scenar
 // shows that a sweep can see failures at all.
 func TestCanary(t *testing.T) {
 	lab := newTestLab(t)
-	report, err := Run(context.Background(), lab, Options{
+	report := mustSweep(t, lab, Options{
 		Scenarios: parseScenario(t, lab, shortScenario), From: 1, To: 2000, Jobs: 2, Mutant: "canary-1-percent",
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	if n := report.FailureCount(); n < 10 || n > 32 {
 		t.Errorf("%d of 2000 runs failed, want about 20", n)
 	}
@@ -100,10 +97,7 @@ func TestNeverReached(t *testing.T) {
 	lab := newTestLab(t)
 	text := strings.TrimSuffix(shortScenario, "}") + `, expect: {all: {happens: [{operation: read, phrase: it reads}, {note: halted, phrase: it halts},
 		{fault: crash, count: 0, phrase: it never crashes}, {operation: read, value: 1, count: 1, phrase: it reads 1}]}}}`
-	report, err := Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 5})
-	if err != nil {
-		t.Fatal(err)
-	}
+	report := mustSweep(t, lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 5})
 	for name, want := range map[string]uint64{
 		"rare/main: it reads": 5, "rare/main: it halts": 0, "rare/main: it reads 1": 5,
 		"primarybackup: delivered": 5, "primarybackup: role primary": 5, "primarybackup: halted": 0,
@@ -218,10 +212,7 @@ func TestSwarmsCountToo(t *testing.T) {
 	lab := newTestLab(t)
 	text := head("zab", 3) + `parameters: {snapCount: 5}, workload: {random: {from: 3s, rate: 5/s}}, swarm: {faults: [crash], until: 10s},
 		expect: {all: {happens: [{fault: crash, phrase: a crash}, {note: leading, phrase: a leader}]}}}`
-	report, err := Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 4, Mode: Swarm})
-	if err != nil {
-		t.Fatal(err)
-	}
+	report := mustSweep(t, lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 4, Mode: Swarm})
 	const runs = 5 // Seed 2 has a slow run as well.
 	if report.Reached["tiny/main: a crash"] == 0 || report.Reached["tiny/main: a leader"] != runs || len(report.Failed) > 0 {
 		t.Errorf("reached %v, failed %v", report.Reached, report.Failed)
@@ -230,10 +221,7 @@ func TestSwarmsCountToo(t *testing.T) {
 		t.Errorf("tested %v, never %v", report.Tested, report.NeverTested)
 	}
 	idle := head("zab", 3) + "}"
-	report, err = Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, idle), From: 1, To: 2})
-	if err != nil {
-		t.Fatal(err)
-	}
+	report = mustSweep(t, lab, Options{Scenarios: parseScenario(t, lab, idle), From: 1, To: 2})
 	if !slices.Contains(report.NeverTested, "zab: prefix") || slices.Contains(report.NeverTested, "zab: force-order") {
 		t.Errorf("without clients nothing tests %v", report.NeverTested)
 	}
@@ -297,10 +285,7 @@ func TestNothingRan(t *testing.T) {
 			lab := newTestLab(t)
 			test.sweep.Scenarios = parseScenario(t, lab, head("zab", 3)+test.text+"}")
 			test.sweep.From, test.sweep.To = 1, 2
-			report, err := Run(context.Background(), lab, test.sweep)
-			if err != nil {
-				t.Fatal(err)
-			}
+			report := mustSweep(t, lab, test.sweep)
 			if got := report.Inconclusive(); got.ID != test.inconclusive || len(report.Failed) > 0 {
 				t.Errorf("%q, want %q: failed %+v, undecided %+v", got, test.inconclusive, report.Failed, report.Undecided)
 			}
