@@ -39,11 +39,7 @@ func openModel(t *testing.T, model explore.Model, trace *explore.Trace) *stepper
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree, err := stepper.NewTree(context.Background(), source, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return tree
+	return openSource(t, source, 0)
 }
 
 // TestModels steps through a run of each reference model, takes every alternative step, and saves

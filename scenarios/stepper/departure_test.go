@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"quorumlab/network"
-	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -14,15 +13,11 @@ import (
 // openChanged executes the first run of a built-in lesson with a planted bug or with overrides.
 func openChanged(t *testing.T, name, mutant string, sets ...string) *stepper.Tree {
 	t.Helper()
-	lab, err := builtin.NewLab()
+	scenario, err := lab().LoadBuiltin(name, sets...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario, err := lab.LoadBuiltin(name, sets...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tree, err := stepper.NewCheckedTree(t.Context(), &stepper.Source{Lab: lab, Scenario: scenario, Seed: 1, Mutant: mutant}, 0)
+	tree, err := stepper.NewCheckedTree(t.Context(), &stepper.Source{Lab: lab(), Scenario: scenario, Seed: 1, Mutant: mutant}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

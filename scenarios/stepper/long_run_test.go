@@ -18,28 +18,17 @@ timeline: [{at: 30s, partition: {isolate: leader}, for: 5s}, {at: 90s, crash: n2
 
 func parsed(t testing.TB, text string) *spec.Scenario {
 	t.Helper()
-	lab, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("test.yaml", strings.NewReader(text))
+	scenario, err := lab().Parse("test.yaml", strings.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return scenario
 }
 
-func openLong(t testing.TB) *stepper.Tree {
+// openText returns a tree at the start of the scenario that text describes, without verdicts.
+func openText(t testing.TB, text string) *stepper.Tree {
 	t.Helper()
-	lab, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	tree, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: parsed(t, longScenario), Seed: 1}, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return tree
+	return openSource(t, &stepper.Source{Lab: lab(), Scenario: parsed(t, text), Seed: 1}, 0)
 }
 
 // TestLongTrace checks that a run of 100,000 steps opens from its file, and that any of its steps can be shown.
@@ -60,13 +49,13 @@ func TestLongTrace(t *testing.T) {
 
 func BenchmarkOpen(b *testing.B) {
 	for b.Loop() {
-		tree := openLong(b)
+		tree := openText(b, longScenario)
 		b.ReportMetric(float64(tree.Branch().Len()), "steps")
 	}
 }
 
 func BenchmarkGo(b *testing.B) {
-	tree := openLong(b)
+	tree := openText(b, longScenario)
 	n := tree.Branch().Len()
 	at := 0
 	for b.Loop() {
@@ -77,7 +66,7 @@ func BenchmarkGo(b *testing.B) {
 }
 
 func BenchmarkMove(b *testing.B) {
-	tree := openLong(b)
+	tree := openText(b, longScenario)
 	tree.GoToStep(tree.Branch().Len() / 2)
 	for b.Loop() {
 		if tree.GoToStep(tree.Step() + 1); tree.Step() == tree.Branch().Len() {
@@ -90,7 +79,7 @@ func BenchmarkMove(b *testing.B) {
 // longTrace returns the trace file of longScenario.
 func longTrace(t testing.TB) []byte {
 	t.Helper()
-	tree := openLong(t)
+	tree := openText(t, longScenario)
 	var file bytes.Buffer
 	if err := tree.Save(context.Background(), tree.Branch(), &file); err != nil {
 		t.Fatal(err)
@@ -101,19 +90,11 @@ func longTrace(t testing.TB) []byte {
 // openFile opens the content of a trace file.
 func openFile(t testing.TB, file []byte) *stepper.Tree {
 	t.Helper()
-	lab, err := lab()
+	source, err := stepper.NewTraceSource(lab(), file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	source, err := stepper.NewTraceSource(lab, file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tree, err := stepper.NewTree(context.Background(), source, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return tree
+	return openSource(t, source, 0)
 }
 
 func BenchmarkOpenFile(b *testing.B) {

@@ -17,11 +17,7 @@ import (
 // read.
 func openCounterexample(t *testing.T, prompt string) (*nodes.Model, *stepper.Tree) {
 	t.Helper()
-	lab, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	entries, err := lab.ProtocolModels("")
+	entries, err := lab().ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,15 +38,7 @@ func openCounterexample(t *testing.T, prompt string) (*nodes.Model, *stepper.Tre
 		for _, f := range result.Findings {
 			if f.Verdict == verdict.Violated {
 				found := explore.NewTrace(entry.Name, model, values, "", f.Property.Name, f.Path)
-				source, err := stepper.NewModelSource(nil, model.(*nodes.Model), found)
-				if err != nil {
-					t.Fatal(err)
-				}
-				tree, err := stepper.NewTree(context.Background(), source, 0)
-				if err != nil {
-					t.Fatal(err)
-				}
-				return model.(*nodes.Model), tree
+				return model.(*nodes.Model), openModel(t, model, found)
 			}
 		}
 	}

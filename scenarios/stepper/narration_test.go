@@ -31,11 +31,7 @@ timeline:
 // and returns the narration afterwards.
 func openLesson(t *testing.T, scenario string) (*stepper.Controller, func(stepper.CommandName, int) stepper.Narration) {
 	t.Helper()
-	lab, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	source := &stepper.Source{Lab: lab, Scenario: parsed(t, scenario), Seed: 1}
+	source := &stepper.Source{Lab: lab(), Scenario: parsed(t, scenario), Seed: 1}
 	c := stepper.NewController(t.Context(), stepper.Config{Source: source, Render: render.English})
 	if stepper.RunTasks(c.Open(0, 0)); c.Err != nil {
 		t.Fatal(c.Err)

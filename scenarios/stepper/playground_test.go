@@ -17,11 +17,7 @@ import (
 // openPlayground returns a controller that waits after each action, as the terminal's does.
 func openPlayground(t *testing.T, p stepper.Playground) *stepper.Controller {
 	t.Helper()
-	lab, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := stepper.NewController(t.Context(), stepper.Config{Source: &stepper.Source{Lab: lab, Seed: 1}, SkipsReactions: true})
+	c := stepper.NewController(t.Context(), stepper.Config{Source: &stepper.Source{Lab: lab(), Seed: 1}, SkipsReactions: true})
 	if stepper.RunTasks(c.OpenPlayground(p)); c.Tree == nil {
 		t.Fatalf("%+v: %s", p, render.English(c.Notice))
 	}
@@ -107,8 +103,7 @@ func TestAnotherDesignKeepsTheExperiment(t *testing.T) {
 
 // TestClassesOfDesigns checks each declared class in a partition: an AP design serves both sides, and a CP design is never wrong.
 func TestClassesOfDesigns(t *testing.T) {
-	lab, _ := lab()
-	for _, design := range stepper.Designs(lab) {
+	for _, design := range stepper.Designs(lab()) {
 		c := openPlayground(t, stepper.Playground{Protocol: design.ID, Nodes: 5})
 		mustDo(t, c, twoAgainstThree, atNode(stepper.Write, 5), atNode(stepper.Read, 1), atNode(stepper.Write, 1), atNode(stepper.Read, 5), healAll)
 		got := outcomes(c)
@@ -270,8 +265,7 @@ func TestWriteInTheLogIsNotLost(t *testing.T) {
 // TestSavedExperimentRepeatsTheRun compares the histories, with their times, of each pair of designs and its scenario
 // file, and opens that file as a playground again.
 func TestSavedExperimentRepeatsTheRun(t *testing.T) {
-	lab, _ := lab()
-	for i, design := range stepper.Designs(lab) {
+	for i, design := range stepper.Designs(lab()) {
 		p := stepper.Playground{Protocol: design.ID, Nodes: 3, Versus: "zab", VersusSettings: "reads=local"}
 		if i%2 == 0 {
 			p = stepper.Playground{Protocol: "zab", Settings: "reads=local", Nodes: 3, Versus: design.ID}
@@ -280,15 +274,15 @@ func TestSavedExperimentRepeatsTheRun(t *testing.T) {
 		mustDo(t, c, atNode(stepper.Write, 1), atNode(stepper.Crash, 2), atNode(stepper.Isolate, 1), atNode(stepper.Transfer, 3), atNode(stepper.Restart, 2))
 		mustDo(t, c, atNode(stepper.Pause, 3), atNode(stepper.Resume, 3), healAll, stepper.Command{Name: stepper.Read, Node: 2, Client: "ann"})
 		file, refusal := c.Tree.Experiment()
-		scenario, err := lab.Parse("experiment", strings.NewReader(file))
+		scenario, err := lab().Parse("experiment", strings.NewReader(file))
 		if err != nil {
 			t.Fatalf("%s: %v %s", design.ID, err, render.English(refusal))
 		}
-		reopened := stepper.OpenExperiment(lab, scenario, 1)
+		reopened := stepper.OpenExperiment(lab(), scenario, 1)
 		if reopened == nil || reopened.Playground() != p {
 			t.Fatalf("this file does not open as its playground:\n%s", file)
 		}
-		for _, source := range []*stepper.Source{{Lab: lab, Scenario: scenario, Seed: 1}, reopened} {
+		for _, source := range []*stepper.Source{{Lab: lab(), Scenario: scenario, Seed: 1}, reopened} {
 			saved, err := stepper.NewCheckedTree(t.Context(), source, 0)
 			if err != nil {
 				t.Fatal(err)
@@ -305,10 +299,9 @@ func TestSavedExperimentRepeatsTheRun(t *testing.T) {
 
 // TestEveryChoiceWorks checks that each design is offered in every size, and answers a write with every setting.
 func TestEveryChoiceWorks(t *testing.T) {
-	lab, _ := lab()
-	for _, design := range stepper.Designs(lab) {
+	for _, design := range stepper.Designs(lab()) {
 		settings := openPlayground(t, stepper.Playground{Protocol: design.ID, Nodes: 3}).Settings()
-		if sizes := settings[len(settings)-1].Choices; len(settings[0].Choices) != len(stepper.Designs(lab)) || len(settings[1].Choices) != len(settings[0].Choices)+1 || len(sizes) != 6 {
+		if sizes := settings[len(settings)-1].Choices; len(settings[0].Choices) != len(stepper.Designs(lab())) || len(settings[1].Choices) != len(settings[0].Choices)+1 || len(sizes) != 6 {
 			t.Errorf("%s offers %d designs and %d sizes", design.ID, len(settings[0].Choices), len(sizes))
 		}
 		for _, setting := range settings[2:] {
@@ -355,9 +348,8 @@ func TestRequestInALesson(t *testing.T) {
 
 // TestRequestsInTheLibrary checks that every request that a lesson offers comes to an end.
 func TestRequestsInTheLibrary(t *testing.T) {
-	lab, _ := lab()
-	for _, name := range lab.BuiltinNames() {
-		if scenario, _ := lab.LoadBuiltin(name); scenario.Conclusion == "" || len(scenario.Runs[0].Applications) > 0 {
+	for _, name := range lab().BuiltinNames() {
+		if scenario, _ := lab().LoadBuiltin(name); scenario.Conclusion == "" || len(scenario.Runs[0].Applications) > 0 {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {

@@ -1,7 +1,6 @@
 package stepper_test
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -15,16 +14,7 @@ import (
 // other fields, in YAML's flow style.
 func openScene(t *testing.T, protocol, fields string) *stepper.Tree {
 	t.Helper()
-	lab, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario := parsed(t, "{name: scene, title: scene, protocol: "+protocol+", cluster: {nodes: 3, tick: 200ms}, "+fields+"}")
-	tree, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: scenario, Seed: 1}, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return tree
+	return openText(t, "{name: scene, title: scene, protocol: "+protocol+", cluster: {nodes: 3, tick: 200ms}, "+fields+"}")
 }
 
 // oneWrite is the part of a scenario in which a client writes x=A.

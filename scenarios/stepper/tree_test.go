@@ -24,24 +24,32 @@ import (
 )
 
 // lab is shared by all tests, because creating it takes a while and nothing changes it.
-var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return builtin.NewLab() })
+var lab = sync.OnceValue(func() *scenarios.Lab {
+	lab, err := builtin.NewLab()
+	if err != nil {
+		panic(err)
+	}
+	return lab
+})
 
-// openUnchecked returns a tree at the start of a run of a built-in scenario, without verdicts.
-func openUnchecked(t rapid.TB, scenario string, run int, sets ...string) *stepper.Tree {
+// openSource returns a tree at the start of a run of source, without verdicts.
+func openSource(t rapid.TB, source *stepper.Source, run int) *stepper.Tree {
 	t.Helper()
-	lab, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	shipped, err := lab.LoadBuiltin(scenario, sets...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tree, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: shipped, Seed: 1}, run)
+	tree, err := stepper.NewTree(context.Background(), source, run)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return tree
+}
+
+// openUnchecked returns a tree at the start of a run of a built-in scenario, without verdicts.
+func openUnchecked(t rapid.TB, scenario string, run int, sets ...string) *stepper.Tree {
+	t.Helper()
+	shipped, err := lab().LoadBuiltin(scenario, sets...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return openSource(t, &stepper.Source{Lab: lab(), Scenario: shipped, Seed: 1}, run)
 }
 
 // open is like openUnchecked, but also computes the verdicts.
@@ -234,10 +242,7 @@ func TestSaveReplays(t *testing.T) {
 	if err != nil || !slices.Equal(source.TracedRuns, []string{"no-answer"}) {
 		t.Fatalf("found %+v, %v", source, err)
 	}
-	again, err := stepper.NewTree(context.Background(), source, 2)
-	if err != nil {
-		t.Fatal(err)
-	}
+	again := openSource(t, source, 2)
 	again.GoToStep(tree.Step())
 	if again.Hash() != tree.Hash() {
 		t.Error("opened again it is another run")
@@ -261,10 +266,7 @@ func TestRefinedTrace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree, err := stepper.NewTree(context.Background(), source, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tree := openSource(t, source, 0)
 	if err := tree.Branch().Check(context.Background()); err != nil {
 		t.Fatal(err)
 	}
@@ -395,15 +397,7 @@ func TestPresets(t *testing.T) {
 func TestQuestionEndsAtNextKeyStep(t *testing.T) {
 	const text = `{name: question, protocol: zab, until: 3s, timeline: [{at: 1s, ask: "Which?", ` +
 		`choices: [{text: A, correct: true, why: a}, {text: B, why: b}]}, {at: 2s, crash: n1}]}`
-	lab := open(t, "cap-partition", 0).Lab
-	scenario, err := lab.Parse("question.yaml", strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	tree, err := stepper.NewTree(t.Context(), &stepper.Source{Lab: lab, Scenario: scenario, Seed: 1}, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tree := openText(t, text)
 	branch := tree.Branch()
 	stops := branch.Stops()
 	question := stops[slices.IndexFunc(stops, stepper.Stop.IsQuestion)]
@@ -422,14 +416,7 @@ func TestQuestionEndsAtNextKeyStep(t *testing.T) {
 func TestHealListsItsLinks(t *testing.T) {
 	const text = `{name: two, protocol: zab, until: 5s, timeline: [
 		{at: 1s, partition: {isolate: n1}, for: 2s}, {at: 2s, partition: {isolate: n2}, for: 2s}]}`
-	tree := open(t, "cap-partition", 0)
-	scenario, err := tree.Lab.Parse("two.yaml", strings.NewReader(strings.ReplaceAll(text, "\t", " ")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if tree, err = stepper.NewTree(t.Context(), &stepper.Source{Lab: tree.Lab, Scenario: scenario, Seed: 1}, 0); err != nil {
-		t.Fatal(err)
-	}
+	tree := openText(t, strings.ReplaceAll(text, "\t", " "))
 	var heals []string
 	for row := range tree.Branch().AllRows() {
 		if row.Text.Has("narrate.fault.heal") {
