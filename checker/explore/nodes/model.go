@@ -162,7 +162,7 @@ func New(config Config) (*Model, error) {
 	}
 	protocol := &config.Protocol
 	m := &Model{
-		config: config, codec: config.Codec, nodeCount: len(config.Names), ids: config.NodeIDs(), origins: make([]nodeOrigin, len(config.Names)),
+		config: config, codec: config.Codec, nodeCount: len(config.Names), origins: make([]nodeOrigin, len(config.Names)),
 		checksDurability: protocol.HasInvariant("durability"), isCommitProtocol: protocol.HasInvariant("ac3"), checksLocks: protocol.HasInvariant("in-doubt-locks"),
 		checksExecution: protocol.HasInvariant("snapshot") || protocol.HasInvariant("exactly-once"), predicates: predicatesOf(&protocol.Lab),
 	}
@@ -204,6 +204,7 @@ func (m *Model) prepareClients() error {
 		Protocol: config.Protocol, Tick: config.Tick, Parameters: config.Parameters, Names: config.Names,
 		Members: config.Members, NewStateMachine: config.NewStateMachine, Wrap: config.Wrap, SkipConfigCheck: config.SkipConfigCheck, Codec: m.codec,
 	}
+	m.ids = m.setup.NodeIDs()
 	m.retriesOnlyRefusals = config.Prefix == nil && !m.setup.Capabilities().Sessions
 	config.Clients = slices.Clone(config.Clients)
 	for i := range config.Clients {
