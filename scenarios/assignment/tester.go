@@ -288,8 +288,8 @@ func (t *tester) describeUnchecked(scenario *spec.Scenario) i18n.Message {
 // restartsNodes reports whether a node may have to read its disk after a crash.
 func restartsNodes(run spec.Run) bool {
 	return slices.Contains(run.Swarm.Faults, sim.FaultCrash) || slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool {
-		crash, isCrash := e.Action.(*spec.Crash)
-		_, isRestart := e.Action.(*spec.Restart)
+		crash, isCrash := e.Action.(spec.Crash)
+		_, isRestart := e.Action.(spec.Restart)
 		return isRestart || isCrash && crash.For > 0
 	})
 }

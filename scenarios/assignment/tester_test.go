@@ -2,11 +2,13 @@ package assignment
 
 import (
 	"testing"
+	"time"
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/programs"
+	"quorumlab/scenarios/spec"
 )
 
 func TestPassSaysWhatASilentProgramHasEscaped(t *testing.T) {
@@ -29,5 +31,13 @@ func TestPassSaysWhatASilentProgramHasEscaped(t *testing.T) {
 	want := i18n.Sentences(i18n.New("assignment.no-reports"), i18n.New("assignment.no-leader"))
 	if remark := describeUnseen(scenario, silent); !remark.Equal(want) {
 		t.Errorf("a silent program gets the remark %v", remark)
+	}
+}
+
+func TestRestartsInATimelineAreSeen(t *testing.T) {
+	for i, action := range []spec.Action{spec.Restart{}, spec.Crash{For: time.Second}, spec.Crash{}} {
+		if got, want := restartsNodes(spec.Run{Timeline: []spec.Entry{{Action: action}}}), i < 2; got != want {
+			t.Errorf("%#v restarts a node: %v, want %v", action, got, want)
+		}
 	}
 }
