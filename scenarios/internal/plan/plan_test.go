@@ -97,7 +97,7 @@ func TestOnlySlowSubjectsWithALeaderGetPatterns(t *testing.T) {
 		hasPatterns := false
 		for seed := range uint64(20) {
 			s := &stages{Random: swarm.StreamOf(&run, seed, ""), protocol: test.protocol, can: run.Capabilities(), seed: seed}
-			hasPatterns = hasPatterns || s.withTiming(run).Swarm.Patterns != nil
+			hasPatterns = hasPatterns || s.withPatterns(run).Swarm.Patterns != nil
 		}
 		if hasPatterns != test.want {
 			t.Errorf("%T with the protocol %q has patterns: %v", test.subject, test.protocol.Name, hasPatterns)
