@@ -8,6 +8,7 @@ import (
 	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/support/restore"
 )
 
@@ -212,8 +213,16 @@ func isOfAncestor(folder, backup *adminapi.BackupHeader) bool {
 // suspectedKeys returns the keys that the damaged records of the folders seem to change, unless result has them so.
 func suspectedKeys(folders []State, result State) (keys []string) {
 	for _, s := range folders {
-		if s.suspected != nil {
-			keys = append(keys, intersect(differingKeys(s, *s.suspected), differingKeys(*s.suspected, result))...)
+		if s.suspected == nil {
+			continue
+		}
+		keys = append(keys, intersect(differingKeys(s, *s.suspected), differingKeys(*s.suspected, result))...)
+		for _, part := range s.suspected.InDoubt { // Only another shard may know that it has committed.
+			if !slices.ContainsFunc(s.InDoubt, func(readable commit.PreparedWrites) bool { return readable.Transaction == part.Transaction }) {
+				for _, write := range part.Writes {
+					keys = append(keys, write.Key)
+				}
+			}
 		}
 	}
 	return keys

@@ -42,16 +42,16 @@ func stateOf(folder *realnode.Folder) (s State, err error) {
 	s.Header = adminapi.BackupHeader{
 		Schema: 1, Cluster: folder.Cluster, Identity: folder.Label.Identity().String(), Protocol: folder.Protocol.Name, Node: folder.ID, Local: true,
 	}
+	if suspected, isDecoded := s.withSuspects(); isDecoded {
+		if s.suspected = &suspected; suspected.Tree != nil {
+			s.forecast = admin.Forecast(&suspected.copy)
+		}
+	}
 	if folder.Protocol.Sharded {
 		return combineShards([]State{s}, nil, noGuess)
 	}
 	if s.newMachine, err = chooseMachine(folder); err != nil {
 		return State{}, err
-	}
-	if suspected, isDecoded := s.withSuspects(); isDecoded {
-		if s.suspected = &suspected; suspected.Tree != nil {
-			s.forecast = admin.Forecast(&suspected.copy)
-		}
 	}
 	c, err := folder.Recover(s.newMachine, func(c *realnode.Copy) uint64 { return s.withCopy(*c).Header.Revision })
 	if err != nil {

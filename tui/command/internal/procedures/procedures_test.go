@@ -39,8 +39,10 @@ type kind struct {
 	// empty is the state of a new cluster, and constants holds the names that no client changes.
 	empty     state
 	constants []string
-	start     func(r *run, id int) *node
-	connect   func(*run) (clients, tools)
+	// regressions holds chains that have found a fault which the short form would miss.
+	regressions []chain
+	start       func(r *run, id int) *node
+	connect     func(*run) (clients, tools)
 }
 
 func kinds() []*kind {
@@ -58,6 +60,7 @@ func kinds() []*kind {
 	}, {
 		name: "shards", protocols: []string{"twopc", "threepc", "paxoscommit"}, procedures: common, isSharded: true,
 		faults: slices.Concat(faults, ofCommands), empty: state{}, constants: constantKeys, start: startKeys, connect: connectByHTTP,
+		regressions: []chain{{0x793da, []step{{"rescue", noFault}}}},
 	}, {
 		name: "replica", protocols: []string{"raft", "paxos", "zab"}, procedures: common, isEmbedded: true,
 		faults: slices.Concat(faults, ofDisks), empty: state{}, constants: constantKeys,
@@ -102,8 +105,7 @@ func (k *kind) test(t *testing.T) {
 			t.Logf("the end of the nodes' logs:\n%s\nthe shortest run that has failed:\n%s", shortest.nodeLog.last(60), shortest.journal.last(1000))
 		}
 	}()
-	rapid.Check(t, func(rt *rapid.T) {
-		c := k.chains().Draw(rt, "chain")
+	check := func(rt rapid.TB, c chain) {
 		r := &run{kind: k, root: newFolder(t), counts: counts}
 		defer os.RemoveAll(r.root)
 		synctest.Test(t, func(*testing.T) { r.execute(c) })
@@ -115,7 +117,11 @@ func (k *kind) test(t *testing.T) {
 			}
 			rt.Fatal(*rule)
 		}
-	})
+	}
+	for _, c := range k.regressions {
+		check(t, c)
+	}
+	rapid.Check(t, func(rt *rapid.T) { check(rt, k.chains().Draw(rt, "chain")) })
 	k.checkCoverage(t, counts)
 }
 
