@@ -28,6 +28,8 @@ type Shard interface {
 	// LastWrites returns, for each key that a readable record of the log changes if it commits, the index of the last such
 	// record. That has the key's value before and after.
 	LastWrites(disk protocols.Disk) map[string]uint64
+	// LockedKeys returns the keys on which the transaction in a record has write locks.
+	LockedKeys(record protocols.Record) []string
 	// IsBehind reports whether this node's disk lacks its part of the last transaction that it shares with the given disk of
 	// a peer, and that is committed there. It must then be an older copy.
 	IsBehind(own, peer protocols.Disk) bool

@@ -7,8 +7,8 @@ import (
 
 	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/internal/admin"
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit"
 	"quorumlab/protocols/support/restore"
 )
 
@@ -217,26 +217,38 @@ func suspectedKeys(folders []State, result State) (keys []string) {
 			continue
 		}
 		keys = append(keys, intersect(differingKeys(s, *s.suspected), differingKeys(*s.suspected, result))...)
-		for _, part := range s.suspected.InDoubt { // Only another shard may know that it has committed.
-			if !slices.ContainsFunc(s.InDoubt, func(readable commit.PreparedWrites) bool { return readable.Transaction == part.Transaction }) {
-				for _, write := range part.Writes {
-					keys = append(keys, write.Key)
-				}
+		readable := keysInDoubt(s)
+		for key := range keysInDoubt(*s.suspected) { // Only another shard may know that it has committed.
+			if !readable[key] && key != restore.AncestryKey {
+				keys = append(keys, key)
 			}
 		}
 	}
 	return keys
 }
 
-// withSuspects returns the state of realnode.Folder.WithSuspects, and reports whether there is one.
-func (s State) withSuspects() (suspected State, isDecoded bool) {
+func keysInDoubt(s State) map[string]bool {
+	keys := map[string]bool{}
+	for _, part := range s.InDoubt {
+		for _, write := range part.Writes {
+			keys[write.Key] = true
+		}
+	}
+	return keys
+}
+
+// addSuspects sets s.suspected and s.forecast, if the damaged records of the folder decode.
+func (s *State) addSuspects() {
 	defer func() { recover() }() // A damaged record may hold anything.
 	folder := s.folder.WithSuspects()
 	if folder == nil {
-		return State{}, false
+		return
 	}
-	suspected, err := stateOf(folder)
-	return suspected, err == nil
+	if suspected, err := stateOf(folder); err == nil {
+		if s.suspected = &suspected; suspected.Tree != nil {
+			s.forecast = admin.Forecast(&suspected.copy)
+		}
+	}
 }
 
 // isIncomplete reports whether damage may have cost a state any of its data.

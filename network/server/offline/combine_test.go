@@ -4,16 +4,43 @@ import (
 	"slices"
 	"testing"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/restore"
 )
 
-func TestDamagedPrepareWithoutAnOutcomeNamesItsKeys(t *testing.T) {
-	readable := commit.PreparedWrites{Transaction: 1, Writes: []kv.Command{{Op: kv.Put, Key: "a"}}}
-	damaged := commit.PreparedWrites{Transaction: 2, Writes: []kv.Command{{Op: kv.Put, Key: "b"}}}
-	shard := State{Keys: kv.NewJournal(), InDoubt: []commit.PreparedWrites{readable}}
-	shard.suspected = &State{Keys: kv.NewJournal(), InDoubt: []commit.PreparedWrites{readable, damaged}}
-	if got := suspectedKeys([]State{shard}, shard); !slices.Equal(got, []string{"b"}) {
+// The last part of a restore is in doubt, and an earlier one is damaged.
+func TestDamagedWriteWithoutAnOutcomeIsNamed(t *testing.T) {
+	inDoubt := func(keys ...string) *State {
+		part := commit.PreparedWrites{Transaction: 1}
+		for _, key := range keys {
+			part.Writes = append(part.Writes, kv.Command{Op: kv.Put, Key: key})
+		}
+		return &State{Keys: kv.NewJournal(), InDoubt: []commit.PreparedWrites{part}}
+	}
+	shard := inDoubt("a")
+	shard.suspected = inDoubt("a", "b", restore.AncestryKey)
+	if got := suspectedKeys([]State{*shard}, *shard); !slices.Equal(got, []string{"b"}) {
 		t.Errorf("the rescue names %q, want b", got)
+	}
+}
+
+// lockingShard is a shard whose records are lists of keys.
+type lockingShard struct{ commit.Shard }
+
+func (lockingShard) LockedKeys(record protocols.Record) []string { return record.([]string) }
+
+func (lockingShard) LastWrites(protocols.Disk) map[string]uint64 {
+	return map[string]uint64{"overwritten": 9, "last": 1}
+}
+
+func TestKeysInDamagedRecords(t *testing.T) {
+	s := shard{
+		Survivor: commit.Survivor{Node: lockingShard{}, Disk: protocols.Disk{Damaged: []uint64{2, 5}}, BackupEnd: 3},
+		suspects: map[uint64]protocols.Record{2: []string{"backed up"}, 5: []string{commit.AllKeys, "overwritten", "last"}},
+	}
+	if got := s.keysInDamagedRecords(); !slices.Equal(got, []string{"last"}) {
+		t.Errorf("the rescue names %q, want last", got)
 	}
 }

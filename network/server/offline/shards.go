@@ -21,6 +21,8 @@ type shard struct {
 	isOutdated, isUnverified bool
 	// hasLaterSnapshot is true if the snapshot is known to be later than the backup.
 	hasLaterSnapshot bool
+	// suspects holds what the damaged records decode to, by index.
+	suspects map[uint64]protocols.Record
 }
 
 // combineShards joins the keys of the folders, and takes from the backup what they lack. backup may be nil.
@@ -67,7 +69,11 @@ func combineShards(folders []State, backup *State, guess func(uint64) string) (S
 	result.Keys = kv.NewJournal()
 	result.setKeys(salvaged.Values)
 	if h.Missing > 0 && folders[0].Keys != nil { // stateOf has no keys yet.
-		result.Doubts = append(result.Doubts, doubtsAbout(suspectedKeys(folders, result), MayLackWrite)...)
+		keys := suspectedKeys(folders, result)
+		for _, s := range shards {
+			keys = append(keys, s.keysInDamagedRecords()...)
+		}
+		result.Doubts = append(result.Doubts, doubtsAbout(keys, MayLackWrite)...)
 	}
 	return result, nil
 }
@@ -80,7 +86,7 @@ func newShard(folder *realnode.Folder, all []State, backup *State) (*shard, erro
 		return nil, errors.Join(fmt.Errorf("the keys of %s cannot be read", folder.Dir), err)
 	}
 	reading := folder.Readings[0]
-	s := &shard{Survivor: commit.Survivor{ID: folder.ID, Node: asShard, Disk: reading.Disk}, isUnverified: reading.IsUnverified}
+	s := &shard{Survivor: commit.Survivor{ID: folder.ID, Node: asShard, Disk: reading.Disk}, isUnverified: reading.IsUnverified, suspects: reading.Suspects}
 	hasSnapshot := reading.Snapshot != nil && !reading.IsUnverified
 	switch {
 	case backup == nil:
@@ -110,6 +116,20 @@ func (s *shard) addDamageTo(h *adminapi.BackupHeader) {
 	if s.Disk.SnapshotDamaged && s.BackupEnd == 0 {
 		h.LostShards = append(h.LostShards, s.ID)
 	}
+}
+
+// keysInDamagedRecords returns the keys whose last write seems to be in such a record, which no backup has. Executing the record
+// does not show a key if the damage has hit its name, or has turned its new value into the old one.
+func (s *shard) keysInDamagedRecords() (keys []string) {
+	lastWrites := s.Node.LastWrites(s.Disk)
+	for _, index := range s.Disk.Damaged {
+		for _, key := range s.Node.LockedKeys(s.suspects[index]) {
+			if index >= s.BackupEnd && lastWrites[key] < index && key >= "\x01" {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys
 }
 
 // supplement changes the shard's keys among values to those of the backup, where the backup has what the folder has lost.

@@ -42,11 +42,7 @@ func stateOf(folder *realnode.Folder) (s State, err error) {
 	s.Header = adminapi.BackupHeader{
 		Schema: 1, Cluster: folder.Cluster, Identity: folder.Label.Identity().String(), Protocol: folder.Protocol.Name, Node: folder.ID, Local: true,
 	}
-	if suspected, isDecoded := s.withSuspects(); isDecoded {
-		if s.suspected = &suspected; suspected.Tree != nil {
-			s.forecast = admin.Forecast(&suspected.copy)
-		}
-	}
+	s.addSuspects()
 	if folder.Protocol.Sharded {
 		return combineShards([]State{s}, nil, noGuess)
 	}

@@ -41,6 +41,9 @@ func branchIn(record protocols.Record) Branch {
 	return Branch{}
 }
 
+// LockedKeys implements commit.Shard.
+func LockedKeys(record protocols.Record) []string { return branchIn(record).Exclusive }
+
 // LastWrites implements commit.Shard.
 func LastWrites(disk protocols.Disk) map[string]uint64 {
 	indices := map[string]uint64{}

@@ -170,6 +170,9 @@ func (*Site) LoggedOutcomes(disk protocols.Disk) map[uint64]string {
 // LastWrites implements commit.Shard.
 func (*Site) LastWrites(disk protocols.Disk) map[string]uint64 { return resource.LastWrites(disk) }
 
+// LockedKeys implements commit.Shard.
+func (*Site) LockedKeys(record protocols.Record) []string { return resource.LockedKeys(record) }
+
 // IsBehind implements commit.Shard.
 func (s *Site) IsBehind(own, peer protocols.Disk) bool { return resource.IsBehind(s.Self, own, peer) }
 
