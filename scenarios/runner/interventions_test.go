@@ -109,3 +109,13 @@ func TestInvalidInterventions(t *testing.T) {
 		}
 	}
 }
+
+func TestConnectionBrokenByHandExplainsALostLeader(t *testing.T) {
+	lab := newTestLab(t)
+	scenario := parseScenario(t, lab, "{name: x, protocol: zab, until: 12s, workload: {random: {rate: 3/s}}, liveness: {within: 3s}, expect: {all: {liveness: holds}}}")
+	broken := trace.Intervention{After: 300, Choose: &sim.Choice{Kind: sim.Break, Node: 1, Peer: 3}}
+	report := must(lab.Run(t.Context(), scenario, Options{Seed: 1, Interventions: []trace.Intervention{broken}}))
+	if !report.Passed() {
+		t.Errorf("a correct cluster fails: %+v", report.Verdicts)
+	}
+}

@@ -81,12 +81,18 @@ func (n *Nemesis) applyInterventions() error {
 	return nil
 }
 
+// chosenFaults holds the choices that are faults if a user makes them. Their steps look like any other, so the checks must be told.
+var chosenFaults = map[sim.Kind]sim.FaultClass{sim.Break: sim.FaultLinks, sim.Drop: sim.FaultLinks, sim.Fire: sim.FaultClock}
+
 // applyIntervention carries out i, a change that a user made to the run by hand in the debugger. It
 // makes a pending event happen now or later, injects a fault, or cancels a scheduled fault.
 func (n *Nemesis) applyIntervention(i *trace.Intervention) (tookEffect bool, err error) {
 	simulator := n.config.Simulator
 	switch {
 	case i.Choose != nil:
+		if class, isFault := chosenFaults[i.Choose.Kind]; isFault {
+			n.config.Faults.RecordInstant(class, n.world.Now)
+		}
 		return simulator.Choose(*i.Choose)
 	case i.Delay != nil:
 		return simulator.Postpone(i.Delay.Choice, i.Delay.By), nil
