@@ -20,7 +20,7 @@ func sweepValues() map[string]string {
 		"writeback":      "on on on on on on on off",
 		"read_repair":    "on off",
 		"sloppy":         "off off off off off on",
-		"handoff_after":  "1 1 3",
+		"handoff_after":  "1 1 3 5",
 		"handoff_every":  "1 3 10",
 		"timeout":        "4 6 10",
 		"sync_every":     "2 5 20",
