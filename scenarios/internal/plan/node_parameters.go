@@ -23,7 +23,9 @@ const rolloutTimeouts = 24
 
 // drawTuning may give each server values of its own from the start, and others from a later restart on.
 func (d *protocolDraft) drawTuning(run *spec.Run) {
-	if !d.OneIn(tunedRuns) || d.specialty != noSpecialty || d.IsFixed("swarm") || !d.allows(sim.FaultCrash) {
+	isTuned := d.OneIn(tunedRuns) && d.specialty == noSpecialty
+	mayDiffer := d.ownFaults == damagedLog // A peer that compacts sooner must repair the log with its state.
+	if !isTuned && !mayDiffer || d.IsFixed("swarm") || !d.allows(sim.FaultCrash) {
 		return
 	}
 	for _, id := range d.config.Nodes {
