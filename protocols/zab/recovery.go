@@ -68,18 +68,6 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	return why
 }
 
-// inferEpochs raises the epochs to those of the saved snapshot and of the given records. An operator ranks
-// salvaged data by its epoch, which outdated metadata would understate.
-func (n *Node) inferEpochs(records []protocols.Record) {
-	newest := n.SavedSnapshot.Zxid
-	for _, record := range records {
-		transaction, _ := record.(Transaction)
-		newest = max(newest, transaction.Zxid)
-	}
-	n.CurrentEpoch = max(n.CurrentEpoch, newest.Epoch())
-	n.AcceptedEpoch = max(n.AcceptedEpoch, n.CurrentEpoch)
-}
-
 // isForeign reports whether a record on disk has another type than T, which Zab stores in that place.
 // A missing or unreadable record is not foreign.
 func isForeign[T any](record protocols.Record) bool {

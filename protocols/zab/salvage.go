@@ -11,3 +11,15 @@ func (n *Node) EntryIDs() (ids []protocols.EntryID) {
 	}
 	return ids
 }
+
+// inferEpochs raises the epochs to those of the saved snapshot and of the given records. An operator ranks
+// salvaged data by its epoch, which outdated metadata would understate.
+func (n *Node) inferEpochs(records []protocols.Record) {
+	newest := n.SavedSnapshot.Zxid
+	for _, record := range records {
+		transaction, _ := record.(Transaction)
+		newest = max(newest, transaction.Zxid)
+	}
+	n.CurrentEpoch = max(n.CurrentEpoch, newest.Epoch())
+	n.AcceptedEpoch = max(n.AcceptedEpoch, n.CurrentEpoch)
+}
