@@ -91,7 +91,7 @@ type UncommittedLog interface {
 // all earlier ones. So one log can supply the entries that another has lost.
 type MatchingLog interface {
 	UncommittedLog
-	// EntryIDs returns the ID of the last applied entry, and then one for each of UncommittedEntries. It is zero for one that is nil.
+	// EntryIDs returns the ID of the last applied entry, and then one for each of UncommittedEntries. For one that is nil it is zero, unless the log shows it.
 	EntryIDs() []EntryID
 }
 

@@ -7,9 +7,14 @@ func (n *Node) EntryIDs() (ids []protocols.EntryID) {
 	log, _ := n.UncommittedEntries()
 	for _, record := range append([]protocols.Record{Transaction{Zxid: n.History.Committed()}}, log...) {
 		transaction, _ := record.(Transaction)
-		ids = append(ids, protocols.EntryID{Epoch: uint64(transaction.Zxid.Epoch()), Index: uint64(transaction.Zxid.Counter())})
+		ids = append(ids, transaction.EntryID())
 	}
 	return ids
+}
+
+// EntryID returns the transaction's zxid in the form of protocols.MatchingLog.
+func (t Transaction) EntryID() protocols.EntryID {
+	return protocols.EntryID{Epoch: uint64(t.Zxid.Epoch()), Index: uint64(t.Zxid.Counter())}
 }
 
 // inferEpochs raises the epochs to those of the saved snapshot and of the given records. An operator ranks

@@ -37,6 +37,8 @@ type Copy struct {
 	log     protocols.UncommittedLog
 	records []protocols.Record
 	ids     []protocols.EntryID
+	// suspectedIDs holds those that damaged records decode to.
+	suspectedIDs []protocols.EntryID
 	// isEndUnknown is true if the folder does not show where the log ended.
 	isEndUnknown bool
 	// damagedSlot is the last slot of a slotLog in which a vote may be lost.
@@ -213,11 +215,19 @@ func (c *Copy) mayReachBeyond(id protocols.EntryID) bool {
 
 // possibleIDs returns c.ids, with the ID that each unreadable record has if it is of the next readable one's epoch. If any
 // log has an entry with that ID, this one had it too, since one leader has created both.
+//
+// Before the first entry of an epoch, the record may be of any earlier one, or point to a snapshot. Only what it decodes to can tell.
 func (c *Copy) possibleIDs() []protocols.EntryID {
 	ids := slices.Clone(c.ids)
 	for i := len(ids) - 2; i > 0; i-- {
-		if next := ids[i+1]; c.records[i-1] == nil && next.Index > 1 {
+		previous, next := ids[i-1], ids[i+1]
+		continued := protocols.EntryID{Epoch: previous.Epoch, Index: previous.Index + 1}
+		switch {
+		case c.records[i-1] != nil || ids[i].Index > 0:
+		case next.Index > 1:
 			ids[i] = protocols.EntryID{Epoch: next.Epoch, Index: next.Index - 1}
+		case slices.Contains(c.suspectedIDs, continued):
+			ids[i] = continued
 		}
 	}
 	return ids

@@ -76,3 +76,24 @@ func TestUnreadableEndOfAnotherLogIsReported(t *testing.T) {
 		}
 	}
 }
+
+// The second log is that of a deposed leader, whose third entry may never have been committed.
+func TestLastEntryOfAnEpochIsSuppliedIfItIsTheSame(t *testing.T) {
+	third := protocols.EntryID{Epoch: 1, Index: 3}
+	for _, test := range []struct {
+		known, next protocols.EntryID
+		suspected   []protocols.EntryID
+		missing     int
+	}{
+		{known: third, next: protocols.EntryID{Epoch: 5, Index: 4}},
+		{known: protocols.EntryID{Epoch: 4, Index: 3}, next: protocols.EntryID{Epoch: 5, Index: 4}, missing: 1},
+		{next: protocols.EntryID{Epoch: 5, Index: 1}, suspected: []protocols.EntryID{third}},
+		{next: protocols.EntryID{Epoch: 5, Index: 1}, missing: 1},
+	} {
+		damaged := folderCopy(5, 1, 2, 0, 4)
+		damaged.ids[2], damaged.ids[3], damaged.suspectedIDs = test.known, test.next, test.suspected
+		if best, _, err := Best([]Copy{damaged, folderCopy(1, 1, 2, 3, 4)}); err != nil || best.Missing != test.missing {
+			t.Errorf("%+v: the result has %v; %v", test, best.records, err)
+		}
+	}
+}

@@ -202,6 +202,11 @@ func (f *Folder) recoverReading(reading wal.Reading, machine protocols.StateMach
 		}
 	}
 	c.isEndUnknown, c.IsUnverified = reading.IsEndUnknown, reading.IsUnverified
+	for _, index := range reading.Damaged {
+		if suspect, hasID := reading.Suspects[index].(interface{ EntryID() protocols.EntryID }); hasID {
+			c.suspectedIDs = append(c.suspectedIDs, suspect.EntryID())
+		}
+	}
 	c.assessDamage(reading.Disk)
 	c.Revision = revisionOf(&c)
 	return c, nil
