@@ -2,6 +2,7 @@ package tree
 
 import (
 	"cmp"
+	"maps"
 
 	"quorumlab/protocols"
 )
@@ -28,7 +29,7 @@ func (b *Batch) attemptID(index int) attemptID {
 }
 
 type forecastResult struct {
-	// zxid is 0 for an attempt before the one that was executed.
+	// zxid is 0 for an attempt before the one that was executed, or after the end of its connection.
 	zxid      int64
 	hasFailed bool
 	counters  []queueCounter
@@ -43,6 +44,7 @@ type queueCounter struct {
 // Forecast applies commands up to the first that is nil.
 func (t *Tree) Forecast(commands []protocols.Command) Forecast {
 	f, results, unexecuted := Forecast{}, map[requestID]forecastResult{}, map[requestID][]attemptID{}
+	latest := maps.Clone(t.Sessions) // This keeps those that end. A request of any other connection shows that the trial is astray.
 	for _, command := range commands {
 		if command == nil {
 			break
@@ -57,8 +59,13 @@ func (t *Tree) Forecast(commands []protocols.Command) Forecast {
 			operations[batch.Entries[i].id()] = &batch.Entries[i].Operation
 		}
 		for _, o := range t.Execute(batch, nil) {
-			if o.isOfOpenConnection() {
+			switch _, hasResult := results[o.id()]; {
+			case o.Session == 0 && !o.Result.Failed() && o.Result.Session != 0:
+				latest[o.Result.Session] = Session{Attachment: o.Result.Attachment}
+			case o.isOfOpenConnection():
 				results[o.id()] = forecastResult{o.Zxid, o.Result.Failed(), countersBefore(operations[o.id()], o.Result)}
+			case o.Session != 0 && o.Needs == 0 && !hasResult && o.Attachment <= latest[o.Session].Attachment:
+				results[o.id()] = forecastResult{}
 			}
 		}
 		for i := range batch.Entries {

@@ -52,7 +52,7 @@ func (s *loggedScene) submit() {
 
 func (s *loggedScene) work() {
 	c := rapid.SampledFrom(s.clients).Draw(s.T, "client")
-	switch rapid.IntRange(0, 7).Draw(s.T, "request") {
+	switch rapid.IntRange(0, 8).Draw(s.T, "request") {
 	case 0:
 		s.do(s.clients[0], Operation{Op: SetACL, Path: "/queue", ACL: rapid.SampledFrom(sceneACLs[2:5]).Draw(s.T, "acl"), Version: -1})
 	case 1:
@@ -68,6 +68,9 @@ func (s *loggedScene) work() {
 		job := create("/queue/job-", PersistentSequential)
 		job.Data = fmt.Sprint(s.writes + 1)
 		s.do(c, multi(job, create("/large/child-", EphemeralSequential)))
+	case 5: // Its later requests come from a connection that has ended.
+		end := Operation{Op: rapid.SampledFrom([]Op{ExpireSession, ReopenSession}).Draw(s.T, "end"), Session: s.clients[1].session, Attachment: 1}
+		s.apply(BudgetedBatch{Time: int64(len(s.log)), Entries: []Entry{{Operation: end}}})
 	default:
 		s.do(c, create("/queue/job-", PersistentSequential))
 	}
