@@ -29,7 +29,9 @@ type cluster struct {
 	awaitsRestore, compactsOften bool
 	// restored is what it was restored from.
 	restored state
-	nodes    [4]*node
+	// hasUndone is true if its log may have an undo.
+	hasUndone bool
+	nodes     [4]*node
 }
 
 // A node is a running server or embedded replica.

@@ -22,6 +22,8 @@ import (
 type result struct {
 	code   int
 	output string
+	// afterGap holds the lines of a rescue that name a znode only because it was written after the damage. They excuse no lost write.
+	afterGap string
 }
 
 // names reports whether the output has a key or a path as a word.
@@ -52,7 +54,7 @@ func (r *run) quorumlab(ctx context.Context, args ...string) result {
 		cli.PrintError(streams, err)
 	}
 	r.logf("exit code %d\n%s", cli.ExitCode(err), &output)
-	return result{cli.ExitCode(err), output.String()}
+	return result{code: cli.ExitCode(err), output: output.String()}
 }
 
 // operate runs a subcommand of `cluster` on all servers.
@@ -71,12 +73,12 @@ func (c commands) restore(ctx context.Context, file string) result {
 	return c.operate(ctx, "restore", file)
 }
 
-// writtenAfterGap matches the lines that name a znode only because it was written after the damage. They excuse no wrong value.
 var writtenAfterGap = regexp.MustCompile(`(?m)^.* was written after an unreadable record.*$`)
 
 func (c commands) rescue(file string, sources ...string) result {
 	args := slices.Concat([]string{"data", "backup"}, sources, []string{file})
 	first := c.quorumlab(c.ctx, args...)
+	first.afterGap = strings.Join(writtenAfterGap.FindAllString(first.output, -1), "\n")
 	first.output = writtenAfterGap.ReplaceAllString(first.output, "")
 	if first.code != cli.ExitInconclusive || exists(file) {
 		return first

@@ -5,6 +5,7 @@ package procedures
 import (
 	"bytes"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -54,25 +55,51 @@ func (r *run) causeDisaster() (d disaster) {
 			d.survivors = append(d.survivors, id)
 		}
 	}
-	if lostCount == 0 || r.random.IntN(2) == 0 {
-		id := pick(r.random, d.survivors...)
-		pattern := logFiles
-		if d.isInSnapshot = len(r.filesOf(id, snapshotFiles)) > 0 && r.random.IntN(2) == 0; d.isInSnapshot {
-			pattern = snapshotFiles
-		}
-		if d.damagedValue = r.damageDisk(id, pattern); d.damagedValue != "" {
-			d.damaged = id
-			d.hasIntactCopy = !r.kind.isSharded && !d.isInSnapshot && slices.ContainsFunc(d.survivors, func(other int) bool { return other != id && r.hasInLog(other, d.damagedValue) })
-			r.counts["damaged survivor"]++
-		}
-		d.isInSnapshot = d.isInSnapshot && d.damaged != 0
-	}
 	return d
 }
+
+// damageSurvivor returns the disaster with a wrong bit on one of the remaining disks, and a function that corrects that.
+func (r *run) damageSurvivor(d disaster) (_ disaster, correct func()) {
+	id, pattern := pick(r.random, d.survivors...), logFiles
+	if len(r.filesOf(id, snapshotFiles)) > 0 && r.random.IntN(2) == 0 {
+		pattern = snapshotFiles
+	}
+	intact := r.filesOf(id, pattern)
+	if d.damagedValue = r.damageDisk(id, pattern); d.damagedValue != "" {
+		d.damaged, d.isInSnapshot = id, pattern == snapshotFiles
+		d.hasIntactCopy = !r.kind.isSharded && !d.isInSnapshot && slices.ContainsFunc(d.survivors, func(other int) bool { return other != id && r.hasInLog(other, d.damagedValue) })
+		r.counts["damaged survivor"]++
+	}
+	return d, func() {
+		for name, content := range intact {
+			r.must(os.WriteFile(name, content, 0o600))
+		}
+	}
+}
+
+// extraRescues is how many other damages of each disaster are tried. A rescue costs far less than the chain before it.
+var extraRescues = 2
 
 // rescue follows lost-majority.md, or commit.md for shards.
 func (r *run) rescue(f fault) {
 	d := r.causeDisaster()
+	for range extraRescues {
+		damaged, correct := r.damageSurvivor(d)
+		r.saveWhatIsLeft(damaged)
+		correct()
+	}
+	if len(d.survivors) == len(nodeIDs) || r.random.IntN(2) == 0 {
+		d, _ = r.damageSurvivor(d)
+	}
+	saved, isUsable := r.saveWhatIsLeft(d)
+	if r.isOver = !isUsable; isUsable {
+		r.restore(saved, f)
+	}
+}
+
+// saveWhatIsLeft makes a backup of the survivors, and checks it. isUsable is false if the application would need a repair by
+// hand, which the chain leaves out.
+func (r *run) saveWhatIsLeft(d disaster) (_ backup, isUsable bool) {
 	var sources []string
 	savesEach := d.damaged == 0 && !r.kind.isSharded && !r.kind.isEmbedded && r.protocol != "paxos" && r.random.IntN(4) == 0
 	for _, id := range d.survivors {
@@ -92,22 +119,35 @@ func (r *run) rescue(f fault) {
 	file := r.newName("rescued")
 	attempt := r.tools.rescue(file, sources...)
 	if !exists(file) && r.kind.isEmbedded && d.isInSnapshot && len(sources) == 1 {
-		r.isOver = true // Salvage may refuse to give a program a state that its commands could not have made.
-		return
+		return backup{}, false // Salvage may refuse to give a program a state that its commands could not have made.
 	} else if !exists(file) || attempt.code != 0 && attempt.code != cli.ExitInconclusive {
 		r.fail("a rescue fails without a cause", "exit code %d", attempt.code)
 	}
 	whole := r.tools.contents(file)
-	if d.isInSnapshot && attempt.code != 0 {
-		r.excuseWrongValue(d, whole, func(name string) bool { return named.file == "" || r.isNamed(name, attempt) })
-	}
+	hasWrongValue := d.isInSnapshot && attempt.code != 0 && excuseWrongValue(d, whole, func(name string) bool { return named.file == "" || r.isNamed(name, attempt) })
 	owed := func(name string) moment { return max(r.owedByDisks(d, attempt, name, whole[name]), named.began) }
-	r.check("a rescue lacks a write that a disk or the backup has, or that it could name", r.ledger.violations(whole, owed, attempt.code == 0))
+	r.check("a rescue lacks a write that a disk or the backup has, or that it could name", r.ledgerAfter(d, attempt).violations(whole, owed, attempt.code == 0))
 	isConstantLost := slices.ContainsFunc(r.kind.constants, func(name string) bool { return whole[name] == "" })
-	// The application would then need a repair by hand, which the chain leaves out.
-	if r.isOver = r.isOver || isConstantLost || r.ledger.violationsSince(0, whole) != nil; !r.isOver {
-		r.restore(backup{file: file, contents: whole}, f)
+	return backup{file: file, contents: whole}, !hasWrongValue && !isConstantLost && r.ledger.violationsSince(0, whole) == nil
+}
+
+// ledgerAfter returns the ledger by which a rescue is checked. A log holds requests, and not their results, and what an undo does
+// depends on the data of znodes. If the only copy of some is wrong, nothing shows which later requests were refused. The owner's
+// may then take effect, in the znodes that the command names.
+func (r *run) ledgerAfter(d disaster, attempt result) *ledger {
+	if !r.hasUndone || d.damaged == 0 || d.isInSnapshot || d.hasIntactCopy || attempt.code == 0 {
+		return &r.ledger
 	}
+	listed := result{output: attempt.output + attempt.afterGap}
+	var revived []*write
+	for _, w := range r.ledger.writes {
+		changes := maps.Clone(w.changes)
+		maps.DeleteFunc(changes, func(name, _ string) bool { return !strings.HasPrefix(name, appPath) || !r.isNamed(name, listed) })
+		if w.outcome == refused {
+			revived = append(revived, &write{changes, w.begin, w.end, unknown})
+		}
+	}
+	return r.ledger.with(revived...)
 }
 
 // isNamed reports whether a rescue has named a key or a znode. The ledger knows no job's path, and Salvage no program's keys.
@@ -115,15 +155,16 @@ func (r *run) isNamed(name string, attempt result) bool {
 	return r.kind.isEmbedded || strings.HasPrefix(name, jobPrefix) || attempt.names(strings.TrimSuffix(name, aclSuffix))
 }
 
-// excuseWrongValue corrects the value that a damaged snapshot has given to names for which that is excused.
-func (r *run) excuseWrongValue(d disaster, whole state, isExcused func(name string) bool) {
+// excuseWrongValue corrects the value that a damaged snapshot has given to names for which that is excused, and reports whether there were any.
+func excuseWrongValue(d disaster, whole state, isExcused func(name string) bool) (hasCorrected bool) {
 	correct := strings.NewReplacer("w"+d.damagedValue[1:], d.damagedValue).Replace
 	for name, value := range maps.Clone(whole) {
 		if (correct(name) != name || correct(value) != value) && isExcused(name) {
 			delete(whole, name)
-			whole[correct(name)], r.isOver = correct(value), true
+			whole[correct(name)], hasCorrected = correct(value), true
 		}
 	}
+	return hasCorrected
 }
 
 // owedByDisks returns the moment before which a rescue must have all acknowledged writes to a name, to which it gives value.

@@ -20,6 +20,7 @@ import (
 func (r *run) undo(f fault) {
 	z := r.clients.(*znodeClients)
 	before, formerIdentities := r.current, z.czxids
+	r.hasUndone = true
 	subtree := pick(r.random, appPath, appPath, queuePath, queuePath, "/")
 	points := z.makeMistake(subtree)
 	if r.random.IntN(4) > 0 {

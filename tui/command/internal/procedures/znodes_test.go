@@ -237,6 +237,8 @@ func (z *znodeClients) read() (state, error) {
 		data, stat, err := conn.Get(paths[0])
 		if err != nil {
 			return nil, err
+		} else if stat.Mzxid > time.Now().UnixNano() {
+			z.report("zxids are ahead of the clock, so that a later restore would repeat them")
 		} else if stat.EphemeralOwner != 0 || paths[0] == "/zookeeper" {
 			continue
 		}
