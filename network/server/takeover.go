@@ -205,7 +205,7 @@ func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
 	}
 	var parts iter.Seq[restore.Part]
 	if err == nil {
-		parts, err = data.Takeover()
+		parts, err = data.Takeover(time.Now().UnixNano())
 	}
 	if err != nil {
 		problem := c.ErrorAt("$.data", "check that "+c.SettingSyntax("dataLog", "FOLDER")+" is as it was for ZooKeeper. "+

@@ -23,7 +23,7 @@ type Head struct {
 	Ancestry string
 	// Zxid is the highest zxid in a backup of znodes.
 	Zxid int64
-	// Time is when such a backup was taken, in Unix milliseconds.
+	// Time is that of the restored tree, in Unix milliseconds. A zxid from the clock must not seem to be ahead of it.
 	Time int64
 	// Floor is a zxid above which a tree continues. If it is 0, the tree leaves a fixed gap after Zxid.
 	Floor int64

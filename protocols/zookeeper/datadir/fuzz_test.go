@@ -90,7 +90,7 @@ func checkFolder(t *testing.T, files directoryFiles) error {
 	d, err := Read(files.folder(), files.folder())
 	var parts iter.Seq[restore.Part]
 	if err == nil {
-		parts, err = d.Takeover()
+		parts, err = d.Takeover(takeoverTime)
 	}
 	runtime.ReadMemStats(&after)
 	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > limit {

@@ -18,8 +18,8 @@ const partBytes = 1 << 20
 // Takeover returns the commands that load this data into an empty cluster in place of the ensemble that
 // wrote it. Unlike Load, it keeps the sessions and their ephemeral znodes, so that clients only have to
 // reconnect. The exception are sessions with a negative ID, which servers with a number above 127 give.
-// The same data always gives the same commands. They do not keep d in memory.
-func (d *Data) Takeover() (iter.Seq[restore.Part], error) {
+// The same data always gives the same entries. They do not keep d in memory. now is in Unix nanoseconds.
+func (d *Data) Takeover(now int64) (iter.Seq[restore.Part], error) {
 	if err := d.updateDraft(); err != nil {
 		return nil, err
 	}
@@ -30,7 +30,8 @@ func (d *Data) Takeover() (iter.Seq[restore.Part], error) {
 		}
 	}
 	// The tree must not mix the parts of different copies that end at the same zxid.
-	head := restore.Head{ID: fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.rank(), d.digests.own>>44), Zxid: d.Zxid, Time: d.Time}
+	head := restore.Head{ID: fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.rank(), d.digests.own>>44), Zxid: d.Zxid}
+	head.Floor, head.Time = tree.TakeoverFloor(d.rank(), now), max(d.Time, now/1e6)
 	var nodes []tree.Znode
 	for _, path := range d.listEphemerals() {
 		session := d.nodes[path].session

@@ -10,10 +10,13 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
+// takeoverTime is in 2027.
+const takeoverTime = 1.8e18
+
 // takeOver returns a tree that has executed the commands of d.Takeover.
 func takeOver(t testing.TB, d *Data) *tree.Tree {
 	t.Helper()
-	parts, err := d.Takeover()
+	parts, err := d.Takeover(takeoverTime)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +96,7 @@ func TestOnlyZnodesThatAreKeptNeedTheirACLs(t *testing.T) {
 	takeOver(t, d)
 	d.openSession(5, 4000)
 	loadTree(t, d)
-	if _, err := d.Takeover(); err == nil {
+	if _, err := d.Takeover(takeoverTime); err == nil {
 		t.Error("a znode has been taken over without its ACL")
 	}
 }

@@ -42,6 +42,12 @@ func RestoreFloor(zxid, taken, now int64) int64 {
 // server whose zxid is lower.
 const zxidsPerCluster = 1 << 40
 
+func zxidAfterGap(zxid int64) int64 { return (zxid/zxidsPerCluster + 1) * zxidsPerCluster }
+
+// TakeoverFloor returns the zxid above which a tree continues with ZooKeeper's data. It leaves the gap of zxidsPerCluster, but
+// not beyond the clock, at which the next restore continues. Data that was once restored here is that close to it.
+func TakeoverFloor(zxid, now int64) int64 { return max(zxid, min(zxidAfterGap(zxid), now)) }
+
 // builtinCount is the number of znodes in a new tree.
 var builtinCount = New().Nodes.Count
 
@@ -143,7 +149,7 @@ func (t *Tree) continueAfter(head restore.Head) {
 	t.countBytes()
 	t.Zxid = max(t.Zxid, head.Zxid, head.Floor)
 	if head.Floor == 0 { // Rounding up would give two restores with different floors the same zxids.
-		t.Zxid = (t.Zxid/zxidsPerCluster + 1) * zxidsPerCluster
+		t.Zxid = zxidAfterGap(t.Zxid)
 	}
 	t.Time = max(t.Time, min(head.Time, math.MaxInt64/2))
 }

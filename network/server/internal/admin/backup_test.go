@@ -106,7 +106,7 @@ func TestBackup(t *testing.T) {
 }
 
 // treeBackup returns a backup of a tree with nodes of all kinds, and how many there are.
-func treeBackup(t *testing.T) (backup string, count int) {
+func treeBackup(t *testing.T, taken time.Time) (backup string, count int) {
 	t.Helper()
 	load := tree.Load{Part: 1, Last: true, Zxid: 1<<32 + 7, Nodes: []tree.Znode{
 		{Path: "/", Pzxid: 1<<32 + 7, Creates: 80},
@@ -124,7 +124,7 @@ func treeBackup(t *testing.T) (backup string, count int) {
 		t.Fatal(done.Error)
 	}
 	var written strings.Builder
-	if err := adminapi.WriteBackup(&written, adminapi.BackupHeader{Schema: 1, Revision: uint64(load.Zxid)}, whole); err != nil {
+	if err := adminapi.WriteBackup(&written, adminapi.BackupHeader{Schema: 1, Revision: uint64(load.Zxid), Time: taken}, whole); err != nil {
 		t.Fatal(err)
 	}
 	return written.String(), whole.Nodes.Count
@@ -139,7 +139,7 @@ func znodesOf(backup string) string {
 // attempts. A half-restored tree cannot be backed up, and a cluster with other znodes rejects the
 // restore.
 func TestBackupOfTree(t *testing.T) {
-	backup, count := treeBackup(t)
+	backup, count := treeBackup(t, time.Time{})
 	h, keys := newTestNode(t, "zookeeper", nil), newTestNode(t, "zab", nil)
 	lines := strings.SplitAfter(backup, "\n")
 	for _, test := range []struct {
@@ -197,9 +197,9 @@ func TestDigest(t *testing.T) {
 			t.Errorf("after %d of them has a key: do they differ? %v", i+1, differ)
 		}
 	}
-	backup, _ := treeBackup(t)
+	backup, _ := treeBackup(t, time.Now().Add(time.Hour))
 	for i, h := range trees {
-		h.adminRequest("PUT", "/backup?above=0x3000000000000000", backup) // Otherwise the zxids differ by the clock.
+		h.adminRequest("PUT", "/backup?above=0x3000000000000000", backup) // Otherwise the zxids and the times differ by the clock.
 		if differ := digest(trees[0]) != digest(trees[1]); differ != (i == 0) {
 			t.Errorf("after %d of them has znodes: do they differ? %v", i+1, differ)
 		}

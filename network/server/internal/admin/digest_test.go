@@ -29,7 +29,7 @@ func TestDigestMismatch(t *testing.T) {
 	for _, alarms := range []string{"0", "1"} {
 		follower := newTestNode(t, "zookeeper", nil)
 		if alarms == "1" {
-			backup, _ := treeBackup(t)
+			backup, _ := treeBackup(t, time.Time{})
 			follower.adminRequest("PUT", "/backup", backup)
 		}
 		for i, text := range []string{earlier, later} {

@@ -85,6 +85,7 @@ func (u *upload) add(header adminapi.BackupHeader, part adminapi.BackupPart) (er
 		if u.head.Floor, err = restoreFloor(r, header); err != nil {
 			return err
 		}
+		u.head.Time = max(u.head.Time, time.Now().UnixMilli())
 	}
 	command, err := part.Command(u.head, u.parts)
 	if err != nil || r.URL.Query().Has("dry-run") || !u.meter.mayFit() {

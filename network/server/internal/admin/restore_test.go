@@ -90,7 +90,11 @@ func TestEveryRestoreStartsAboveTheEarlierLives(t *testing.T) {
 				backup := emptyTreeBackup(f.t, revision, time.Now())
 				virtualtime.Sleep(time.Duration(incarnation) * time.Second)
 				f.send("PUT /backup", backup).want(200)
-				zxid := f.node.StateMachine().(*tree.Tree).Zxid
+				restored := f.node.StateMachine().(*tree.Tree)
+				if restored.Time != time.Now().UnixMilli() { // A rescue would take the zxid for one that is ahead of the clock.
+					f.t.Errorf("the tree's time is %d", restored.Time)
+				}
+				zxid := restored.Zxid
 				if zxid <= seen || zxid < int64(revision) {
 					f.t.Errorf("incarnation %d of the backup at %#x starts at %#x, and clients have seen %#x", incarnation, revision, zxid, seen)
 				}
