@@ -78,7 +78,23 @@ func (s *swarm) drawIsolatedCommit(at time.Duration) time.Duration {
 	if !slices.Contains(s.protocol.Notes(), protocols.Delivered) { // One of its types of message announces a commit.
 		event = &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.Below(typesMax)}
 	}
-	absence := s.Between(timeout, 3*timeout)
+	if s.run.Links.Kind == protocols.Datagram && !s.can.IsOpaque {
+		s.holdOneMessage(at, timeout, event)
+	}
+	absence := s.Between(timeout, 3*timeout/2)
+	if s.leaderNote() != "" { // The others need time for an election.
+		absence *= 2
+	}
 	s.addInPeriod(spec.Entry{At: at, On: event, Within: timeout, Action: spec.Partition{Cut: s.drawMinorityWith(thatNode), For: absence}})
 	return at + absence
+}
+
+// holdOneMessage holds a message that some node sends to the others, so that it is outdated when the given event releases it.
+func (s *swarm) holdOneMessage(at, length time.Duration, until *spec.Event) {
+	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs}, Only: spec.ThatType, First: 1, For: length, Until: until}
+	for id := range protocols.NodeID(s.servers()) {
+		hold.Links.Pairs = append(hold.Links.Pairs, spec.TargetPair{From: thatNode, To: spec.Target{Node: id + 1}})
+	}
+	event := &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.Below(typesMax)}
+	s.addInPeriod(spec.Entry{At: at, On: event, Within: (length / 2).Truncate(time.Microsecond), Action: hold})
 }
