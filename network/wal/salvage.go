@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"math"
 	"os"
 	"slices"
@@ -225,9 +226,16 @@ func (s *Store) readFromArchive(disk protocols.Disk) []Reading {
 	return nil
 }
 
-// skipTo accounts for the frames that are missing before f, if there are any.
+// skipTo accounts for the frames that are missing before f, if there are any, and forgets the suspects that they or f may replace.
 func (s *salvageState) skipTo(f frame) {
 	s.mayLackPointer = s.mayLackPointer || f.sequence > s.sequence+1
+	end := f.earlierEnd()
+	if f.sequence > s.sequence+1 {
+		end = s.unreplacedEnd(&f)
+	}
+	if end < s.next {
+		maps.DeleteFunc(s.suspects, func(index uint64, _ []byte) bool { return index >= end })
+	}
 	s.dropReplacedRecords(f)
 }
 

@@ -308,3 +308,28 @@ func TestSalvageTakesNoTruncatedRecordForItsReplacement(t *testing.T) {
 		}
 	}
 }
+
+// A rescue would take a truncated record's ID for that of the one in its place, and "repair" that from a deposed leader's log.
+func TestOnlyTheLastRecordAtAnIndexIsASuspect(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 1 << 20
+		f.open()
+		entry := func(text string) protocols.Write { return protocols.Append{Record: Entry{Text: text}} }
+		f.persist(entry("kept"), entry("orphan"))
+		f.persist(protocols.Truncate{From: 2})
+		f.persist(entry("acknowledged"))
+		f.persist(entry("later"))
+		f.close()
+		path := slices.Max(f.segmentPaths())
+		damage := func(text string, offset int, wrong []byte) {
+			f.overwrite(path, bytes.Index(f.readFile(path), []byte(text))+offset, wrong)
+		}
+		damage("kept", 0, []byte("w"))
+		damage("orphan", 0, []byte("X"))
+		damage("acknowledged", -wal.HeaderBytes/2, make([]byte, wal.HeaderBytes/2+4))
+		readings, err := f.readings()
+		if f.must(err); !maps.Equal(readings[0].Suspects, map[uint64]protocols.Record{1: Entry{Text: "wept"}}) {
+			t.Errorf("the suspects are %v", readings[0].Suspects)
+		}
+	})
+}
