@@ -106,6 +106,9 @@ func (s State) rebased(c realnode.Copy, backup State) State {
 		h.Ancestors = lineOf(&backup.Header)
 	}
 	if from := &backup.Header; result.Tree != nil {
+		if s.Header.Time.After(h.Time) { // It belongs to that revision, which would otherwise seem to be ahead of the clock.
+			h.Time = s.Header.Time
+		}
 		if isOfAncestor(h, from) && from.Time.Unix() > 0 && h.Time.Unix() > 0 { // The unreadable restore has raised the zxid.
 			floor := tree.RestoreFloor(int64(min(from.Revision, math.MaxInt64)), from.Time.UnixNano(), h.Time.UnixNano())
 			h.Revision = max(h.Revision, uint64(min(floor, tree.MaxLoadedZxid)))
