@@ -135,7 +135,7 @@ func (r *run) saveWhatIsLeft(d disaster) (_ backup, isUsable bool) {
 // depends on the data of znodes. If the only copy of some is wrong, nothing shows which later requests were refused. The owner's
 // may then take effect, in the znodes that the command names.
 func (r *run) ledgerAfter(d disaster, attempt result) *ledger {
-	if !r.hasUndone || d.damaged == 0 || d.isInSnapshot || d.hasIntactCopy || attempt.code == 0 {
+	if d.damaged == 0 || d.damagedValue > r.valueAfterUndo || d.isInSnapshot || d.hasIntactCopy || attempt.code == 0 {
 		return &r.ledger
 	}
 	listed := result{output: attempt.output + attempt.afterGap}
@@ -143,7 +143,7 @@ func (r *run) ledgerAfter(d disaster, attempt result) *ledger {
 	for _, w := range r.ledger.writes {
 		changes := maps.Clone(w.changes)
 		maps.DeleteFunc(changes, func(name, _ string) bool { return !strings.HasPrefix(name, appPath) || !r.isNamed(name, listed) })
-		if w.outcome == refused {
+		if w.outcome == refused && w.begin > r.firstUndo {
 			revived = append(revived, &write{changes, w.begin, w.end, unknown})
 		}
 	}

@@ -3,6 +3,7 @@
 package procedures
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -20,7 +21,6 @@ import (
 func (r *run) undo(f fault) {
 	z := r.clients.(*znodeClients)
 	before, formerIdentities := r.current, z.czxids
-	r.hasUndone = true
 	subtree := pick(r.random, appPath, appPath, queuePath, queuePath, "/")
 	points := z.makeMistake(subtree)
 	if r.random.IntN(4) > 0 {
@@ -141,6 +141,7 @@ func (r *run) attemptUndo(u undo, f fault, args ...string) (attempt result, isDi
 		r.sleep(abandonTime)
 	}
 	whole := r.observe()
+	r.firstUndo, r.valueAfterUndo = cmp.Or(r.firstUndo, began), r.newValue()
 	isDone = r.checkAttempt("an undo", attempt, isDisturbed, whole, u.effect(listed, began, r.ledger.now())...)
 	return attempt, isDisturbed, isDone
 }
