@@ -148,7 +148,8 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 	if !state.endsCleanly() || len(s.segments) == 0 || s.openSegment().isReused || s.openSegment().key == nil {
 		err = s.startSegment(damagedIndices...)
 	} else {
-		s.segmentFile, err = s.fs.Open(s.segmentPath(s.openSegment().first))
+		s.segmentFileName = s.segmentPath(s.openSegment().first)
+		s.segmentFile, err = s.fs.Open(s.segmentFileName)
 	}
 	if err != nil {
 		return err

@@ -29,7 +29,7 @@ var ErrVanished = errors.New("was deleted, moved, replaced or unmounted while th
 
 // checkFilesAreInPlace returns an error unless a restart would find the open segment, and the folder to which it belongs.
 func (s *Store) checkFilesAreInPlace() error {
-	name := s.segmentPath(s.openSegment().first)
+	name := s.segmentFileName
 	err := s.segmentFile.CheckName(name)
 	if err == nil && s.options.LogDir != "" {
 		name = s.path(syncMarkerName)

@@ -252,7 +252,7 @@ func (s *Store) startSegment(damagedIndices ...uint64) error {
 	if s.segmentFile = file; err != nil {
 		return err
 	}
-	s.isSegmentNew = true
+	s.segmentFileName, s.isSegmentNew = s.segmentPath(next.first), true
 	if next.key, err = drawKey(); err != nil {
 		return err
 	}
