@@ -110,12 +110,16 @@ func TestInvalidInterventions(t *testing.T) {
 	}
 }
 
-func TestConnectionBrokenByHandExplainsALostLeader(t *testing.T) {
+func TestFaultByHandExplainsALostLeader(t *testing.T) {
 	lab := newTestLab(t)
 	scenario := parseScenario(t, lab, "{name: x, protocol: zab, until: 12s, workload: {random: {rate: 3/s}}, liveness: {within: 3s}, expect: {all: {liveness: holds}}}")
-	broken := trace.Intervention{After: 300, Choose: &sim.Choice{Kind: sim.Break, Node: 1, Peer: 3}}
-	report := must(lab.Run(t.Context(), scenario, Options{Seed: 1, Interventions: []trace.Intervention{broken}}))
-	if !report.Passed() {
-		t.Errorf("a correct cluster fails: %+v", report.Verdicts)
+	for name, intervention := range map[string]trace.Intervention{
+		"break": {After: 300, Choose: &sim.Choice{Kind: sim.Break, Node: 1, Peer: 3}},
+		"delay": {After: 699, Delay: &trace.Delay{Choice: sim.Choice{Kind: sim.Deliver, Node: 1, Peer: 3, ID: 427}, By: 1500 * time.Millisecond}},
+	} {
+		report := must(lab.Run(t.Context(), scenario, Options{Seed: 1, Interventions: []trace.Intervention{intervention}}))
+		if !report.Passed() {
+			t.Errorf("after a %s, a correct cluster fails: %+v", name, report.Verdicts)
+		}
 	}
 }

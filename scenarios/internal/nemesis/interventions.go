@@ -95,7 +95,10 @@ func (n *Nemesis) applyIntervention(i *trace.Intervention) (tookEffect bool, err
 		}
 		return simulator.Choose(*i.Choose)
 	case i.Delay != nil:
-		return simulator.Postpone(i.Delay.Choice, i.Delay.By), nil
+		if tookEffect = simulator.Postpone(i.Delay.Choice, i.Delay.By); tookEffect {
+			n.config.Faults.RecordInstant(sim.FaultLinks, n.world.Now)
+		}
+		return tookEffect, nil
 	case i.Request != nil: // The runner has added it to its client's script.
 		return true, nil
 	case i.InjectFault != nil && i.At > 0:
