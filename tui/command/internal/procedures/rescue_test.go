@@ -25,11 +25,13 @@ type disaster struct {
 	// lagging is a node that was paused at the end, or 0. calm is a moment before which all nodes had every write.
 	lagging int
 	calm    moment
+	// valueAfterCalm sorts after the values of those writes.
+	valueAfterCalm string
 }
 
 // causeDisaster stops all nodes while clients work, and destroys some disks.
 func (r *run) causeDisaster() (d disaster) {
-	d.calm = r.ledger.now()
+	d.calm, d.valueAfterCalm = r.ledger.now(), r.newValue()
 	stop := r.startClients(false)
 	if !r.kind.isSharded && r.random.IntN(2) == 0 {
 		d.lagging = pick(r.random, r.leader(), pick(r.random, nodeIDs...))
@@ -67,7 +69,10 @@ func (r *run) damageSurvivor(d disaster) (_ disaster, correct func()) {
 	intact := r.filesOf(id, pattern)
 	if d.damagedValue = r.damageDisk(id, pattern); d.damagedValue != "" {
 		d.damaged, d.isInSnapshot = id, pattern == snapshotFiles
-		d.hasIntactCopy = !r.kind.isSharded && !d.isInSnapshot && slices.ContainsFunc(d.survivors, func(other int) bool { return other != id && r.hasInLog(other, d.damagedValue) })
+		d.hasIntactCopy = !r.kind.isSharded && !d.isInSnapshot && slices.ContainsFunc(d.survivors, func(other int) bool {
+			// A deposed leader may have the request in an entry that was never committed, and its successor in another.
+			return other != id && r.hasInLog(other, d.damagedValue) && (other != d.lagging || d.damagedValue < d.valueAfterCalm)
+		})
 		r.counts["damaged survivor"]++
 	}
 	return d, func() {

@@ -56,7 +56,7 @@ func (r *run) undo(f fault) {
 
 // makeMistake deletes a subtree, or changes znodes in it. It returns the ways in which an operator can name the moment before.
 func (z *znodeClients) makeMistake(subtree string) (points []string) {
-	conn := z.connect()
+	conn := z.connect() // The server may still make an older session reconnect, if an export has changed its password.
 	defer conn.Close()
 	z.must(logIn(conn))
 	stat, err := conn.Set(lockPath, nil, -1)
@@ -71,7 +71,7 @@ func (z *znodeClients) makeMistake(subtree string) (points []string) {
 	if acl := pick(z.random, aclsByProtection...); subtree != "/" || !slices.Equal(acl, openACL) { // An outsider would delete everything.
 		z.must(z.setACL(conn, subtree, acl))
 	}
-	z.must(z.set(subtree, z.newValue()))
+	z.must(z.set(conn, subtree, z.newValue()))
 	return points
 }
 

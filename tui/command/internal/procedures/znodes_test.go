@@ -132,9 +132,9 @@ func (z *znodeClients) create(conn *zk.Conn, name, data string, flags int32, acl
 	return err
 }
 
-func (z *znodeClients) set(name, data string) error {
+func (z *znodeClients) set(conn *zk.Conn, name, data string) error {
 	return z.change(state{name: describeData(data)}, func() error {
-		_, err := z.owner.Set(name, []byte(data), -1)
+		_, err := conn.Set(name, []byte(data), -1)
 		return err
 	})
 }
@@ -193,7 +193,7 @@ func (z *znodeClients) work(onlyAdds bool) {
 			return err
 		})
 	case choice < 6:
-		if errors.Is(z.set(setting, value), zk.ErrNoNode) {
+		if errors.Is(z.set(z.owner, setting, value), zk.ErrNoNode) {
 			z.create(z.owner, setting, value, 0, acl)
 		}
 	case onlyAdds:
