@@ -13,12 +13,12 @@ import (
 
 func TestFencedWritersTakeTurnsAndSpareLinkedCopies(t *testing.T) {
 	name := t.TempDir() + "/account"
-	var written []uint64
+	turns := make(chan uint64, 20) // The race detector does not know that a file's lock orders the writers.
 	var writers sync.WaitGroup
-	for token := range uint64(20) {
+	for token := range uint64(cap(turns)) {
 		writers.Go(func() {
 			err := WriteFenced(name, token, func() error {
-				written = append(written, token)
+				turns <- token
 				return os.Link(name+".token", fmt.Sprint(name, token))
 			})
 			if _, isStale := errors.AsType[*StaleTokenError](err); err != nil && !isStale {
@@ -27,10 +27,13 @@ func TestFencedWritersTakeTurnsAndSpareLinkedCopies(t *testing.T) {
 		})
 	}
 	writers.Wait()
-	for i, token := range written {
+	close(turns)
+	var previous uint64
+	for token := range turns {
 		copied, err := os.ReadFile(fmt.Sprint(name, token))
-		if strings.TrimSpace(string(copied)) != fmt.Sprint(token) || i > 0 && written[i-1] > token {
-			t.Errorf("the tokens %v have written, and the copy after %d has %q; %v", written, token, copied, err)
+		if strings.TrimSpace(string(copied)) != fmt.Sprint(token) || previous > token {
+			t.Errorf("token %d has written after %d, and the copy then has %q; %v", token, previous, copied, err)
 		}
+		previous = token
 	}
 }
