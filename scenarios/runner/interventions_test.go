@@ -117,8 +117,12 @@ func TestFaultByHandExplainsALostLeader(t *testing.T) {
 		"break": {After: 300, Choose: &sim.Choice{Kind: sim.Break, Node: 1, Peer: 3}},
 		"delay": {After: 699, Delay: &trace.Delay{Choice: sim.Choice{Kind: sim.Deliver, Node: 1, Peer: 3, ID: 427}, By: 1500 * time.Millisecond}},
 	} {
-		report := must(lab.Run(t.Context(), scenario, Options{Seed: 1, Interventions: []trace.Intervention{intervention}}))
-		if !report.Passed() {
+		options := Options{Seed: 1, Interventions: []trace.Intervention{intervention}}
+		x := must(lab.Prepare(scenario, &scenario.Runs[0], options))
+		if err := x.Execute(t.Context()); err != nil || !x.Interventions()[0].TookEffect {
+			t.Fatalf("the %s has had no effect: %v", name, err)
+		}
+		if report := must(lab.Run(t.Context(), scenario, options)); !report.Passed() {
 			t.Errorf("after a %s, a correct cluster fails: %+v", name, report.Verdicts)
 		}
 	}

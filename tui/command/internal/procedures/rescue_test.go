@@ -83,7 +83,7 @@ func (r *run) damageSurvivor(d disaster) (_ disaster, correct func()) {
 }
 
 // extraRescues is how many other damages of each disaster are tried. A rescue costs far less than the chain before it.
-var extraRescues = 2
+const extraRescues = 2
 
 // rescue follows lost-majority.md, or commit.md for shards.
 func (r *run) rescue(f fault) {
