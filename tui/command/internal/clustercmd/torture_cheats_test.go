@@ -16,7 +16,7 @@ func TestLeaderCommand(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil || os.Getenv("QUORUMLAB_LARGE") == "" {
 		t.Skip("this test needs python3, and QUORUMLAB_LARGE=1")
 	}
-	needNamespaces(t)
+	needClientPrograms(t)
 	for leader, want := range map[string]struct {
 		code int
 		says string
@@ -45,7 +45,7 @@ func TestCheatingServersDoNotPass(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil || os.Getenv("QUORUMLAB_LARGE") == "" {
 		t.Skip("this test needs python3, and QUORUMLAB_LARGE=1")
 	}
-	needNamespaces(t)
+	needClientPrograms(t)
 	const (
 		outage    = "timeline=[{at: 8s, crash: all, for: 2s}]"
 		blackout  = "timeline=[{at: 8s, crash: all, power: true, for: 2s}]"

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/effort"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -21,6 +22,13 @@ func needNamespaces(t *testing.T) {
 	if exec.Command("sh", "-c", `PATH=$PATH:/usr/sbin:/sbin; unshare --user --map-root-user --net --pid --fork --mount-proc ip link add type veth`).Run() != nil {
 		t.Skip("this machine lacks the programs unshare and ip, or allows no namespaces")
 	}
+}
+
+// needClientPrograms is needNamespaces for a server whose workload is that of a program.
+func needClientPrograms(t *testing.T) {
+	t.Helper()
+	needNamespaces(t)
+	effort.SkipUnlessWhole(t, "../../../..")
 }
 
 // A server that is seen only from outside is caught with a stale read, and the report shows it.
@@ -45,7 +53,7 @@ func TestTortureOfAForeignServer(t *testing.T) {
 // A kill reaches a server that has left its process group, so its lock on a file is free at the restart.
 func TestKillReachesADaemon(t *testing.T) {
 	t.Parallel()
-	needNamespaces(t)
+	needClientPrograms(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "server.yaml")
 	const text = `{name: x, port: 2181, client: zookeeper, files: {zoo.cfg: "dataDir=data\nclientPort=2181\nadmin.enableServer=false"},
@@ -63,7 +71,7 @@ func TestKillReachesADaemon(t *testing.T) {
 // Even a daemon that a node has started ends when torture is killed. It holds a named pipe open until then.
 func TestKilledTortureLeavesNoProcess(t *testing.T) {
 	t.Parallel()
-	needNamespaces(t)
+	needClientPrograms(t)
 	dir := t.TempDir()
 	file, pipe := filepath.Join(dir, "server.yaml"), filepath.Join(dir, "pipe")
 	text := fmt.Sprintf("{name: x, port: 1, client: cat, start: \"setsid sh -c 'echo up; exec tail -f /dev/null' >%s; exit\"}", pipe)

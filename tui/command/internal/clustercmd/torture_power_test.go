@@ -21,8 +21,11 @@ func TestNodeWithoutPowerIsSilent(t *testing.T) {
 		"proxy": {scenario}, "namespaces": {scenario, "--netns"}, "foreign": {"--server", "testdata/cheats/server.yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "proxy" {
+			switch name {
+			case "namespaces":
 				needNamespaces(t)
+			case "foreign":
+				needClientPrograms(t)
 			}
 			if _, err := exec.LookPath("python3"); err != nil && name == "foreign" {
 				t.Skip("this server needs python3")
