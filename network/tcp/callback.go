@@ -58,7 +58,10 @@ func (d *Driver) answerCallback(h hello) []byte {
 	return reply.encode()
 }
 
-var errOtherCaller = errors.New("the node there is not the caller")
+var (
+	errOtherCaller = errors.New("the node there is not the caller")
+	errNoAnswer    = errors.New("nothing answers there in time")
+)
 
 // LoginConn is a connection from Config.Listener on which the caller may log in.
 type LoginConn interface {
@@ -93,7 +96,7 @@ func (d *Driver) verifyCaller(conn net.Conn, h hello) error {
 	case err := <-gone:
 		return err
 	case <-time.After(d.callbackTimeout()):
-		cause = errors.New("nothing answers there in time")
+		cause = errNoAnswer
 	case <-callback.done:
 		if !slices.Contains(callback.calls, h.Secret.hash()) {
 			cause = cmp.Or(callback.err, errOtherCaller)
@@ -176,10 +179,13 @@ func (p *peer) nextCallback() *callback {
 
 // callBack asks the node at the addresses of id for its open calls to this node.
 func (d *Driver) callBack(id protocols.NodeID) ([]secretHash, error) {
-	ctx, cancel := context.WithTimeout(d.ctx, d.callbackTimeout())
+	deadline := time.Now().Add(d.callbackTimeout())
+	ctx, cancel := context.WithDeadline(d.ctx, deadline)
 	defer cancel()
 	conn, answer, err := d.config.dialAndGreet(ctx, id, d.callerAddresses(id), hello{IsCallback: true, Identity: d.Identity()})
-	if err != nil {
+	if err != nil && !time.Now().Before(deadline) { // The first caller's wait ends at the same moment.
+		return nil, errNoAnswer
+	} else if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
