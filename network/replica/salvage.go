@@ -203,7 +203,7 @@ func readFolder[M StateMachine[C, R, S], C, R, S any](newMachine func() M, dir s
 	if err := typesOf[C, R, S]().checkFolder(dir); err != nil {
 		return nil, err
 	}
-	return realnode.ReadFolder(dir, "", func(name string) (protocols.Protocol, error) {
+	return realnode.ReadFolder(dir, "", nil, func(name string) (protocols.Protocol, error) {
 		protocol := Protocol(name).Description()
 		if protocol.Name == "" {
 			return protocol, fmt.Errorf("no replica runs the protocol %s", name)

@@ -75,8 +75,8 @@ type frame struct {
 	payload []byte
 	// damaged is true if the payload does not match its tag. The payload is then nil.
 	damaged bool
-	// unverified is what the file has in place of a damaged payload.
-	unverified []byte
+	// suspect is set if damaged is true.
+	suspect *suspect
 	// offset is where recovery has found the frame in its segment's file.
 	offset int
 }
@@ -142,8 +142,8 @@ func parseFrame(b []byte, segment uint64, key *segmentKey) (f frame, size int) {
 	f = decodeNumbers(b[numbersOffset:])
 	f.kind = frameKind(b[kindOffset])
 	f.payload = b[headerBytes:size:size]
-	if !bytes.HasPrefix(b[payloadTagOffset:], key.tag(partPayload, sequence, f.payload)) {
-		f.payload, f.unverified, f.damaged = nil, f.payload, true
+	if s := (suspect{f.payload, b[payloadTagOffset:], sequence, key}); !s.matchesTag() {
+		f.payload, f.suspect, f.damaged = nil, new(s), true
 	}
 	return f, size
 }

@@ -111,7 +111,7 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	state := &salvageState{suspects: map[uint64][]byte{}}
+	state := &salvageState{suspects: map[uint64]*suspect{}}
 	if err := s.salvageSegments(state, names, damagedSuffix, math.MaxUint64); err != nil {
 		return nil, err
 	}
@@ -127,15 +127,10 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 	if marker.next > 1 || len(segmentsAmong(names, damagedSuffix)) == 0 {
 		state.skipTo(frame{sequence: marker.sequence + 1, bounds: marker.bounds})
 	}
+	suspects := s.examineSuspects(state)
 	readings, err := s.listReadings(state, names)
 	if errors.Is(err, errLogLost) && isMarkerValid && marker.next <= 1 {
 		return nil, ErrNoData
-	}
-	suspects := map[uint64]protocols.Record{}
-	for index, payload := range state.suspects {
-		if record, err := s.options.Codec.DecodeCompatible(payload); err == nil {
-			suspects[index] = record
-		}
 	}
 	for i := range readings {
 		readings[i].Suspects = suspects
@@ -155,8 +150,8 @@ type salvageState struct {
 	hasLostPointer bool
 	// hasLostMeta is true if a start has found the metadata damaged, as it does if the log's end is unknown.
 	hasLostMeta bool
-	// suspects holds the payloads of the damaged records, by index.
-	suspects map[uint64][]byte
+	// suspects holds the damaged records, by index.
+	suspects map[uint64]*suspect
 }
 
 // listReadings decodes state, and combines it with the snapshots among the files with the given names.
@@ -234,7 +229,7 @@ func (s *salvageState) skipTo(f frame) {
 		end = s.unreplacedEnd(&f)
 	}
 	if end < s.next {
-		maps.DeleteFunc(s.suspects, func(index uint64, _ []byte) bool { return index >= end })
+		maps.DeleteFunc(s.suspects, func(index uint64, _ *suspect) bool { return index >= end })
 	}
 	s.dropReplacedRecords(f)
 }
@@ -289,7 +284,8 @@ func (s *Store) salvageSegments(state *salvageState, names []string, suffix stri
 func withRepairedRecords(content segmentContent, key *segmentKey) (frames []frame) {
 	for i, previous := range content.frames {
 		frames = append(frames, previous)
-		rest := content.file[previous.offset+headerBytes+len(previous.payload)+len(previous.unverified):]
+		rest := content.file[previous.offset:]
+		rest = rest[headerBytes+binary.BigEndian.Uint32(rest[lengthOffset:]):]
 		if i+1 < len(content.frames) {
 			rest = rest[:content.frames[i+1].offset-(len(content.file)-len(rest))]
 		}
@@ -351,7 +347,7 @@ func (s *Store) salvageFrame(state *salvageState, f frame) error {
 	case f.damaged && f.kind != kindRecord:
 		return nil
 	case f.damaged:
-		state.suspects[f.next-1] = f.unverified
+		state.suspects[f.next-1] = f.suspect
 	case f.kind == kindSnapshot:
 		state.mayLackPointer, state.hasLostPointer = false, false
 	case f.kind == kindSegmentStart:

@@ -333,3 +333,22 @@ func TestOnlyTheLastRecordAtAnIndexIsASuspect(t *testing.T) {
 		}
 	})
 }
+
+func TestSalvageTakesOnlyTheCorrectionThatTheTagConfirms(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 1 << 20
+		f.open()
+		f.persist(protocols.Append{Record: Entry{Text: "wept, kept"}})
+		f.persist(protocols.Append{Record: Entry{Text: "later"}})
+		f.close()
+		path := slices.Max(f.segmentPaths())
+		f.overwrite(path, bytes.Index(f.readFile(path), []byte("kept")), []byte("w"))
+		for right, want := range map[string]protocols.Record{"kept": Entry{Text: "wept, kept"}, "lept": nil} {
+			f.options.Corrections = map[[2]string]bool{{"wept", right}: true, {"later", "water"}: true}
+			disk, err := f.salvage()
+			if f.must(err); !slices.Equal(disk.Log, []protocols.Record{want, Entry{Text: "later"}}) {
+				t.Errorf("with %s for wept, the log is %v", right, disk.Log)
+			}
+		}
+	})
+}

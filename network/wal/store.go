@@ -54,6 +54,9 @@ type Options struct {
 	// written. problem completes a sentence about the file, such as "is damaged". The recovered
 	// protocols.Disk shows which data is affected.
 	OnDamage func(file, problem string)
+	// Corrections holds guesses for Salvage: a text that may stand in a damaged record, and one of the same length that
+	// was written in its place. The record's tag shows whether that is so.
+	Corrections map[[2]string]bool
 	// Monitor, if not nil, measures how long the store waits for the file system.
 	Monitor *Monitor
 }

@@ -40,8 +40,8 @@ const TypesFile = "types.json"
 var storedIdentity = regexp.MustCompile(`(?s)^(.*?) node (\d+), (\S+)(.*)$`)
 
 // ReadFolder reads a folder and changes nothing. logDir is the folder of its log, or "" if the log is in dir or where dir
-// says. The error wraps wal.ErrInUse if the node is running.
-func ReadFolder(dir, logDir string, findProtocol func(name string) (protocols.Protocol, error)) (*Folder, error) {
+// says. corrections is as in wal.Options. The error wraps wal.ErrInUse if the node is running.
+func ReadFolder(dir, logDir string, corrections map[[2]string]bool, findProtocol func(name string) (protocols.Protocol, error)) (*Folder, error) {
 	f := &Folder{Dir: dir}
 	stored, err := wal.ReadIdentity(dir)
 	if err != nil {
@@ -54,7 +54,7 @@ func ReadFolder(dir, logDir string, findProtocol func(name string) (protocols.Pr
 	if err != nil {
 		return nil, err
 	}
-	options.Identity, options.LogDir, options.IsProvisional = stored, logDir, nil
+	options.Identity, options.LogDir, options.IsProvisional, options.Corrections = stored, logDir, nil, corrections
 	options.OnDamage = func(file, problem string) {
 		if text := file + " " + problem; !slices.Contains(f.Damage, text) {
 			f.Damage = append(f.Damage, text)

@@ -93,6 +93,15 @@ func (h *history) miss(events func()) {
 
 func (h *history) open() *Folder {
 	h.t.Helper()
+	folder, err := OpenFolder(h.write(), "")
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	return folder
+}
+
+func (h *history) write() (dir string) {
+	h.t.Helper()
 	typeCodec, codecErr := codec.NewCodec(kv.Types().With(bootstrap.Types(), zookeeper.Protocol("zookeeper", zab.Protocol()).Types))
 	dir, synced := h.t.TempDir(), make(chan error, 1)
 	store := wal.New(dir, wal.Options{Codec: typeCodec, Identity: "test node 1, zookeeper", Retention: wal.Retention{Snapshots: math.MaxInt}})
@@ -104,12 +113,10 @@ func (h *history) open() *Folder {
 		store.Persist(protocols.Persist{Mark: uint64(i + 1), Writes: writes})
 		storeErr = errors.Join(storeErr, <-synced)
 	}
-	storeErr = errors.Join(storeErr, store.Close())
-	folder, err := OpenFolder(dir, "")
-	if err != nil || storeErr != nil {
-		h.t.Fatal(err, storeErr)
+	if err := errors.Join(storeErr, store.Close()); err != nil {
+		h.t.Fatal(err)
 	}
-	return folder
+	return dir
 }
 
 func TestPointGivesItsStateOrAnError(t *testing.T) {

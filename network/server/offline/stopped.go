@@ -27,13 +27,18 @@ func ReadStopped(data, logs string, findProtocol func(name string) (protocols.Pr
 		return State{}, fmt.Errorf("%s is the folder of an embedded replica, whose types only its own program knows\n"+
 			"  hint: call replica.Salvage there; see network/server/runbooks/lost-majority.md", data)
 	}
-	folder, err := realnode.ReadFolder(ownSubfolder(data), ownSubfolder(logs), findProtocol)
-	if err != nil {
-		return State{}, err
+	for corrections := map[[2]string]bool{}; ; { // A corrected record changes what the undos after it compare.
+		folder, err := realnode.ReadFolder(ownSubfolder(data), ownSubfolder(logs), corrections, findProtocol)
+		if err != nil {
+			return State{}, err
+		}
+		s, err := stateOf(folder)
+		s.folders = []string{folder.Dir, cmp.Or(ownSubfolder(logs), wal.LogFolder(folder.Dir))}
+		tried := len(corrections)
+		if maps.Copy(corrections, s.forecast.Mismatches); len(corrections) == tried {
+			return s, err
+		}
 	}
-	s, err := stateOf(folder)
-	s.folders = []string{folder.Dir, cmp.Or(ownSubfolder(logs), wal.LogFolder(folder.Dir))}
-	return s, err
 }
 
 // stateOf returns all that is readable in a folder.

@@ -3,6 +3,7 @@ package tree
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"quorumlab/protocols"
 )
@@ -11,8 +12,14 @@ import (
 // could succeed, and a queue's entry could get another number. A damaged record often still decodes. Its data cannot be
 // trusted, but a trial with it shows how the later requests have ended.
 
-// A Forecast holds the results of the clients' requests in such a trial, for each time that the log has them.
-type Forecast map[attemptID]forecastResult
+// A Forecast is what such a trial shows. The zero Forecast shows nothing.
+type Forecast struct {
+	// results holds those of the clients' requests, for each time that the log has them.
+	results map[attemptID]forecastResult
+	// Mismatches holds, in both orders, the values of equal length that an undo may have found to differ. If one is only a
+	// damaged form of the other, the undo has gone another way than it did, and the record must be corrected.
+	Mismatches map[[2]string]bool
+}
 
 // An attemptID tells apart the copies of a request that was deferred, postponed or submitted again. It does not depend on
 // where a log begins.
@@ -43,7 +50,8 @@ type queueCounter struct {
 
 // Forecast applies commands up to the first that is nil.
 func (t *Tree) Forecast(commands []protocols.Command) Forecast {
-	f, results, unexecuted := Forecast{}, map[requestID]forecastResult{}, map[requestID][]attemptID{}
+	f := Forecast{map[attemptID]forecastResult{}, map[[2]string]bool{}}
+	results, unexecuted := map[requestID]forecastResult{}, map[requestID][]attemptID{}
 	latest := maps.Clone(t.Sessions) // This keeps those that end. A request of any other connection shows that the trial is astray.
 	for _, command := range commands {
 		if command == nil {
@@ -51,12 +59,16 @@ func (t *Tree) Forecast(commands []protocols.Command) Forecast {
 		}
 		batch, isBatch := BatchOf(command)
 		if !isBatch {
-			t.Apply(command)
+			wasApplying := t.Staged.Phase == GraftApplying
+			if t.Apply(command); !wasApplying && t.Staged.Phase == GraftApplying {
+				f.compareWithTree(t)
+			}
 			continue
 		}
 		operations := map[requestID]*Operation{}
 		for i := range batch.Entries {
 			operations[batch.Entries[i].id()] = &batch.Entries[i].Operation
+			f.compareWithWrite(&t.Staged, &batch.Entries[i].Operation)
 		}
 		for _, o := range t.Execute(batch, nil) {
 			switch _, hasResult := results[o.id()]; {
@@ -76,13 +88,46 @@ func (t *Tree) Forecast(commands []protocols.Command) Forecast {
 				continue
 			}
 			for _, earlier := range unexecuted[attempt.requestID] {
-				f[earlier] = forecastResult{}
+				f.results[earlier] = forecastResult{}
 			}
 			delete(unexecuted, attempt.requestID)
-			f[attempt] = result
+			f.results[attempt] = result
 		}
 	}
 	return f
+}
+
+// compareWithTree compares each staged znode with the one of its name, and with those that an earlier undo may have made of it.
+func (f Forecast) compareWithTree(t *Tree) {
+	byCzxid := map[int64][]string{}
+	for z := range t.Znodes() {
+		byCzxid[z.Czxid] = append(byCzxid[z.Czxid], z.Data)
+	}
+	for key, packed := range t.Staged.Nodes.All() {
+		former := unpack(packed)
+		present, _ := t.node(undoPath(key))
+		if f.compare(former.Data, present.Data); !slices.Contains(byCzxid[former.Czxid], former.Data) {
+			for _, data := range byCzxid[former.Czxid] {
+				f.compare(former.Data, data)
+			}
+		}
+	}
+}
+
+// compareWithWrite is for a request that comes between the steps of an undo.
+func (f Forecast) compareWithWrite(s *StagedGraft, o *Operation) {
+	if former, isStaged := s.znode(o.Path); isStaged {
+		f.compare(former.Data, o.Data)
+	}
+	for i := range o.Parts {
+		f.compareWithWrite(s, &o.Parts[i])
+	}
+}
+
+func (f Forecast) compare(a, b string) {
+	if len(a) == len(b) && a != b {
+		f.Mismatches[[2]string{a, b}], f.Mismatches[[2]string{b, a}] = true, true
+	}
 }
 
 // isOfOpenConnection reports whether the outcome is that of a client's request which has reached the znodes.
@@ -116,7 +161,7 @@ func countersBefore(o *Operation, result Result) (counters []queueCounter) {
 func (r *replay) executeAsForecast(batch BudgetedBatch) (outcomes Outcomes) {
 	var spent Work
 	for i, e := range batch.Entries {
-		expected, isForecast := r.forecast[batch.attemptID(i)]
+		expected, isForecast := r.forecast.results[batch.attemptID(i)]
 		if isForecast && expected.zxid == 0 || !isForecast && batch.endsAfter(spent) {
 			continue
 		}
@@ -129,7 +174,7 @@ func (r *replay) executeAsForecast(batch BudgetedBatch) (outcomes Outcomes) {
 		single.Entries = []Entry{e}
 		for _, o := range r.Execute(single, nil) {
 			if !isForecast && o.isOfOpenConnection() { // The damage has hit more than data, and has led the trial astray.
-				r.forecast = nil
+				r.forecast = Forecast{}
 			}
 			if _, isWrite := r.hasSucceeded[o.id()]; isWrite && o.Needs == 0 && !o.Result.Failed() {
 				r.addRepeated(&e.Operation, o.Result)

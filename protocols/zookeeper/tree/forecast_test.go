@@ -2,6 +2,7 @@ package tree
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -23,6 +24,15 @@ type loggedScene struct {
 	writes     int
 	budget     Work
 	isBatching bool
+}
+
+func newLoggedScene(t *rapid.T) *loggedScene {
+	s := &loggedScene{T: t, tree: New(), refused: map[string]bool{}}
+	for _, identities := range [][]Identity{{{Scheme: superScheme}}, nil} {
+		done := s.apply(Batch{Entries: []Entry{{Operation: Operation{Op: CreateSession, Identities: identities}}}}).(Outcomes)[0]
+		s.clients = append(s.clients, &client{tree: s.tree, session: done.Result.Session, attachment: 1})
+	}
+	return s
 }
 
 func (s *loggedScene) apply(command protocols.Command) protocols.Result {
@@ -89,11 +99,7 @@ func countJobs(t *Tree) map[string]int {
 // With a forecast, no refused write succeeds after a gap, and no job is lost or doubled. Without one, the queue is then named.
 func TestRequestsAfterAGapEndAsTheyDid(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := loggedScene{T: t, tree: New(), refused: map[string]bool{}}
-		for _, identities := range [][]Identity{{{Scheme: superScheme}}, nil} {
-			done := s.apply(Batch{Entries: []Entry{{Operation: Operation{Op: CreateSession, Identities: identities}}}}).(Outcomes)[0]
-			s.clients = append(s.clients, &client{tree: s.tree, session: done.Result.Session, attachment: 1})
-		}
+		s := newLoggedScene(t)
 		s.apply(Batch{Entries: []Entry{s.clients[0].entry(Operation{Op: Create, Path: "/large", Data: strings.Repeat(" ", 50_000), ACL: everybody})}})
 		s.do(s.clients[0], create("/queue", 0))
 		first := len(s.log)
@@ -114,19 +120,78 @@ func TestRequestsAfterAGapEndAsTheyDid(t *testing.T) {
 		for _, e := range s.log[gap].(BudgetedBatch).Entries {
 			lost[e.Operation.Data] = true
 		}
-		for _, forecast := range []Forecast{New().Forecast(s.log), nil} {
+		for _, forecast := range []Forecast{New().Forecast(s.log), {}} {
 			salvaged := New()
 			doubts := salvaged.ApplyWithGaps(damaged, forecast)
-			isNamed := slices.Contains(doubts.Lacking, "/queue/job-") || forecast == nil && slices.Contains(doubts.Repeated, "/queue")
+			isNamed := slices.Contains(doubts.Lacking, "/queue/job-") || forecast.results == nil && slices.Contains(doubts.Repeated, "/queue")
 			for z := range salvaged.Znodes() {
-				if s.refused[z.Data] && (forecast != nil || !isNamed) {
+				if s.refused[z.Data] && (forecast.results != nil || !isNamed) {
 					t.Fatalf("%s has the data of a refused write", z.Path)
 				}
 			}
 			got := countJobs(salvaged)
 			for data := range countJobs(s.tree) {
-				if (got[data] == 0 && !lost[data] && !isNamed) || got[data] > 1 && (forecast != nil || !isNamed) {
+				if (got[data] == 0 && !lost[data] && !isNamed) || got[data] > 1 && (forecast.results != nil || !isNamed) {
 					t.Fatalf("the job %s is there %d times, with %+v", data, got[data], doubts)
+				}
+			}
+		}
+	})
+}
+
+// Each value in the log is damaged in turn. Only an undo looks at data, so only a mismatch in one may mislead the trial.
+func TestTrialIsRightOrSuspectsTheDamagedValue(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := newLoggedScene(t)
+		owner := s.clients[0]
+		write := func(o Operation) {
+			o.Data = rapid.SampledFrom([]string{"a", "b"}).Draw(t, "data")
+			s.apply(BudgetedBatch{Time: int64(len(s.log)), Entries: []Entry{owner.entry(o)}})
+		}
+		write(create("/queue", 0))
+		write(create("/queue/job-", PersistentSequential))
+		backup := persistentZnodes(s.tree)
+		work := func() {
+			switch rapid.IntRange(0, 2).Draw(t, "work") {
+			case 0:
+				write(Operation{Op: SetData, Path: "/queue", Version: rapid.Int32Range(0, 2).Draw(t, "version")})
+			case 1:
+				for _, job := range s.tree.Read(owner.session, at(GetChildren, "/queue")).Children {
+					write(at(Delete, "/queue/"+job))
+				}
+				write(at(Delete, "/queue"))
+				write(create("/queue", 0))
+				fallthrough
+			default:
+				write(create("/queue/job-", PersistentSequential))
+			}
+		}
+		for id := range uint64(3) {
+			stage := StageGraft{ID: id + 1, Root: "/queue", Part: 1, Last: true, Nodes: slices.Clone(backup), SparesNewer: true}
+			for _, command := range []protocols.Command{stage, AdvanceGraft{}} {
+				if rapid.Bool().Draw(t, "busy") {
+					work()
+				}
+				s.apply(command)
+			}
+		}
+		work()
+		want := New().Forecast(s.log).results
+		damage := func(data *string) {
+			right := *data
+			*data = strings.ToUpper(right)
+			if got := New().Forecast(s.log); !reflect.DeepEqual(got.results, want) && !got.Mismatches[[2]string{*data, right}] {
+				t.Fatalf("with %q for %q the requests end otherwise, and the mismatches are %v", *data, right, got.Mismatches)
+			}
+			*data = right
+		}
+		for _, command := range s.log {
+			switch c := command.(type) {
+			case BudgetedBatch:
+				damage(&c.Entries[0].Operation.Data)
+			case StageGraft:
+				for i := range c.Nodes {
+					damage(&c.Nodes[i].Data)
 				}
 			}
 		}

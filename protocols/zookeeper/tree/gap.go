@@ -47,8 +47,7 @@ type replay struct {
 	paths map[requestID][]string
 	// isRebased is true while the znodes and the zxid are right again, because no gap has followed a Rebase.
 	isRebased bool
-	// forecast is nil if nothing shows how the requests after a gap have ended.
-	forecast Forecast
+	forecast  Forecast
 	// repeated becomes Doubts.Repeated.
 	repeated map[string]bool
 }
@@ -65,7 +64,7 @@ type Doubts struct {
 	Repeated []string
 }
 
-// ApplyWithGaps applies commands, among which nil stands for an unreadable one. forecast may be nil.
+// ApplyWithGaps applies commands, among which nil stands for an unreadable one.
 //
 // It serves to salvage data. A replica must never call it.
 func (t *Tree) ApplyWithGaps(commands []protocols.Command, forecast Forecast) Doubts {

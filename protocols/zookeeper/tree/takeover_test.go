@@ -111,7 +111,7 @@ func TestSalvageKeepsThePackedPartsAroundAGap(t *testing.T) {
 		}
 	}
 	commands[1] = nil
-	salvaged.ApplyWithGaps(commands, nil)
+	salvaged.ApplyWithGaps(commands, Forecast{})
 	children := 0
 	for z := range salvaged.Znodes() {
 		stat, _ := salvaged.Stat(z.Path)

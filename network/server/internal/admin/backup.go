@@ -110,7 +110,7 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 		if s.config.Store == TreeStore {
 			machine = tree.New()
 		}
-		Rebuild(machine, &header, &c, nil)
+		Rebuild(machine, &header, &c, tree.Forecast{})
 		if !local && c.Applied.Index > 0 {
 			header.Position = adminapi.Position{Epoch: c.Applied.Epoch, Index: c.Applied.Index, Revision: header.Revision}
 		}

@@ -29,10 +29,7 @@ type cluster struct {
 	awaitsRestore, compactsOften bool
 	// restored is what it was restored from.
 	restored state
-	// firstUndo is a moment before its first undo, or 0. valueAfterUndo sorts after all values that any has met.
-	firstUndo      moment
-	valueAfterUndo string
-	nodes          [4]*node
+	nodes    [4]*node
 }
 
 // A node is a running server or embedded replica.

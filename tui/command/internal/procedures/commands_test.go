@@ -22,8 +22,6 @@ import (
 type result struct {
 	code   int
 	output string
-	// afterGap holds the lines of a rescue that name a znode only because it was written after the damage. They excuse no lost write.
-	afterGap string
 }
 
 // names reports whether the output has a key or a path as a word.
@@ -73,12 +71,12 @@ func (c commands) restore(ctx context.Context, file string) result {
 	return c.operate(ctx, "restore", file)
 }
 
+// writtenAfterGap matches the lines that name a znode only because it was written after the damage. They excuse no lost write.
 var writtenAfterGap = regexp.MustCompile(`(?m)^.* was written after an unreadable record.*$`)
 
 func (c commands) rescue(file string, sources ...string) result {
 	args := slices.Concat([]string{"data", "backup"}, sources, []string{file})
 	first := c.quorumlab(c.ctx, args...)
-	first.afterGap = strings.Join(writtenAfterGap.FindAllString(first.output, -1), "\n")
 	first.output = writtenAfterGap.ReplaceAllString(first.output, "")
 	if first.code != cli.ExitInconclusive || exists(file) {
 		return first

@@ -131,28 +131,9 @@ func (r *run) saveWhatIsLeft(d disaster) (_ backup, isUsable bool) {
 	whole := r.tools.contents(file)
 	hasWrongValue := d.isInSnapshot && attempt.code != 0 && excuseWrongValue(d, whole, func(name string) bool { return named.file == "" || r.isNamed(name, attempt) })
 	owed := func(name string) moment { return max(r.owedByDisks(d, attempt, name, whole[name]), named.began) }
-	r.check("a rescue lacks a write that a disk or the backup has, or that it could name", r.ledgerAfter(d, attempt).violations(whole, owed, attempt.code == 0))
+	r.check("a rescue lacks a write that a disk or the backup has, or that it could name", r.ledger.violations(whole, owed, attempt.code == 0))
 	isConstantLost := slices.ContainsFunc(r.kind.constants, func(name string) bool { return whole[name] == "" })
 	return backup{file: file, contents: whole}, !hasWrongValue && !isConstantLost && r.ledger.violationsSince(0, whole) == nil
-}
-
-// ledgerAfter returns the ledger by which a rescue is checked. A log holds requests, and not their results, and what an undo does
-// depends on the data of znodes. If the only copy of some is wrong, nothing shows which later requests were refused. The owner's
-// may then take effect, in the znodes that the command names.
-func (r *run) ledgerAfter(d disaster, attempt result) *ledger {
-	if d.damaged == 0 || d.damagedValue > r.valueAfterUndo || d.isInSnapshot || d.hasIntactCopy || attempt.code == 0 {
-		return &r.ledger
-	}
-	listed := result{output: attempt.output + attempt.afterGap}
-	var revived []*write
-	for _, w := range r.ledger.writes {
-		changes := maps.Clone(w.changes)
-		maps.DeleteFunc(changes, func(name, _ string) bool { return !strings.HasPrefix(name, appPath) || !r.isNamed(name, listed) })
-		if w.outcome == refused && w.begin > r.firstUndo {
-			revived = append(revived, &write{changes, w.begin, w.end, unknown})
-		}
-	}
-	return r.ledger.with(revived...)
 }
 
 // isNamed reports whether a rescue has named a key or a znode. The ledger knows no job's path, and Salvage no program's keys.

@@ -3,7 +3,6 @@
 package procedures
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -141,7 +140,6 @@ func (r *run) attemptUndo(u undo, f fault, args ...string) (attempt result, isDi
 		r.sleep(abandonTime)
 	}
 	whole := r.observe()
-	r.firstUndo, r.valueAfterUndo = cmp.Or(r.firstUndo, began), r.newValue()
 	isDone = r.checkAttempt("an undo", attempt, isDisturbed, whole, u.effect(listed, began, r.ledger.now())...)
 	return attempt, isDisturbed, isDone
 }
