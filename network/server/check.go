@@ -155,7 +155,8 @@ func (s *server) describeListeners() (rows [][2]string) {
 		add("client", c.Listen.Clients, "without TLS; "+login)
 	}
 	add("secure client", z.Secure, withTLS+login)
-	add("metrics", httpAddress(c.Listen.Metrics), "only /metrics; no login is needed")
+	scrapes := nodeconfig.Admin{TLS: c.Metrics.TLS, Unified: c.Metrics.Unified, NeedClientAuth: cmp.Or(c.Metrics.ClientAuth, "need") == "need"}
+	add("metrics", httpAddress(c.Listen.Metrics), describeAdminTLS(scrapes)+"only /metrics; no login is needed")
 	admin := "no login is needed"
 	if needsLogin := s.adminNeedsLogin(isLoopback(httpAddress(c.Listen.Admin))); needsLogin && !s.hasAdminLogin() {
 		admin = "all but health, metrics and statistics are only for the owner of the data folder, because no login is configured"

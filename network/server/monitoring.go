@@ -15,7 +15,9 @@ func (s *server) listenForScrapes() error {
 	if err != nil {
 		return err
 	}
-	s.serveHTTP(tcp.LimitListener(tcp.ThrottleListener(listener), s.connectionLimits.Metrics), s.admin.MetricsHandler())
+	options := s.config.Metrics
+	s.metricsListener = tcp.LimitListener(tcp.ThrottleListener(listener), s.connectionLimits.Metrics)
+	s.serveHTTP(withTLS(s.metricsListener, s.portTLSConfig(portMetrics, options.ClientAuth), options.Unified), s.admin.MetricsHandler())
 	return nil
 }
 

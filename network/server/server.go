@@ -105,8 +105,8 @@ type server struct {
 	// portListeners are the listeners for ZooKeeper's clients.
 	portListeners []io.Closer
 	httpServers   []*http.Server
-	// adminListener is that of the admin port, below its TLS, or nil.
-	adminListener *tcp.LimitedListener
+	// adminListener and metricsListener are those of their ports, below TLS, or nil.
+	adminListener, metricsListener *tcp.LimitedListener
 	// ownerLogin is the login of the admin port if that needs one and the configuration has none, and otherwise "".
 	ownerLogin adminapi.OwnerLogin
 	// closers holds the HTTP listeners and the audit log file, which are closed when the server
@@ -335,7 +335,7 @@ const drainTimeout = 3 * time.Second
 func (s *server) drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
-	for _, listener := range []*tcp.LimitedListener{s.adminListener, s.commandListener} {
+	for _, listener := range []*tcp.LimitedListener{s.adminListener, s.metricsListener, s.commandListener} {
 		if listener != nil {
 			context.AfterFunc(ctx, listener.CloseConnections)
 		}
@@ -354,8 +354,10 @@ func (s *server) drain() {
 
 // close closes all listeners and files of the server, and stops the node.
 func (s *server) close() {
-	if s.adminListener != nil {
-		s.adminListener.CloseConnections()
+	for _, listener := range []*tcp.LimitedListener{s.adminListener, s.metricsListener} {
+		if listener != nil {
+			listener.CloseConnections()
+		}
 	}
 	for _, httpServer := range s.httpServers {
 		httpServer.Close()

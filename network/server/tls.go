@@ -20,9 +20,11 @@ import (
 
 // The ports that can use TLS, as the metrics name them.
 const (
-	portPeer   = "peer"
-	portClient = "client"
-	portAdmin  = "admin"
+	portPeer    = "peer"
+	portClient  = "client"
+	portAdmin   = "admin"
+	portMetrics = "metrics"
+	portDial    = "peer-dial"
 )
 
 // loadStores loads the key store and the trust store of each port that uses TLS. It notes in p if the other ends would
@@ -33,7 +35,10 @@ func (s *server) loadStores(p *startPlan) error {
 	for _, use := range []struct {
 		port, yamlPath string
 		files          *nodeconfig.TLS
-	}{{portPeer, "$.tls", c.TLS}, {portClient, "$.zookeeper.tls", c.ZooKeeper.TLS}, {portAdmin, "$.admin.tls", c.Admin.TLS}} {
+	}{
+		{portDial, "$.peerTLS.dial", c.PeerTLS.Dial}, {portPeer, "$.tls", c.TLS}, // The guard of the second covers both.
+		{portClient, "$.zookeeper.tls", c.ZooKeeper.TLS}, {portAdmin, "$.admin.tls", c.Admin.TLS}, {portMetrics, "$.metrics.tls", c.Metrics.TLS},
+	} {
 		if use.files == nil {
 			continue
 		}
@@ -68,7 +73,9 @@ const certificateHint = "reissue it, and keep its authority in this server's tru
 // they would refuse the present one.
 func (s *server) guardCertificate(port string) error {
 	c, stores := s.config, s.stores[port]
-	if port != portPeer {
+	if port == portDial {
+		return nil
+	} else if port != portPeer {
 		stores.SetCheck(func(present, next *keystore.Credentials) error {
 			if verifyForClients(present) != nil {
 				return nil
@@ -118,7 +125,7 @@ func (s *server) peerIdentity() *tcp.TLSIdentity {
 	}
 	options := s.config.PeerTLS
 	return &tcp.TLSIdentity{
-		Stores: s.stores[portPeer], Name: options.Name, NoReverseLookup: options.NoReverseLookup,
+		Stores: s.stores[portPeer], DialStores: s.stores[portDial], Name: options.Name, NoReverseLookup: options.NoReverseLookup,
 		ServerUsageSuffices: options.ServerUsageSuffices, AcceptsPlain: options.Unified, DialsPlain: options.DialPlain,
 	}
 }
@@ -166,29 +173,32 @@ func limitURIs(chain [][]byte, _ [][]*x509.Certificate) error {
 	return nil
 }
 
+// portTLSConfig returns the TLS configuration of a port, or nil if it has no TLS. clientAuth is want, none, or else need.
+func (s *server) portTLSConfig(port, clientAuth string) *tls.Config {
+	switch stores := s.stores[port]; {
+	case stores == nil:
+		return nil
+	case clientAuth == "want":
+		return newTLSConfig(stores, tls.RequestClientCert)
+	case clientAuth == "none":
+		return newTLSConfig(stores, tls.NoClientCert)
+	default:
+		return newTLSConfig(stores, tls.RequireAnyClientCert)
+	}
+}
+
 // clientTLSConfig returns the TLS configuration for clients, or nil if they use no TLS.
 func (s *server) clientTLSConfig() *tls.Config {
-	switch z := &s.config.ZooKeeper; {
-	case z.TLS == nil:
-		return nil
-	case z.ClientAuth == "want":
-		return newTLSConfig(s.stores[portClient], tls.RequestClientCert)
-	case z.ClientAuth == "none":
-		return newTLSConfig(s.stores[portClient], tls.NoClientCert)
-	}
-	return newTLSConfig(s.stores[portClient], tls.RequireAnyClientCert)
+	return s.portTLSConfig(portClient, s.config.ZooKeeper.ClientAuth)
 }
 
 // withAdminTLS adds TLS to the listener of the admin port, if the configuration asks for it.
 func (s *server) withAdminTLS(listener net.Listener) net.Listener {
-	options, clientAuth := s.config.Admin, tls.NoClientCert
-	if options.NeedClientAuth {
-		clientAuth = tls.RequireAnyClientCert
+	clientAuth := "none"
+	if s.config.Admin.NeedClientAuth {
+		clientAuth = "need"
 	}
-	if options.TLS == nil {
-		return listener
-	}
-	return withTLS(listener, newTLSConfig(s.stores[portAdmin], clientAuth), options.Unified)
+	return withTLS(listener, s.portTLSConfig(portAdmin, clientAuth), s.config.Admin.Unified)
 }
 
 // withTLS adds TLS to the listener of an HTTP port, unless config is nil. A unified port accepts plain HTTP too.
@@ -245,5 +255,8 @@ func describeAdminTLS(options nodeconfig.Admin) string {
 func watchStores(ctx context.Context, identity *tcp.TLSIdentity) {
 	for identity != nil && tcp.Sleep(ctx, time.Second) {
 		identity.Stores.Current()
+		if identity.DialStores != nil {
+			identity.DialStores.Current()
+		}
 	}
 }

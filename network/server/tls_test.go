@@ -162,7 +162,11 @@ func TestAuthorityChangesOnlyAsFarAsThePeerAllows(t *testing.T) {
 
 // getMetrics returns the metrics of the admin port over HTTPS, or "" if the request fails.
 func (s *testServer) getMetrics(certificate *tls.Certificate) string {
-	conn := tls.Client(s.connect(adminPort), &tls.Config{
+	return s.getMetricsAt(adminPort, certificate)
+}
+
+func (s *testServer) getMetricsAt(port int, certificate *tls.Certificate) string {
+	conn := tls.Client(s.connect(port), &tls.Config{
 		InsecureSkipVerify: true, GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate, nil },
 	})
 	defer conn.NetConn().Close()
@@ -193,6 +197,79 @@ func TestAdminTLSFollowsTheConfiguration(t *testing.T) {
 			}
 			if got != want {
 				c.Errorf("%s: got %v, want %v", options, got, want)
+			}
+		})
+	}
+}
+
+func TestMetricsTLSFollowsTheConfiguration(t *testing.T) {
+	// The results are for plain HTTP, and for HTTPS with no, an untrusted and a trusted certificate.
+	for options, want := range map[string][4]bool{
+		"unified: false":   {false, false, false, true},
+		"clientAuth: want": {false, true, false, true},
+		"clientAuth: none": {false, true, true, true},
+		"unified: true":    {true, false, false, true},
+	} {
+		withCluster(t, func(c *testCluster) {
+			trusted := c.issue("key", c.issue("ca", nil, "127.0.0.9", 9), "127.0.0.1", 1)
+			s := c.add(1, "zab", "metrics: {tls: {certificate: DIR/key, authority: DIR/ca}, "+options+"}")
+			s.edit("listen: {", "listen: {metrics: '127.0.0.1:9', ")
+			plain := s.start().connect(9)
+			io.WriteString(plain, "GET /metrics HTTP/1.0\r\n\r\n")
+			status, _ := bufio.NewReader(plain).ReadString('\n')
+			plain.Close()
+			got := [4]bool{
+				strings.Contains(status, " 200 "), s.getMetricsAt(9, &tls.Certificate{}) != "",
+				s.getMetricsAt(9, c.issue("other", nil, "127.0.0.1", 1)) != "", strings.Contains(s.getMetricsAt(9, trusted), `port="metrics"`),
+			}
+			if got != want {
+				c.Errorf("%s: got %v, want %v", options, got, want)
+			}
+		})
+	}
+}
+
+func TestPeersDialWithStoresOfTheirOwn(t *testing.T) {
+	for _, test := range []struct {
+		// The first three name the trust stores and the address in the certificate for dialing.
+		accepting, dialing, ip, options string
+		isReady                         bool
+	}{
+		{"clients", "servers", "", "", true},
+		{"clients", "servers", "", "serverUsageSuffices: true", true},
+		{"servers", "servers", "", "", false},
+		{"clients", "clients", "", "", false},
+		{"clients", "servers", "127.0.0.9", "", false},
+	} {
+		withCluster(t, func(c *testCluster) {
+			forServers, forClients := c.issue("servers", nil, "127.0.0.9", 9), c.issue("clients", nil, "127.0.0.9", 9)
+			var s *testServer
+			for id := 1; id <= 2; id++ {
+				s = c.add(id, "zab", fmt.Sprintf("tls: {certificate: DIR/accept%d, authority: DIR/%s}\n"+
+					"peerTLS: {name: host, noReverseLookup: true, dial: {certificate: DIR/dial%[1]d, authority: DIR/%[3]s}, %s}",
+					id, test.accepting, test.dialing, test.options), 1, 2)
+				c.issue(fmt.Sprint("accept", id), forServers, s.host, 1, x509.ExtKeyUsageServerAuth)
+				c.issue(fmt.Sprint("dial", id), forClients, cmp.Or(test.ip, s.host), 1, x509.ExtKeyUsageClientAuth)
+				s.start()
+			}
+			if got := s.call("GET /readyz", ""); strings.HasPrefix(got, "200") != test.isReady {
+				c.Errorf("%+v: got %s", test, got)
+			}
+			if !test.isReady {
+				return
+			}
+			for _, renewal := range []struct {
+				port, file string
+				issuer     *tls.Certificate
+				isUsed     bool
+			}{
+				{portDial, "dial2", forServers, false}, {portDial, "dial2", forClients, true},
+				{portPeer, "accept2", forClients, false}, {portPeer, "accept2", forServers, true},
+			} {
+				renewed := c.issue(renewal.file, renewal.issuer, s.host, 2)
+				if s.server.stores[renewal.port].Current().Expiry.Equal(renewed.Leaf.NotAfter) != renewal.isUsed {
+					c.Errorf("%s from %s: want it used: %t", renewal.file, renewal.issuer.Leaf.Subject, renewal.isUsed)
+				}
 			}
 		})
 	}
@@ -254,6 +331,7 @@ func TestCheckRefusesACertificateThatOthersWould(t *testing.T) {
 	}{
 		{named, "127.0.0.1", "ca", "", 1, nil},
 		{named, "127.0.0.1", "ca", "needs both extended key usages", 1, serverOnly},
+		{named + "\nssl.quorum.client.keyStore.location=DIR/other", "127.0.0.1", "ca", "in the key store for dialing", 1, serverOnly},
 		{named, "127.0.0.1", "ca", "expired", -1, nil},
 		{named, "127.0.0.1", "other", "unknown authority", 1, nil},
 		{named, "127.0.0.2", "ca", `not for "127.0.0.1"`, 1, nil},

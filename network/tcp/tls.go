@@ -43,19 +43,21 @@ type TLSIdentity struct {
 	// Stores provides the node's key and the trusted certificates. A change of the files applies to
 	// new connections, and existing ones continue.
 	Stores *keystore.Reloader
+	// DialStores, if not nil, replaces Stores when the node dials.
+	DialStores *keystore.Reloader
 	// Name says which name a peer's certificate must contain.
 	Name NameCheck
 	// NoReverseLookup is true if a peer that is configured by its IP address needs that address in
 	// its certificate. Otherwise the name that DNS gives for the address is accepted too.
 	NoReverseLookup bool
 	// ServerUsageSuffices is true if a peer that dials needs a certificate for server authentication,
-	// like one that is dialed, instead of one for client authentication.
+	// like one that is dialed, instead of one for client authentication. With DialStores, either will do.
 	ServerUsageSuffices bool
 	// AcceptsPlain is true if peers may also connect without TLS. They are then called back.
 	AcceptsPlain bool
 	// DialsPlain is true if this node connects to its peers without TLS.
 	DialsPlain bool
-	// trial, if not nil, is used instead of Stores when the node dials.
+	// trial, if not nil, is used instead of the stores when the node dials.
 	trial *keystore.Credentials
 }
 
@@ -65,7 +67,7 @@ func (i *TLSIdentity) client(conn net.Conn, id protocols.NodeID, cluster, addres
 	if i.DialsPlain {
 		return conn
 	}
-	credentials, serverName := cmp.Or(i.trial, i.Stores.Current()), PeerName(id, cluster)
+	credentials, serverName := cmp.Or(i.trial, cmp.Or(i.DialStores, i.Stores).Current()), PeerName(id, cluster)
 	if i.Name == HostName || i.Name == DialedHostName || i.Name == AnyName {
 		serverName, _, _ = net.SplitHostPort(address)
 	}
@@ -89,16 +91,13 @@ func (i *TLSIdentity) client(conn net.Conn, id protocols.NodeID, cluster, addres
 func (i *TLSIdentity) server(conn net.Conn) net.Conn {
 	config := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		liftLimit := LimitHandshake(conn)
-		credentials, usage := i.Stores.Current(), x509.ExtKeyUsageClientAuth
-		if i.ServerUsageSuffices {
-			usage = x509.ExtKeyUsageServerAuth
-		}
+		credentials := i.Stores.Current()
 		return credentials.Restrict(&tls.Config{
 			MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAnyClientCert, Certificates: []tls.Certificate{credentials.Certificate},
 			SessionTicketsDisabled: true,
 			VerifyConnection: func(state tls.ConnectionState) error {
 				liftLimit()
-				return verifyChain(state.PeerCertificates, credentials.Trusted, usage)
+				return i.verifyDialer(state.PeerCertificates, credentials.Trusted)
 			},
 		}), nil
 	}}
@@ -106,6 +105,16 @@ func (i *TLSIdentity) server(conn net.Conn) net.Conn {
 		return &unifiedConn{Conn: conn, config: config}
 	}
 	return tls.Server(conn, config)
+}
+
+// verifyDialer checks the chain of a node that dials.
+func (i *TLSIdentity) verifyDialer(chain []*x509.Certificate, trusted *x509.CertPool) error {
+	if i.ServerUsageSuffices {
+		if err := verifyChain(chain, trusted, x509.ExtKeyUsageServerAuth); err == nil || i.DialStores == nil {
+			return err
+		}
+	}
+	return verifyChain(chain, trusted, x509.ExtKeyUsageClientAuth)
 }
 
 // tlsLayer returns the TLS connection of a result of server or client that has been read from, or nil if it has none.
@@ -135,40 +144,59 @@ func (i *TLSIdentity) verifyPeer(conn net.Conn, id protocols.NodeID, cluster, ad
 // VerifySelf returns an error if the given node would not accept itself as a peer. Its peers usually have the same rules
 // and trust store. address is where they dial it, or "" if that is unknown.
 func (i *TLSIdentity) VerifySelf(id protocols.NodeID, cluster, address string) error {
-	errs := i.verifyOwn(i.Stores.Current(), id, cluster, address)
+	errs := i.verifyOwn(i.Stores.Current(), cmp.Or(i.DialStores, i.Stores).Current(), id, cluster, address)
 	return cmp.Or(errs[:]...)
 }
 
-// verifyOwn returns the errors of a node's own certificate under each of its rules: for the name, for being dialed, and for dialing.
-func (i *TLSIdentity) verifyOwn(c *keystore.Credentials, id protocols.NodeID, cluster, address string) (errs [3]error) {
-	chain, _ := x509.ParseCertificates(slices.Concat(c.Certificate.Certificate...)) // Package keystore has parsed them.
-	if len(chain) == 0 {
+// verifyOwn returns the errors of a node that dials itself, under each of its rules: for the names of the accepting and
+// the dialing end, and then for their chains.
+func (i *TLSIdentity) verifyOwn(accepting, dialing *keystore.Credentials, id protocols.NodeID, cluster, address string) (errs [4]error) {
+	chain, _ := x509.ParseCertificates(slices.Concat(accepting.Certificate.Certificate...)) // Package keystore has parsed them.
+	dialChain, _ := x509.ParseCertificates(slices.Concat(dialing.Certificate.Certificate...))
+	if len(chain) == 0 || len(dialChain) == 0 {
 		return errs
 	}
 	if needsAddress := i.Name == HostName || i.Name == DialedHostName; address != "" || !needsAddress {
 		errs[0] = i.verifyName(chain[0], id, cluster, address)
+		if i.DialStores != nil && i.Name != DialedHostName {
+			errs[1] = i.verifyName(dialChain[0], id, cluster, address)
+		}
 	}
-	errs[1] = verifyChain(chain, c.Trusted, x509.ExtKeyUsageServerAuth)
-	if !i.ServerUsageSuffices {
-		errs[2] = verifyChain(chain, c.Trusted, x509.ExtKeyUsageClientAuth)
+	errs[2], errs[3] = verifyChain(chain, dialing.Trusted, x509.ExtKeyUsageServerAuth), i.verifyDialer(dialChain, accepting.Trusted)
+	for _, rule := range []int{1, 3} {
+		if errs[rule] != nil && i.DialStores != nil {
+			errs[rule] = fmt.Errorf("in the key store for dialing: %w", errs[rule])
+		}
 	}
 	return errs
 }
 
-// GuardReloads keeps i.Stores from changing to files that fail VerifySelf. A rule that the present files break too does not
-// count. If running is not nil, the files are also tried on its peers.
+// GuardReloads keeps the stores from changing to files that fail VerifySelf. A rule that the present files break too does not
+// count. If running is not nil, the files with which the node dials are also tried on its peers.
 func (i *TLSIdentity) GuardReloads(id protocols.NodeID, cluster, address string, running *Driver) {
-	i.Stores.SetCheck(func(present, next *keystore.Credentials) error {
-		before := i.verifyOwn(present, id, cluster, address)
-		for rule, err := range i.verifyOwn(next, id, cluster, address) {
-			if err != nil && before[rule] == nil {
-				return fmt.Errorf("the peers would refuse this node: %w", err)
+	guard := func(stores *keystore.Reloader, dials bool, verify func(*keystore.Credentials) [4]error) {
+		stores.SetCheck(func(present, next *keystore.Credentials) error {
+			before := verify(present)
+			for rule, err := range verify(next) {
+				if err != nil && before[rule] == nil {
+					return fmt.Errorf("the peers would refuse this node: %w", err)
+				}
 			}
-		}
-		if running == nil || errors.Join(before[1:]...) != nil { // If all certificates have expired, one node must go first.
-			return nil
-		}
-		return running.tryCredentials(next)
+			if running == nil || !dials || errors.Join(before[2:]...) != nil { // If all certificates have expired, one node must go first.
+				return nil
+			}
+			return running.tryCredentials(next)
+		})
+	}
+	if i.DialStores == nil {
+		guard(i.Stores, true, func(c *keystore.Credentials) [4]error { return i.verifyOwn(c, c, id, cluster, address) })
+		return
+	}
+	guard(i.Stores, false, func(c *keystore.Credentials) [4]error {
+		return i.verifyOwn(c, i.DialStores.Current(), id, cluster, address)
+	})
+	guard(i.DialStores, true, func(c *keystore.Credentials) [4]error {
+		return i.verifyOwn(i.Stores.Current(), c, id, cluster, address)
 	})
 }
 
@@ -218,7 +246,7 @@ func verifyChain(chain []*x509.Certificate, trusted *x509.CertPool, usage x509.E
 		return err
 	}
 	if _, err := VerifyCertificate(chain, trusted, usage); err != nil {
-		return fmt.Errorf("%w: a server's certificate needs both extended key usages, serverAuth and clientAuth", err)
+		return fmt.Errorf("%w: a server's certificate needs both extended key usages, serverAuth and clientAuth, or each of two needs one", err)
 	}
 	return nil
 }

@@ -57,6 +57,8 @@ type Config struct {
 	PeerTLS PeerTLS `yaml:"peerTLS,omitempty"`
 	// Admin configures TLS at the admin address.
 	Admin Admin `yaml:"admin,omitempty"`
+	// Metrics configures TLS at Listen.Metrics.
+	Metrics Metrics `yaml:"metrics,omitempty"`
 	// HTTP controls access to the node's HTTP listeners.
 	HTTP HTTP `yaml:"http,omitempty"`
 	// Log controls the node's log output.

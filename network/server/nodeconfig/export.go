@@ -16,7 +16,7 @@ const defaultMaxBuffer = 1<<20 - 1
 // fileOnlyKeys holds the beginnings of the keys that ZooKeeper takes from no flag (QuorumPeerConfig.parseProperties).
 var fileOnlyKeys = []string{
 	"dataDir", "dataLogDir", "clientPort", "secureClientPort", "initLimit", "syncLimit", "peerType", "standaloneEnabled",
-	"reconfigEnabled", "dynamicConfigFile", "sslQuorum", "quorum.auth.", "server.", "group.", "weight.",
+	"reconfigEnabled", "dynamicConfigFile", "sslQuorum", "quorum.auth.", "server.", "group.", "weight.", "metricsProvider.",
 }
 
 // isMisplaced reports whether ZooKeeper overlooks a setting because of where or how it is written. This server is more lenient.

@@ -36,6 +36,12 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper. The limits on messages between servers grow with jute.maxbuffer."),
 	honoured(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "With the class "+prometheusProvider+
 		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Classes that are not part of ZooKeeper are refused."),
+	honoured(security, "metricsProvider.httpsPort metricsProvider.ssl.need.client.auth metricsProvider.ssl.want.client.auth "+
+		"metricsProvider.ssl.keyStore.location metricsProvider.ssl.keyStore.type metricsProvider.ssl.keyStore.password "+
+		"metricsProvider.ssl.trustStore.location metricsProvider.ssl.trustStore.type metricsProvider.ssl.trustStore.password "+
+		"metricsProvider.ssl.enabledProtocols metricsProvider.ssl.ciphersuites",
+		"That class serves HTTPS here, by default only to callers with a trusted certificate. If httpPort is the same port, it serves HTTP too; another is refused. "+
+			"The lists hold names, not patterns. The admin port still serves /metrics too."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
 	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads. After a restart it does so only if it was idle when it stopped, or has had a leader since."),
 	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered. The words dump, wchc and wchp leave out the paths that ACLs hide from a client without a login."),
@@ -76,6 +82,10 @@ var settingsTable = []settingGroup{
 	honoured(security, "ssl.quorum.keyStore.location ssl.quorum.keyStore.type ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath "+
 		"ssl.quorum.trustStore.location ssl.quorum.trustStore.type ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath",
 		"These stores are used by sslQuorum, portUnification, admin.forceHttps and admin.portUnification. They are read like those for clients."),
+	honoured(security, "ssl.quorum.client.keyStore.location ssl.quorum.client.keyStore.type ssl.quorum.client.keyStore.password ssl.quorum.client.keyStore.passwordPath "+
+		"ssl.quorum.server.trustStore.location ssl.quorum.server.trustStore.type ssl.quorum.server.trustStore.password ssl.quorum.server.trustStore.passwordPath",
+		"The first store replaces ssl.quorum.keyStore when a server dials, and the second replaces ssl.quorum.trustStore when it accepts a server. The admin port uses neither. "+
+			"With either, only the stores for dialing are tried on the peers before a reload."),
 	honoured(security, "ssl.enabledProtocols ssl.ciphersuites ssl.quorum.enabledProtocols ssl.quorum.ciphersuites",
 		"Nothing outside these lists is used. Of what they name, the server has TLSv1.2, TLSv1.3 and Go's secure cipher suites. "+
 			"TLSv1.3 is used only if TLS_AES_128_GCM_SHA256 is allowed; on processors without AES instructions, allow TLS_CHACHA20_POLY1305_SHA256 too. "+
@@ -86,7 +96,7 @@ var settingsTable = []settingGroup{
 		"All are true by default, whatever fips-mode says. The certificate of server N must name the host in its server.N line, an IP address of that host, "+
 			"or the name that a reverse lookup gives for that IP address. The common name counts if there is no subject alternative name."),
 	honoured(security, "ssl.quorum.clientAuth", "Unlike in ZooKeeper, a server that dials must always show a trusted certificate. "+
-		"With want or none, that certificate needs only the extended key usage serverAuth, and not clientAuth."),
+		"With want or none, that certificate needs only the extended key usage serverAuth, and not clientAuth. With separate stores for dialing, either will do."),
 	honoured(security, "admin.forceHttps admin.portUnification admin.needClientAuth", "The admin port uses HTTPS, or both HTTP and HTTPS. "+
 		"With admin.needClientAuth, every caller that uses HTTPS needs a trusted certificate, even for health and metrics. A certificate does not replace a login."),
 	honoured(security, "audit.enable", "Changes by clients and requests at the admin port are recorded in zookeeper_audit.log in dataDir. It is rolled over when it is full, and opened again at SIGHUP."),
@@ -111,9 +121,6 @@ var settingsTable = []settingGroup{
 
 	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
 	unsupported(security, "ssl.quorum.context.supplier.class", quorumTLS, ""),
-	unsupported(security, "ssl.quorum.client.keyStore.* ssl.quorum.server.trustStore.*", "Servers use the same stores when they dial and when they accept. "+
-		"For a certificate without the usage clientAuth, set ssl.quorum.clientAuth=want.", ""),
-	unsupported(security, "metricsProvider.httpsPort metricsProvider.ssl.*", "The port for metrics has no TLS. The admin port serves /metrics too, and has admin.forceHttps.", "", "-1"),
 	unsupported(security, "kerberos.canonicalizeHostNames", "Write each host in its server.N line as its principal has it.", "false"),
 	unsupported(security, "letAnySaslUserDoX", "No name in an ACL stands for all SASL users. Name each user, or require a login and use world:anyone.", ""),
 	unsupported(security, "authProvider authProvider.*", "Java classes cannot be plugged in. The schemes digest, ip, sasl and x509 are always available.",

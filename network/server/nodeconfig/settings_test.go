@@ -75,7 +75,7 @@ func TestProtectionsAreRefusedTogether(t *testing.T) {
 		"oraclePath=/oracle", "peerType=observer", "db.autocreate=false", "enforce.auth.enabled=yes", "admin.snapshot.enabled=no", "audit.enable=true # on",
 		// These keys are misspelt.
 		"sslquorum=true", "SSL.keystore.location=x", "enforce.auth.enable=true", "enforceAuthEnabled=true", "quorum.auth.new=1", "datalogdir=/log",
-		"dataLogsDir=/log", "clientPortAdress=127.0.0.1", "reconfigEnable=false", "Server.4=a:1:2", "server.x=a:1:2", "metricsProvider.ssl.keyStore.location=x", "quorumlab.http.logins=a:b",
+		"dataLogsDir=/log", "clientPortAdress=127.0.0.1", "reconfigEnable=false", "Server.4=a:1:2", "server.x=a:1:2", "metricsProvider.ssl.keyStore.path=x", "quorumlab.http.logins=a:b",
 	}
 	_, _, err := parseZooCfgText(t, minimalZooCfg+strings.Join(lines, "\n"), "")
 	got := refusals(t, err)

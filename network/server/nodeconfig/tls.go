@@ -23,6 +23,8 @@ type PeerTLS struct {
 	Unified bool `yaml:"unified,omitempty"`
 	// DialPlain makes the node dial without TLS, in the first round of a rolling upgrade.
 	DialPlain bool `yaml:"dialPlain,omitempty"`
+	// Dial, if not nil, replaces Config.TLS when the node dials.
+	Dial *TLS `yaml:"dial,omitempty"`
 }
 
 // Admin configures TLS at the admin address.
@@ -33,6 +35,16 @@ type Admin struct {
 	Unified bool `yaml:"unified,omitempty"`
 	// NeedClientAuth is true if a caller that uses HTTPS must show a trusted certificate.
 	NeedClientAuth bool `yaml:"needClientAuth,omitempty"`
+}
+
+// Metrics configures TLS at the address that serves only /metrics.
+type Metrics struct {
+	// TLS, if not nil, makes the address use HTTPS.
+	TLS *TLS `yaml:"tls,omitempty"`
+	// Unified makes it accept plain HTTP too.
+	Unified bool `yaml:"unified,omitempty"`
+	// ClientAuth says whether a caller shows a certificate: "need" (the default), "want" or "none".
+	ClientAuth string `yaml:"clientAuth,omitempty"`
 }
 
 // validateTLS returns a Problem for the first invalid setting of TLS, or nil.
@@ -48,6 +60,10 @@ func (c *Config) validateTLS() error {
 		return c.ErrorAt("$.peerTLS.dialPlain", "unified: true", "dialPlain needs unified")
 	case c.Admin.TLS == nil && c.Admin != Admin{}:
 		return c.ErrorAt("$.admin", example, "unified and needClientAuth need tls")
+	case c.Metrics != Metrics{} && (c.Metrics.TLS == nil || c.Listen.Metrics == ""):
+		return c.ErrorAt("$.metrics", example, "metrics needs tls and listen.metrics")
+	case !slices.Contains(clientAuthValues, c.Metrics.ClientAuth):
+		return c.ErrorAt("$.metrics.clientAuth", "write need, want or none", "clientAuth cannot be %q", c.Metrics.ClientAuth)
 	}
 	for _, use := range []struct {
 		path           string
@@ -55,6 +71,8 @@ func (c *Config) validateTLS() error {
 		needsAuthority bool
 	}{
 		{"$.tls", c.TLS, true},
+		{"$.peerTLS.dial", c.PeerTLS.Dial, true},
+		{"$.metrics.tls", c.Metrics.TLS, c.Metrics.ClientAuth != "none"},
 		{"$.zookeeper.tls", c.ZooKeeper.TLS, c.ZooKeeper.ClientAuth != "none"},
 		{"$.admin.tls", c.Admin.TLS, c.Admin.NeedClientAuth},
 	} {
@@ -71,21 +89,25 @@ func leavesDefault(p property) bool {
 		"sslQuorum", "portUnification", "admin.forceHttps", "admin.portUnification", "admin.needClientAuth", "client.secure",
 		"quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl",
 	}
-	return slices.Contains(switches, p.key) && strings.EqualFold(p.value, "false")
+	return slices.Contains(switches, p.key) && strings.EqualFold(p.value, "false") || p.key == "metricsProvider.httpsPort" && p.value == "-1"
 }
 
 // readStores reads the zoo.cfg keys of a key store and a trust store, which begin with prefix. user
-// is the key that asks for TLS, and yamlPath is the place of the result in a Config.
-func (p *zooCfgParser) readStores(user, prefix, yamlPath string, needsTrustStore bool) *TLS {
+// is the key that asks for TLS, and yamlPath is the place of the result in a Config. The store
+// of the role, "client.keyStore" or "server.trustStore", replaces the common one if it is set.
+func (p *zooCfgParser) readStores(user, prefix, role, yamlPath string, needsTrustStore bool) *TLS {
 	text := func(key string, field keystore.Field) string { return p.text(prefix+key, yamlPath+"."+string(field)) }
-	trustStore := "trustStore"
-	if p.text(prefix+"server.trustStore.location") != "" {
-		trustStore = "server.trustStore"
+	store := func(name string) string {
+		if strings.HasSuffix(role, name) && p.text(prefix+role+".location") != "" {
+			return role
+		}
+		return name
 	}
+	keyStore, trustStore := store("keyStore"), store("trustStore")
 	files := &TLS{
-		Certificate:           text("keyStore.location", keystore.FieldCertificate),
-		KeyPassword:           text("keyStore.password", keystore.FieldKeyPassword),
-		KeyPasswordPath:       text("keyStore.passwordPath", keystore.FieldKeyPasswordPath),
+		Certificate:           text(keyStore+".location", keystore.FieldCertificate),
+		KeyPassword:           text(keyStore+".password", keystore.FieldKeyPassword),
+		KeyPasswordPath:       text(keyStore+".passwordPath", keystore.FieldKeyPasswordPath),
 		Authority:             text(trustStore+".location", keystore.FieldAuthority),
 		AuthorityPassword:     text(trustStore+".password", keystore.FieldAuthorityPassword),
 		AuthorityPasswordPath: text(trustStore+".passwordPath", keystore.FieldAuthorityPasswordPath),
@@ -105,17 +127,22 @@ func (p *zooCfgParser) readStores(user, prefix, yamlPath string, needsTrustStore
 // checkStoreTypes refuses the types of stores that cannot be read. Which of the other types a file
 // has is recognized by its content.
 func (p *zooCfgParser) checkStoreTypes() {
-	for _, key := range []string{"ssl.keyStore.type", "ssl.trustStore.type", "ssl.server.trustStore.type", "ssl.quorum.keyStore.type", "ssl.quorum.trustStore.type"} {
+	for _, key := range []string{
+		"ssl.keyStore.type", "ssl.trustStore.type", "ssl.server.trustStore.type", "ssl.quorum.keyStore.type", "ssl.quorum.trustStore.type",
+		"ssl.quorum.client.keyStore.type", "ssl.quorum.server.trustStore.type", "metricsProvider.ssl.keyStore.type", "metricsProvider.ssl.trustStore.type",
+	} {
 		if !slices.Contains([]string{"", "PEM", "PKCS12", "JKS"}, strings.ToUpper(p.text(key))) {
 			p.reject(key, "use PEM, PKCS12 or JKS; keytool -importkeystore converts a store", "%v is not supported", p.properties[key])
 		}
 	}
 }
 
+var clientAuthValues = []string{"", "need", "want", "none"}
+
 // clientAuth returns the value of a key that is need, want or none, or "" if it is not set.
 func (p *zooCfgParser) clientAuth(key string) string {
 	value := strings.ToLower(p.text(key))
-	if !slices.Contains([]string{"", "need", "want", "none"}, value) {
+	if !slices.Contains(clientAuthValues, value) {
 		p.reject(key, "write need, want or none", "%s cannot be %q", key, value)
 	}
 	return value
@@ -131,7 +158,7 @@ func (p *zooCfgParser) readClientTLS() {
 		user = p.config.ZooCfg.origins["$.zookeeper.secure"].key // This is the server's own line.
 	}
 	if z.Secure != "" || z.Unified {
-		z.TLS, z.ClientAuth = p.readStores(user, "ssl.", "zookeeper.tls", clientAuth != "none"), clientAuth
+		z.TLS, z.ClientAuth = p.readStores(user, "ssl.", "server.trustStore", "zookeeper.tls", clientAuth != "none"), clientAuth
 	}
 	if p.boolean("client.secure", false) && z.TLS == nil {
 		p.reject("client.secure", "set secureClientPort, or remove this setting to start without TLS", "client.secure is true, but no client port has TLS")
@@ -162,11 +189,14 @@ func (p *zooCfgParser) readQuorumTLS() {
 	case c.TLS != nil:
 		p.reject(user, "remove one of the two", "%s and quorumlab.tls.certificate both configure TLS between servers", user)
 	default:
-		c.TLS, c.PeerTLS = p.readStores(user, "ssl.quorum.", "tls", true), options
+		c.TLS, c.PeerTLS = p.readStores(user, "ssl.quorum.", "server.trustStore", "tls", true), options
+		if p.text("ssl.quorum.client.keyStore.location") != "" || p.text("ssl.quorum.server.trustStore.location") != "" {
+			c.PeerTLS.Dial = p.readStores(user, "ssl.quorum.", "client.keyStore", "peerTLS.dial", true)
+		}
 	}
 }
 
-// readAdminTLS reads the settings of TLS at the admin port, where ZooKeeper uses the quorum's stores.
+// readAdminTLS reads the settings of TLS at the admin port, where ZooKeeper uses the quorum's common stores.
 func (p *zooCfgParser) readAdminTLS() {
 	isForced, isUnified := p.boolean("admin.forceHttps", false), p.boolean("admin.portUnification", false)
 	needsClientAuth, user := p.boolean("admin.needClientAuth", false), "admin.portUnification"
@@ -177,6 +207,6 @@ func (p *zooCfgParser) readAdminTLS() {
 	case needsClientAuth && !isForced && !isUnified:
 		p.reject("admin.needClientAuth", "set admin.forceHttps=true", "admin.needClientAuth=true has no effect without HTTPS")
 	case p.config.Listen.Admin != "" && (isForced || isUnified):
-		p.config.Admin = Admin{TLS: p.readStores(user, "ssl.quorum.", "admin.tls", needsClientAuth), Unified: !isForced, NeedClientAuth: needsClientAuth}
+		p.config.Admin = Admin{TLS: p.readStores(user, "ssl.quorum.", "", "admin.tls", needsClientAuth), Unified: !isForced, NeedClientAuth: needsClientAuth}
 	}
 }

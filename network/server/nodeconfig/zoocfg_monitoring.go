@@ -19,10 +19,34 @@ func (p *zooCfgParser) readMetricsProvider() {
 	switch class := p.text(key, "listen.metrics"); class {
 	case "", defaultProvider, nullProvider:
 	case prometheusProvider:
-		host, port := p.host("metricsProvider.httpHost"), p.port("metricsProvider.httpPort", "listen.metrics")
-		p.config.Listen.Metrics = net.JoinHostPort(cmp.Or(host, "0.0.0.0"), cmp.Or(port, "7000"))
+		p.readMetricsPort()
 	default:
 		p.reject(key, "write "+prometheusProvider+", or remove this setting", "the metrics provider %s is not supported", class)
+	}
+}
+
+// readMetricsPort reads the port for HTTP, HTTPS or both. -1 stands for none.
+func (p *zooCfgParser) readMetricsPort() {
+	const plainKey, secureKey, ssl = "metricsProvider.httpPort", "metricsProvider.httpsPort", "metricsProvider.ssl."
+	c, host := p.config, cmp.Or(p.host("metricsProvider.httpHost"), "0.0.0.0")
+	if !p.hasNumber(secureKey) || p.text(secureKey) == "-1" {
+		c.Listen.Metrics = net.JoinHostPort(host, cmp.Or(p.port(plainKey, "listen.metrics"), "7000"))
+		if key := ssl + "need.client.auth"; p.boolean(key, false) {
+			p.reject(key, "set "+secureKey, "%s=true has no effect without HTTPS", key)
+		}
+		return
+	}
+	port := p.port(secureKey, "listen.metrics")
+	c.Listen.Metrics, c.Metrics.Unified = net.JoinHostPort(host, port), p.hasNumber(plainKey) && p.text(plainKey) != "-1"
+	if c.Metrics.Unified && p.port(plainKey, "listen.metrics") != port { // ZooKeeper's guide promises both, but 3.10 opens only the one for HTTPS.
+		p.reject(plainKey, "remove it to serve only HTTPS, or give both the same port", "%s differs from %s, and metrics have only one port", plainKey, secureKey)
+	}
+	needs, wants := p.boolean(ssl+"need.client.auth", true), p.boolean(ssl+"want.client.auth", true)
+	c.Metrics.TLS = p.readStores(secureKey, ssl, "", "metrics.tls", needs)
+	if !needs && wants && c.Metrics.TLS.Authority != "" {
+		c.Metrics.ClientAuth = "want"
+	} else if !needs {
+		c.Metrics.ClientAuth = "none"
 	}
 }
 
