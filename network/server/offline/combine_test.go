@@ -3,11 +3,15 @@ package offline
 import (
 	"slices"
 	"testing"
+	"time"
 
+	"quorumlab/network/internal/realnode"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/restore"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // The last part of a restore is in doubt, and an earlier one is damaged.
@@ -42,5 +46,19 @@ func TestKeysInDamagedRecords(t *testing.T) {
 	}
 	if got := s.keysInDamagedRecords(); !slices.Equal(got, []string{"last"}) {
 		t.Errorf("the rescue names %q, want last", got)
+	}
+}
+
+// A backup whose zxid is ahead of its time would pass that lead on to every later cluster.
+func TestRebasedStateKeepsTheTimeOfItsZxid(t *testing.T) {
+	restored := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	backup := State{Tree: tree.New(), Header: adminapi.BackupHeader{Identity: "ancestor", Time: restored.Add(-time.Hour), Revision: 7}}
+	backup.Tree.Time = backup.Header.Time.UnixMilli()
+	folder := State{
+		Tree: tree.New(), Header: adminapi.BackupHeader{Identity: "heir", Time: restored, Revision: uint64(restored.UnixNano())},
+		newMachine: func() protocols.StateMachine { return tree.New() },
+	}
+	if h := folder.rebased(realnode.Copy{Snapshot: backup.Tree.Snapshot()}, backup).Header; !h.Time.Equal(restored) || h.Revision != folder.Header.Revision {
+		t.Errorf("the rescue is at zxid %d and %v", h.Revision, h.Time)
 	}
 }
