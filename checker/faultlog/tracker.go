@@ -51,7 +51,11 @@ type FaultTracker struct {
 }
 
 // NewFaultTracker takes the conditions of each link before any fault, and whether the named hold has kept back a message.
+// If normal is nil, links have no delay or loss.
 func NewFaultTracker(normal func(from, to protocols.NodeID) network.Conditions, hasHeldMessage func(name string) bool) FaultTracker {
+	if normal == nil {
+		normal = func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{} }
+	}
 	return FaultTracker{normal: normal, hasHeldMessage: hasHeldMessage, savedEdits: map[protocols.NodeID]sim.Edit{}, edits: map[protocols.NodeID]sim.Edit{}}
 }
 
@@ -101,11 +105,13 @@ func (t *FaultTracker) HasAffectedServers(servers int) bool {
 }
 
 // AffectsServers reports whether a fault of a link or of one of the given number of servers is in effect now.
-// That includes a loss of data that has not been repaired.
+// That includes a loss of data that has not been repaired, and an fsync that has outlasted the fault of its disk.
 func (t *FaultTracker) AffectsServers(servers int, now time.Duration) bool {
 	isInEffect := func(s span) bool { return s.to == sim.Forever && int(s.target.node) <= servers }
 	isUnrepaired := func(loss DiskLoss) bool { return t.NeedsRepair(loss.Node, now) }
-	return slices.ContainsFunc(t.spans, isInEffect) || slices.ContainsFunc(t.diskLosses, isUnrepaired)
+	isServer := func(id protocols.NodeID) bool { return int(id) <= servers }
+	return slices.ContainsFunc(t.spans, isInEffect) || slices.ContainsFunc(t.diskLosses, isUnrepaired) ||
+		slices.ContainsFunc(t.slowFsyncs, isServer)
 }
 
 // IsDown reports whether a node has crashed or halted, and has not been restarted.

@@ -120,7 +120,7 @@ type ac5Monitor struct{ baseMonitor }
 // fault ended long enough ago for the transaction to be decided.
 func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 	f, c := m.result, s.commits
-	timeout := decisionTimeout(s.view.Setup())
+	timeout, faultEnd := decisionTimeout(s.view.Setup()), s.view.HealthySince()
 	clusterSettled, now := c.hasSettled(s)
 	reportBlocked := func(detail i18n.Message) {
 		f.Exercised++
@@ -138,18 +138,18 @@ func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 				f.Exercised++
 			case settled:
 				reportBlocked(i18n.New("invariant.ac5.undecided", "Node", s.nodeName(b.node), "Txn", transactionName(t),
-					"Step", i18n.Step(b.step), "Time", now, "FaultEnd", c.lastFaultTime))
+					"Step", i18n.Step(b.step), "Time", now, "FaultEnd", faultEnd))
 			}
 		}
 		for _, node := range t.participants {
 			// Transactions whose coordinator has crashed get a lock one after the other, and each keeps it
 			// until it times out. So the protocol's own time counts from the last fault here.
-			if !settled || now < c.lastFaultTime+timeout || t.voteOf(node) != nil {
+			if !settled || now < faultEnd+timeout || t.voteOf(node) != nil {
 				continue
 			}
 			if p := ResourceOf(s.view.Node(node)); p != nil && p.Locked(t.id) > 0 {
 				reportBlocked(i18n.New("invariant.ac5.locks-held", "Node", s.nodeName(node), "Txn", transactionName(t),
-					"Count", p.Locked(t.id), "Time", now, "FaultEnd", c.lastFaultTime))
+					"Count", p.Locked(t.id), "Time", now, "FaultEnd", faultEnd))
 			}
 		}
 	}

@@ -274,11 +274,7 @@ func TestReportedDamageHolds(t *testing.T) {
 func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 	stuck := append(preparedTransfer(), announces(1, tx1, commitText), decides(1, tx1, commitText), crashes(3))
 	halts := does(3, protocols.Note{Kind: protocols.Halted, Text: "damaged"})
-	cut := testStep{prepare: func(w *sim.World) {
-		if err := w.Network.Cut("p", network.Isolate(3, 2)); err != nil {
-			panic(err)
-		}
-	}}
+	cut := testStep{fault: &sim.Fault{Kind: sim.CutLinks, Cut: "p", Pairs: network.Isolate(3, 2)}}
 	patient := testStep{prepare: func(w *sim.World) {
 		w.Setup().Protocol.Lab.SettleTicks = func(map[string]string) int { return 100_000 }
 	}}
@@ -290,6 +286,28 @@ func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 		"a long SettleTicks": append(slices.Clone(stuck), bootsParticipant(3), patient, advanceTo(5000)),
 	} {
 		if f := checkRun(t, acts)["ac5"]; f.Status != verdict.Holds || f.Exercised != 1 {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+}
+
+// A slow disk is an excuse until its last slow fsync has returned, and no longer.
+func TestTerminationIsDemandedAfterASlowFsync(t *testing.T) {
+	slows := testStep{
+		fault:   &sim.Fault{Kind: sim.SlowDisk, Node: 1, By: time.Minute},
+		prepare: func(w *sim.World) { w.Nodes[0].Disk.Syncing = 1 },
+	}
+	ends := testStep{fault: &sim.Fault{Kind: sim.SlowDisk, Node: 1}}
+	returns := testStep{choice: sim.Choice{Kind: sim.Sync, Node: 1}}
+	for name, test := range map[string]struct {
+		acts []testStep
+		want verdict.Status
+	}{
+		"the disk is slow":       {[]testStep{slows}, verdict.Holds},
+		"the fsync is under way": {[]testStep{slows, ends}, verdict.Holds},
+		"the fsync has returned": {[]testStep{slows, ends, returns}, verdict.Violated},
+	} {
+		if f := checkRun(t, append(slices.Concat(preparedTransfer(), test.acts), advanceTo(5000)))["ac5"]; f.Status != test.want {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}

@@ -10,8 +10,7 @@ import (
 )
 
 // commitTracker records the votes and decisions of distributed transactions, for the checks of
-// atomic commit. It also tracks faults, so that liveness checks know from when progress can be
-// required.
+// atomic commit.
 type commitTracker struct {
 	// transactions holds all transactions, in the order in which nodes first reported them.
 	transactions []*distributedTxn
@@ -27,8 +26,6 @@ type commitTracker struct {
 	halted map[protocols.NodeID]bool
 	// hadFault is true if any fault has occurred in this run.
 	hadFault bool
-	// lastFaultTime is the latest time at which a fault began or ended.
-	lastFaultTime time.Duration
 }
 
 // distributedTxn holds the votes and decisions that nodes have reported for one transaction.
@@ -82,7 +79,7 @@ func newCommitTracker() *commitTracker {
 // step. It is called before that step's commit votes and decisions are processed.
 func (c *commitTracker) beginStep(s *Set) {
 	step := s.step
-	c.lastFaultTime, c.hadFault = c.faultsAfter(step)
+	c.hadFault = c.hadFault || isFault(step)
 	c.stepIsRelevant = c.isInDoubt(step.Node)
 	switch e := step.Event.(type) {
 	case protocols.Recovered:
@@ -124,11 +121,10 @@ func (c *commitTracker) isInDoubt(node protocols.NodeID) bool {
 }
 
 // hasSettled reports whether the cluster is stable enough that transactions must make progress.
-// That is so if all nodes are up and connected, and enough time has passed since the last fault
-// (see minSettleTicks). It also returns the current time.
+// That is so if no node has halted, and no fault has been in effect for minSettleTicks. It also returns the current time.
 func (c *commitTracker) hasSettled(s *Set) (bool, time.Duration) {
 	settle, now := minSettleTicks*s.view.Setup().Tick, max(s.view.Now(), s.step.Time)
-	return s.view.IsHealthy() && len(c.halted) == 0 && now >= c.lastFaultTime+settle, now
+	return len(c.halted) == 0 && now-settle >= s.view.HealthySince(), now
 }
 
 // refreshPendingAmounts asks a participant how much money each unfinished transaction has yet to
@@ -151,24 +147,15 @@ func (t *distributedTxn) isUnfinished() bool {
 	return slices.ContainsFunc(t.votes, func(b txnVote) bool { return b.isInDoubt() || b.pendingAmount != 0 })
 }
 
-// faultsAfter returns the time at which a fault last began or ended, and whether there has been any
-// fault, up to and including the given simulator step. It does not update the tracker. Restarting
-// or resuming a node counts as the end of a fault. A lost message counts as a fault but leaves the
-// time unchanged, because links may be lossy throughout a run.
-func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
-	isFault := step.Fault != nil || step.Stopped != 0
+// isFault reports whether something goes wrong in a step, if only with one message.
+func isFault(step *sim.Step) bool {
 	switch step.Choice.Kind {
-	case sim.Crash, sim.FailSync, sim.Pause, sim.Break:
-		isFault = true
-	case sim.Drop, sim.Duplicate, sim.Corrupt:
-		return c.lastFaultTime, true // Links may be lossy throughout a run, so this does not postpone liveness.
+	case sim.Crash, sim.FailSync, sim.Pause, sim.Break, sim.Drop, sim.Duplicate, sim.Corrupt:
+		return true
 	case sim.Restart, sim.Resume:
-		return step.Time, c.hadFault
+		return false
 	}
-	if isFault {
-		return step.Time, true
-	}
-	return c.lastFaultTime, c.hadFault || step.Lost > 0
+	return step.Fault != nil || step.Stopped != 0 || step.Lost > 0
 }
 
 // recordNote records a node's report that it has started, voted on or decided a transaction, or

@@ -27,7 +27,9 @@ type testStep struct {
 	// stopped is the node that goes down in this step, or 0.
 	stopped protocols.NodeID
 	// lost is the number of messages that are lost in this step.
-	lost int
+	lost   int
+	fault  *sim.Fault
+	choice sim.Choice
 }
 
 // command is the write that clients send in handwritten runs.
@@ -185,10 +187,10 @@ func play(t rapid.TB, acts []testStep, observers ...sim.Observer) {
 		step := sim.Step{
 			Number: uint64(i + 1), Time: time.Duration(i+1) * time.Millisecond, Done: true,
 			Node: a.node, Event: a.event, Effects: a.effects, Client: a.client,
-			Stopped: a.stopped, Lost: a.lost,
+			Stopped: a.stopped, Lost: a.lost, Fault: a.fault, Choice: a.choice,
 		}
 		if _, isBoot := a.event.(protocols.Recovered); isBoot {
-			step.Choice.Kind = sim.Restart
+			step.Choice = sim.Choice{Kind: sim.Restart, Node: a.node}
 		}
 		for _, o := range observers {
 			o.Observe(w, &step)

@@ -3,6 +3,7 @@ package invariant
 import (
 	"slices"
 
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -39,6 +40,8 @@ type Set struct {
 	// view gives access to the nodes, disks and clocks at the simulator step being checked. It is
 	// nil before the first step.
 	view View
+	// observed is the view that Observe supplies.
+	observed simView
 	// step is the step being checked: an event of the run, with the outputs of the node that
 	// handled it.
 	step *sim.Step
@@ -151,9 +154,16 @@ func (s *Set) Verdicts() []verdict.Verdict {
 	return verdicts
 }
 
-// Observe checks the invariants against the next step of a simulated run. It implements
-// sim.Observer.
-func (s *Set) Observe(w *sim.World, step *sim.Step) { s.CheckStep((*simView)(w), step) }
+// Observe checks the invariants against the next step of a simulated run, whose links are perfect unless
+// a fault says otherwise. It implements sim.Observer.
+func (s *Set) Observe(w *sim.World, step *sim.Step) {
+	if s.observed.faults == nil {
+		s.observed.faults = new(faultlog.NewFaultTracker(nil, nil))
+	}
+	s.observed.World = w
+	s.observed.faults.Observe(w, step)
+	s.CheckStep(&s.observed, step)
+}
 
 // CheckStep checks the invariants against the next step of a run: an event, with the outputs of the
 // node that handled it. The caller must number the steps, and pass them in an order in which every

@@ -3,6 +3,7 @@ package invariant
 import (
 	"time"
 
+	"quorumlab/checker/faultlog"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
@@ -32,9 +33,9 @@ type View interface {
 	// Clock returns what a node's clock reads at the given true time. The result is meaningless if
 	// the source of the run has no true time (see MissingEvidence).
 	Clock(node protocols.NodeID, at time.Duration) time.Duration
-	// IsHealthy reports whether all nodes are running and can reach each other. The result is
-	// meaningless if the source of the run does not show faults (see MissingEvidence).
-	IsHealthy() bool
+	// HealthySince returns the time from which no fault has been in effect, or sim.Forever if one is now
+	// or the source of the run does not show faults (see MissingEvidence).
+	HealthySince() time.Duration
 }
 
 // Evidence is a kind of information about a run, such as disk contents or real time, that some
@@ -93,13 +94,13 @@ func WhyUnknown(i protocols.Invariant, missing MissingEvidence) (i18n.Message, e
 
 // simView lets the invariant checks read the nodes, disks, clocks and clients of a simulated
 // cluster.
-type simView sim.World
+type simView struct {
+	*sim.World
+	faults *faultlog.FaultTracker
+}
 
-// ViewOf returns the view of a simulated cluster.
-func ViewOf(w *sim.World) View { return (*simView)(w) }
-
-// Setup returns the fixed settings of the simulated run, such as node names and parameters.
-func (w *simView) Setup() *sim.Setup { return (*sim.World)(w).Setup() }
+// ViewOf returns the view of a simulated cluster. The tracker must observe each step before the checks do.
+func ViewOf(w *sim.World, faults *faultlog.FaultTracker) View { return &simView{w, faults} }
 
 // MissingEvidence reports nothing as missing: a simulation has all the information that invariants
 // need.
@@ -128,17 +129,10 @@ func (w *simView) Clock(id protocols.NodeID, at time.Duration) time.Duration {
 	return w.Nodes[id-1].Clock.Read(at)
 }
 
-// IsHealthy reports whether all nodes are running, not paused, and able to reach each other, and no disk hangs.
-func (w *simView) IsHealthy() bool {
-	for i := range w.Nodes {
-		if !w.Nodes[i].Up || w.Nodes[i].Paused || w.Nodes[i].Disk.Hung {
-			return false
-		}
-		for k := range w.Nodes {
-			if i != k && !w.Network.Reachable(w.Nodes[i].ID, w.Nodes[k].ID) {
-				return false
-			}
-		}
+// HealthySince returns the time from which no fault has been in effect, or sim.Forever.
+func (w *simView) HealthySince() time.Duration {
+	if w.faults.AffectsServers(len(w.Nodes), w.Now()) {
+		return sim.Forever
 	}
-	return true
+	return w.faults.ChangedAt()
 }

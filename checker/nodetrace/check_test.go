@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"quorumlab/checker/effort"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/record"
 	"quorumlab/checker/refine"
@@ -354,5 +355,5 @@ func TestRolledBackDisk(t *testing.T) {
 type monitorObserver struct{ record.Monitor }
 
 func (m monitorObserver) Observe(w *sim.World, step *sim.Step) {
-	m.CheckStep(invariant.ViewOf(w), step)
+	m.CheckStep(invariant.ViewOf(w, &faultlog.FaultTracker{}), step)
 }

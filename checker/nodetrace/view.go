@@ -60,9 +60,8 @@ func (r *Run) Clock(id protocols.NodeID, _ time.Duration) time.Duration {
 	return math.MaxInt64
 }
 
-// IsHealthy always returns false. Traces do not record faults, so they never show that all nodes
-// are up and connected.
-func (r *Run) IsHealthy() bool { return false }
+// HealthySince returns sim.Forever, because traces do not record faults.
+func (r *Run) HealthySince() time.Duration { return sim.Forever }
 
 // StartTime returns the wall-clock time at which the first node started. The times of replayed
 // events are relative to it.

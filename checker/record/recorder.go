@@ -85,6 +85,7 @@ type Recorder struct {
 	// lastDelivery is the last time at which a node applied an entry of the replicated log.
 	lastDelivery time.Duration
 	leaders      LeaderTracker
+	view         invariant.View
 	// hasParticipants is true once a node has started that takes part in atomic commit.
 	hasParticipants bool
 	// started holds the servers that have reported protocols.Started.
@@ -98,14 +99,12 @@ type Recorder struct {
 // returns an error if the protocol declares an invalid invariant.
 func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 	protocol := &w.Setup().Protocol
-	if config.Links == nil {
-		config.Links = func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{} }
-	}
 	r := &Recorder{
 		Faults: faultlog.NewFaultTracker(config.Links, config.HasHeldMessage),
 		config: config, world: w, can: w.Setup().Capabilities(), schedule: scheduleOf(config.Clients),
 		milestones: newMilestoneTracker(protocol.Lab.Milestones), inDoubt: newInDoubtMeter(), noteKinds: config.Expect.NoteKinds(),
 	}
+	r.view = invariant.ViewOf(w, &r.Faults)
 	r.initialVoters = w.Setup().Members
 	if config.Membership != nil && !config.HasApplications { // The setup may count the host of Maelstrom's services as a server.
 		r.initialVoters = config.Membership().Latest
@@ -172,7 +171,7 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	if r.hasParticipants {
 		r.commits.observeDisk(step)
 	}
-	r.monitors.CheckStep(invariant.ViewOf(w), step)
+	r.monitors.CheckStep(r.view, step)
 	if r.goals != nil && !r.config.Real {
 		r.goals.Observe(w, step)
 	}

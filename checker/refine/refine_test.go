@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
@@ -195,7 +196,7 @@ func (c *corrupter) Observe(w *sim.World, step *sim.Step) {
 			c.done = step.Number
 		}
 	}
-	c.CheckStep(withoutMemory{invariant.ViewOf(w)}, &shown) // The memory, which is not corrupted, is left out.
+	c.CheckStep(withoutMemory{invariant.ViewOf(w, &faultlog.FaultTracker{})}, &shown) // The memory, which is not corrupted, is left out.
 }
 
 // checkCorrupted runs a scenario with one effect replaced. It returns the verdict, and the step

@@ -146,9 +146,8 @@ func (v view) Now() time.Duration { return 0 }
 // Clock returns 0 as the reading of any node's clock, because explored states have no time.
 func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 
-// IsHealthy tells the invariant checkers whether they may assume that the cluster is free of
-// faults. During model checking they never may, so it returns false.
-func (v view) IsHealthy() bool { return false }
+// HealthySince returns sim.Forever, because a fault may follow any explored state.
+func (v view) HealthySince() time.Duration { return sim.Forever }
 
 // newObservation summarizes, for the invariant checkers, what the node c did in response to one
 // event. The summary includes the node's replies to clients and its notes (reports of actions such
