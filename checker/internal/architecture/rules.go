@@ -83,7 +83,7 @@ protocols/raft pure: protocols/codec protocols/kv protocols/mutant protocols/sup
 protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/support/grayfailure protocols/internal/...
 protocols/internal/simulation tests:
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
-	protocols/internal/compaction protocols/support/pages protocols/support/restore
+	protocols/internal/compaction protocols/support/grayfailure protocols/support/pages protocols/support/restore
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/simplepaxos pure: protocols/kv
 protocols/bootstrap pure: protocols/mutant

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/support/grayfailure"
 )
 
 // A coordinator begins a transaction only if that has a chance to finish. Other requests wait in Site.Deferred, where
@@ -72,6 +73,9 @@ func (s *Site) admit(p Protocol, now time.Duration, out *protocols.Effects) {
 			s.addLoad(loads, s.IDs.Next, c)
 			c.claim(claimed)
 		case obstacle != "" && (now-c.StartTime > s.Limits.Timeout || kept >= silentWaitersMax && obstacle == protocols.NoQuorum):
+			if s.checkDisk(now) { // What the request waits for cannot end here, so the client should turn elsewhere.
+				obstacle = protocols.NoQuorum
+			}
 			out.Refuse(c.Client, c.Request, obstacle)
 		default:
 			if kept == 0 && obstacle == protocols.Conflict { // Smaller transactions would starve it.
@@ -99,6 +103,11 @@ func (s *Site) findObstacle(c *ClientRequest, loads linkLoads, claimed resource.
 		return protocols.Conflict
 	}
 	return ""
+}
+
+// checkDisk adds the time up to now to s.Fsync, and reports whether the disk has stalled.
+func (s *Site) checkDisk(now time.Duration) (isStalled bool) {
+	return s.Fsync.Check(now, len(s.Journal.Forcing) > 0, grayfailure.StallTimeout(s.Limits.Timeout))
 }
 
 // needsSilentNode reports whether a participant of c has left a probe unanswered for a timeout.

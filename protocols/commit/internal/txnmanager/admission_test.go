@@ -101,6 +101,8 @@ func (c *coordinator) OnTimer(timer protocols.Timer, _ time.Duration, _ *protoco
 
 func (*coordinator) Receive(protocols.NodeID, protocols.Message, *protocols.Effects) {}
 
+func (*coordinator) OnForced(resource.ID, string, *protocols.Effects) {}
+
 func (c *coordinator) step(event protocols.Event) {
 	var out protocols.Effects
 	c.site.Step(c, c.now, event, &out)
@@ -160,6 +162,20 @@ func TestConflictingRequestsWaitInOrderForATimeout(t *testing.T) {
 	c.expect(t, 2, 1)
 	c.wait(1)
 	c.expect(t, 2, 0, protocols.Conflict)
+}
+
+func TestStalledDiskIsNoConflict(t *testing.T) {
+	c := newCoordinator()
+	c.site.Journal.Force("decision", 0, "", new(protocols.Effects))
+	c.ask(kv.Transfer("a", "z", 1))
+	for range 4 {
+		c.ask(kv.Transfer("a", "z", 1))
+		c.wait(6)
+	}
+	c.step(protocols.Persisted{Mark: 1})
+	c.ask(kv.Transfer("a", "z", 1))
+	c.wait(6)
+	c.expect(t, 1, 0, protocols.Conflict, protocols.Conflict, protocols.Conflict, protocols.NoQuorum, protocols.Conflict)
 }
 
 func TestNewRequestReplacesTheDeferredOneOfItsClient(t *testing.T) {

@@ -35,8 +35,9 @@
 //
 // A request waits at its coordinator while the link to a participant is full (see [Link]), or while it
 // conflicts with an undecided transaction of the same coordinator. After a timeout it is refused, with
-// protocols.Busy or protocols.Conflict. If a participant is silent, the refusal is protocols.NoQuorum. That comes at once if
-// other requests wait, or if the participant has failed to acknowledge several decisions. A request that waits for a lock counts toward neither limit on that node.
+// protocols.Busy or protocols.Conflict. If the coordinator's disk stalls or a participant is silent, the refusal is protocols.NoQuorum.
+// That comes at once if other requests wait for the participant, or if it has failed to acknowledge several decisions.
+// A request that waits for a lock counts toward neither limit on that node.
 //
 // # Lost disks
 //

@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/support/grayfailure"
 	"quorumlab/protocols/support/restore"
 )
 
@@ -31,6 +32,8 @@ type Site struct {
 	Deferred []ClientRequest
 	// DurableMark is the sequence number of the latest disk write that has completed.
 	DurableMark uint64
+	// Fsync measures how long the node has waited for its disk since an fsync last returned.
+	Fsync grayfailure.Watchdog
 	// Inbox holds messages to handle before the node finishes its current event: its messages to
 	// itself. It is empty between events.
 	Inbox []protocols.Received
@@ -191,6 +194,7 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 	case protocols.Received:
 		s.onReceived(p, now, e, out)
 	case protocols.Persisted:
+		s.Fsync = grayfailure.Watchdog{}
 		s.onPersisted(p, e.Mark, out)
 	case protocols.Requested:
 		if c, ok := e.Command.(protocols.Resolve); ok {
@@ -217,6 +221,7 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 		s.finishEvent(p, now, out)
 	}
 	s.endResolutions(p, out)
+	s.checkDisk(now)
 	if !s.Halted { // A snapshot would hide the damage from the next recovery.
 		if through, due := s.Journal.SnapshotDue(s.SnapshotEvery); due {
 			s.Journal.Compact(s.Store.Snapshot(through, s.IDs.Reserved, p.Checkpoint()), out)
