@@ -1,38 +1,36 @@
 package privatefile
 
 import (
-	"cmp"
 	"io/fs"
 	"os"
 
 	"golang.org/x/sys/unix"
 )
 
-// A log asks these questions for each write, so they leave out the times of the file. Once those have been read, Linux
-// gives the next write a finer time, which it must journal.
+// An Inode identifies a file. A log asks for one at each write, so it leaves out the file's times. Once those have been
+// read, Linux gives the next write a finer time, which it must journal.
+type Inode struct{ stat unix.Statx_t }
 
-func inodeOf(file *os.File) (unix.Statx_t, error) {
-	return statx(int(file.Fd()), "", file.Name())
-}
+// InodeOf returns the inode of an open file.
+func InodeOf(file *os.File) (Inode, error) { return statx(int(file.Fd()), "", file.Name()) }
 
-func statx(from int, path, name string) (inode unix.Statx_t, err error) {
+// InodeAt returns the inode to which a name leads.
+func InodeAt(name string) (Inode, error) { return statx(unix.AT_FDCWD, name, name) }
+
+func statx(from int, path, name string) (i Inode, err error) {
 	for err = unix.EINTR; err == unix.EINTR; {
-		err = unix.Statx(from, path, unix.AT_EMPTY_PATH, unix.STATX_TYPE|unix.STATX_INO|unix.STATX_NLINK, &inode)
+		err = unix.Statx(from, path, unix.AT_EMPTY_PATH, unix.STATX_TYPE|unix.STATX_INO|unix.STATX_NLINK, &i.stat)
 	}
 	if err != nil {
-		return inode, &fs.PathError{Op: "stat", Path: name, Err: err}
+		return i, &fs.PathError{Op: "stat", Path: name, Err: err}
 	}
-	return inode, nil
+	return i, nil
 }
 
-// IsAt reports whether a name leads to an open file.
-func IsAt(file *os.File, name string) (bool, error) {
-	opened, errOpened := inodeOf(file)
-	found, errFound := statx(unix.AT_FDCWD, name, name)
-	return opened.Ino == found.Ino && opened.Dev_major == found.Dev_major && opened.Dev_minor == found.Dev_minor, cmp.Or(errOpened, errFound)
+// Is reports whether both are of the same file.
+func (i *Inode) Is(other *Inode) bool {
+	return i.stat.Ino == other.stat.Ino && i.stat.Dev_major == other.stat.Dev_major && i.stat.Dev_minor == other.stat.Dev_minor
 }
 
-func isLinkedElsewhere(file *os.File) (bool, error) {
-	inode, err := inodeOf(file)
-	return inode.Mode&unix.S_IFMT == unix.S_IFREG && inode.Nlink > 1, err
-}
+// IsShared reports whether the file had more than one name.
+func (i *Inode) IsShared() bool { return i.stat.Mode&unix.S_IFMT == unix.S_IFREG && i.stat.Nlink > 1 }

@@ -2,19 +2,25 @@
 
 package privatefile
 
-import (
-	"cmp"
-	"os"
-)
+import "os"
 
-// IsAt reports whether a name leads to an open file.
-func IsAt(file *os.File, name string) (bool, error) {
-	opened, errOpened := file.Stat()
-	found, errFound := os.Stat(name)
-	return os.SameFile(opened, found), cmp.Or(errOpened, errFound)
-}
+// An Inode identifies a file.
+type Inode struct{ info os.FileInfo }
 
-func isLinkedElsewhere(file *os.File) (bool, error) {
+// InodeOf returns the inode of an open file.
+func InodeOf(file *os.File) (Inode, error) {
 	info, err := file.Stat()
-	return err == nil && HasOtherLinks(info), err
+	return Inode{info}, err
 }
+
+// InodeAt returns the inode to which a name leads.
+func InodeAt(name string) (Inode, error) {
+	info, err := os.Stat(name)
+	return Inode{info}, err
+}
+
+// Is reports whether both are of the same file.
+func (i *Inode) Is(other *Inode) bool { return os.SameFile(i.info, other.info) }
+
+// IsShared reports whether the file had more than one name.
+func (i *Inode) IsShared() bool { return HasOtherLinks(i.info) }

@@ -28,7 +28,7 @@ func HasOtherLinks(info fs.FileInfo) bool {
 // Unshare must precede a change to a file that is open for reading and writing. If the file has another hard link,
 // Unshare puts a durable copy in its place, to which file then refers, with the offset at its end.
 func Unshare(file *os.File) error {
-	if isShared, err := isLinkedElsewhere(file); err != nil || !isShared {
+	if inode, err := InodeOf(file); err != nil || !inode.IsShared() {
 		return err
 	}
 	name, err := Resolve(file.Name())

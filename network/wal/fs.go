@@ -2,6 +2,7 @@ package wal
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -44,8 +45,9 @@ type File interface {
 	io.Closer
 	// Sync returns when all that was written is on stable storage.
 	Sync() error
-	// CheckName returns an error unless name leads to this very file.
-	CheckName(name string) error
+	// CheckName returns an error that wraps ErrVanished unless the name by which this file was opened still leads to it.
+	// So does WriteAt.
+	CheckName() error
 }
 
 // OS is the FS of the operating system. The files and folders that it creates are accessible only
@@ -61,19 +63,37 @@ func (OS) Create(name string) (File, error) {
 func (OS) Open(name string) (File, error) { return openOSFile(name, os.O_RDWR) }
 
 // osFile is a File of the operating system.
-type osFile struct{ *os.File }
-
-// CheckName takes two system calls, which the kernel answers from its caches.
-func (f osFile) CheckName(name string) error {
-	if isInPlace, err := privatefile.IsAt(f.File, name); err != nil || isInPlace {
-		return err
-	}
-	return errors.New("another file has its name")
+type osFile struct {
+	*os.File
+	name  string
+	inode privatefile.Inode
 }
 
-// WriteAt looks for other links every time, because an operator may make one while the file is open.
-func (f osFile) WriteAt(b []byte, offset int64) (int, error) {
-	if err := privatefile.Unshare(f.File); err != nil {
+// CheckName takes one system call, which the kernel answers from its caches.
+func (f *osFile) CheckName() error {
+	_, err := f.lookUp()
+	return err
+}
+
+func (f *osFile) lookUp() (isShared bool, err error) {
+	found, err := privatefile.InodeAt(f.name)
+	if err == nil && !found.Is(&f.inode) {
+		err = errors.New("another file has its name")
+	}
+	if err != nil {
+		return false, fmt.Errorf("%s %w (%w)\n  hint: put it back. If it is lost for good, see network/server/runbooks/replace-a-disk.md", f.name, ErrVanished, err)
+	}
+	return found.IsShared(), nil
+}
+
+// WriteAt looks the file up every time, because an operator may move or link it while it is open.
+func (f *osFile) WriteAt(b []byte, offset int64) (int, error) {
+	isShared, err := f.lookUp()
+	if isShared {
+		err = privatefile.Unshare(f.File)
+		f.inode, _ = privatefile.InodeOf(f.File) // Without one, the next lookup fails.
+	}
+	if err != nil {
 		return 0, err
 	}
 	return f.File.WriteAt(b, offset)
@@ -86,7 +106,11 @@ func openOSFile(name string, flags int) (File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return osFile{f}, nil
+	inode, err := privatefile.InodeOf(f)
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return &osFile{f, name, inode}, nil
 }
 
 // Rename moves a file from oldPath to newPath, atomically replacing any file there.

@@ -8,7 +8,7 @@ import (
 
 // Sync makes the file's content durable. It uses fdatasync, which does not write the file's
 // timestamps.
-func (f osFile) Sync() error {
+func (f *osFile) Sync() error {
 	for {
 		err := syscall.Fdatasync(int(f.Fd()))
 		if err == nil {

@@ -10,7 +10,7 @@ import (
 // block, so these fsyncs use package wasidisk, which lets the other goroutines go on.
 
 // Sync makes the file's content durable.
-func (f osFile) Sync() error { return wasidisk.Sync(f.File) }
+func (f *osFile) Sync() error { return wasidisk.Sync(f.File) }
 
 // syncFolder fsyncs an open folder.
 func syncFolder(folder *os.File) error { return wasidisk.Sync(folder) }

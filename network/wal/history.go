@@ -49,7 +49,7 @@ func (readOnlyOS) Open(name string) (File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return osFile{file}, nil
+	return &osFile{File: file}, nil
 }
 
 // LogFolder returns the folder in which the store in dir has last kept its log.

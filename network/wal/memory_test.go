@@ -102,12 +102,12 @@ func (m *memoryFS) with(name string, use func(*inode)) error {
 }
 
 func (m *memoryFS) Create(name string) (wal.File, error) {
-	file := &memoryFile{fs: m, inode: &inode{}}
+	file := &memoryFile{fs: m, name: name, inode: &inode{}}
 	return file, m.with(path.Dir(name), func(folder *inode) { folder.entries[path.Base(name)] = file.inode })
 }
 
 func (m *memoryFS) Open(name string) (wal.File, error) {
-	file := &memoryFile{fs: m}
+	file := &memoryFile{fs: m, name: name}
 	return file, m.with(name, func(n *inode) { file.inode = n })
 }
 
@@ -178,16 +178,16 @@ func (m *memoryFS) replace(name string, content []byte) {
 // memoryFile is an open file or a lock of a memoryFS. It panics if it is used after Close.
 type memoryFile struct {
 	fs    *memoryFS
+	name  string
 	inode *inode
 	lock  string
 }
 
-func (f *memoryFile) CheckName(name string) error {
-	found, err := f.fs.Open(name)
-	if err == nil && found.(*memoryFile).inode != f.inode {
-		return fs.ErrExist
+func (f *memoryFile) CheckName() error {
+	if found, err := f.fs.Open(f.name); err != nil || found.(*memoryFile).inode != f.inode {
+		return wal.ErrVanished
 	}
-	return err
+	return nil
 }
 
 func (f *memoryFile) ReadAt(b []byte, at int64) (int, error) {
@@ -200,6 +200,9 @@ func (f *memoryFile) ReadAt(b []byte, at int64) (int, error) {
 }
 
 func (f *memoryFile) WriteAt(b []byte, at int64) (int, error) {
+	if err := f.CheckName(); err != nil {
+		return 0, err
+	}
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
 	f.inode.write(b, int(at))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 )
@@ -25,7 +26,7 @@ type Monitor struct {
 	log       *slog.Logger
 
 	mu       sync.Mutex
-	inFlight map[*fileCall]struct{}
+	inFlight []*fileCall
 	// slowCalls counts the file system calls that have taken long enough for a warning.
 	slowCalls uint64
 	// lastWarning is when a slow call was last logged.
@@ -66,7 +67,7 @@ func (s DiskStats) Describe() string {
 // NewMonitor returns a Monitor that warns about file system calls that take threshold or longer. A
 // threshold of 0 stands for DefaultFsyncWarning.
 func NewMonitor(threshold time.Duration, log *slog.Logger) *Monitor {
-	return &Monitor{threshold: cmp.Or(threshold, DefaultFsyncWarning), log: log, inFlight: map[*fileCall]struct{}{}}
+	return &Monitor{threshold: cmp.Or(threshold, DefaultFsyncWarning), log: log}
 }
 
 // Run periodically logs a warning while a file system call hangs. It returns when ctx ends.
@@ -98,7 +99,7 @@ func (m *Monitor) Stats() DiskStats {
 // oldestCall returns the file system call that has been in progress longest, or nil, together with
 // the current statistics of the disk. The caller holds the monitor's mutex.
 func (m *Monitor) oldestCall() (oldest *fileCall, stats DiskStats) {
-	for call := range m.inFlight {
+	for _, call := range m.inFlight {
 		age := time.Since(call.start)
 		slow := m.countIfSlow(call, age)
 		if oldest == nil || age > stats.Outstanding {
@@ -155,14 +156,14 @@ func (m *Monitor) measure(file string, operation func() error) error {
 	}
 	call := &fileCall{file: file, start: time.Now()}
 	m.mu.Lock()
-	m.inFlight[call] = struct{}{}
+	m.inFlight = append(m.inFlight, call)
 	m.mu.Unlock()
 
 	err := operation()
 
 	took := time.Since(call.start)
 	m.mu.Lock()
-	delete(m.inFlight, call)
+	m.inFlight = slices.DeleteFunc(m.inFlight, func(other *fileCall) bool { return other == call })
 	warn := m.countIfSlow(call, took) && (call.logged || m.takeWarning())
 	slowCalls := m.slowCalls
 	m.mu.Unlock()

@@ -148,8 +148,7 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 	if !state.endsCleanly() || len(s.segments) == 0 || s.openSegment().isReused || s.openSegment().key == nil {
 		err = s.startSegment(damagedIndices...)
 	} else {
-		s.segmentFileName = s.segmentPath(s.openSegment().first)
-		s.segmentFile, err = s.fs.Open(s.segmentFileName)
+		s.segmentFile, err = s.fs.Open(s.segmentPath(s.openSegment().first))
 	}
 	if err != nil {
 		return err

@@ -86,8 +86,6 @@ type Store struct {
 	// snapshots lists the numbers of the existing snapshot files.
 	snapshots   []uint64
 	segmentFile File
-	// segmentFileName is its path, which each sync looks up.
-	segmentFileName string
 	// markerFile is the open file that records how far the log was synced.
 	markerFile File
 	// buffer holds the frames that have not been written to segmentFile yet.

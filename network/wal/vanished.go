@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +14,8 @@ import (
 )
 
 // An open file can be written and synced after it has been deleted, but no restart would find those writes. So the
-// store looks its files up by their names before it reports a batch as durable, and regularly while it is idle.
+// store looks a file up by its name before each write, and regularly while it is idle. The marker is written between the
+// fsync of a batch and its report.
 
 const (
 	// lookupInterval is the time between two such lookups of an idle store.
@@ -29,16 +31,7 @@ var ErrVanished = errors.New("was deleted, moved, replaced or unmounted while th
 
 // checkFilesAreInPlace returns an error unless a restart would find the open segment, and the folder to which it belongs.
 func (s *Store) checkFilesAreInPlace() error {
-	name := s.segmentFileName
-	err := s.segmentFile.CheckName(name)
-	if err == nil && s.options.LogDir != "" {
-		name = s.path(syncMarkerName)
-		err = s.markerFile.CheckName(name)
-	}
-	if err != nil {
-		return fmt.Errorf("%s %w (%w)\n  hint: put it back. If it is lost for good, see network/server/runbooks/replace-a-disk.md", name, ErrVanished, err)
-	}
-	return nil
+	return cmp.Or(s.segmentFile.CheckName(), s.markerFile.CheckName())
 }
 
 // requestLookup makes the writer goroutine call lookUpIfDue.
@@ -78,7 +71,7 @@ func (s *Store) lossPaths() []string {
 // recordLoss leaves the number of durable writes where the next start looks for it, if the only copy of the data has
 // vanished. A service manager would otherwise restart the node at once, and it would serve as a new cluster.
 func (s *Store) recordLoss() {
-	if !s.options.IsOnlyCopy || s.syncedWrites == 0 || s.markerFile.CheckName(s.path(syncMarkerName)) == nil {
+	if !s.options.IsOnlyCopy || s.syncedWrites == 0 || s.markerFile.CheckName() == nil {
 		return
 	}
 	time.Sleep(lossDelay)

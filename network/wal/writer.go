@@ -2,7 +2,6 @@ package wal
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"io/fs"
 	"runtime"
@@ -252,7 +251,7 @@ func (s *Store) startSegment(damagedIndices ...uint64) error {
 	if s.segmentFile = file; err != nil {
 		return err
 	}
-	s.segmentFileName, s.isSegmentNew = s.segmentPath(next.first), true
+	s.isSegmentNew = true
 	if next.key, err = drawKey(); err != nil {
 		return err
 	}
@@ -288,7 +287,7 @@ func (s *Store) sync() error {
 	} else {
 		err = errors.Join(err, s.segmentFile.Sync())
 	}
-	if err = cmp.Or(s.checkFilesAreInPlace(), err); err != nil {
+	if err != nil {
 		return err
 	}
 	s.syncedSequence, s.syncedWrites, s.isSegmentNew = s.sequence, s.writes, false
