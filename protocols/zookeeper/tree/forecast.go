@@ -3,9 +3,9 @@ package tree
 import (
 	"cmp"
 	"maps"
-	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // The log holds requests, and not their results. After a gap they meet another state than they did, so one that was refused
@@ -99,16 +99,26 @@ func (t *Tree) Forecast(commands []protocols.Command) Forecast {
 
 // compareWithTree compares each staged znode with the one of its name, and with those that an earlier undo may have made of it.
 func (f Forecast) compareWithTree(t *Tree) {
-	byCzxid := map[int64][]string{}
-	for z := range t.Znodes() {
-		byCzxid[z.Czxid] = append(byCzxid[z.Czxid], z.Data)
+	type generation struct {
+		czxid   int64
+		version int32
 	}
+	// The entries of one multi may be thousands, but only a damaged one has data that no staged one of its version has.
+	staged := map[generation]map[string]bool{}
 	for key, packed := range t.Staged.Nodes.All() {
 		former := unpack(packed)
 		present, _ := t.node(undoPath(key))
-		if f.compare(former.Data, present.Data); !slices.Contains(byCzxid[former.Czxid], former.Data) {
-			for _, data := range byCzxid[former.Czxid] {
-				f.compare(former.Data, data)
+		f.compare(former.Data, present.Data)
+		g := generation{former.Czxid, former.Version}
+		if staged[g] == nil {
+			staged[g] = map[string]bool{}
+		}
+		staged[g][former.Data] = true
+	}
+	for z := range t.Znodes() {
+		if values := staged[generation{z.Czxid, z.Version}]; !values[z.Data] {
+			for _, data := range ordered.Keys(values) {
+				f.compare(data, z.Data)
 			}
 		}
 	}
