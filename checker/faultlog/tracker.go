@@ -105,13 +105,13 @@ func (t *FaultTracker) HasAffectedServers(servers int) bool {
 }
 
 // AffectsServers reports whether a fault of a link or of one of the given number of servers is in effect now.
-// That includes a loss of data that has not been repaired, and an fsync that has outlasted the fault of its disk.
+// That includes a loss of data that has not been repaired, and an fsync or a message that has outlasted its fault.
 func (t *FaultTracker) AffectsServers(servers int, now time.Duration) bool {
 	isInEffect := func(s span) bool { return s.to == sim.Forever && int(s.target.node) <= servers }
 	isUnrepaired := func(loss DiskLoss) bool { return t.NeedsRepair(loss.Node, now) }
 	isServer := func(id protocols.NodeID) bool { return int(id) <= servers }
 	return slices.ContainsFunc(t.spans, isInEffect) || slices.ContainsFunc(t.diskLosses, isUnrepaired) ||
-		slices.ContainsFunc(t.slowFsyncs, isServer)
+		slices.ContainsFunc(t.slowFsyncs, isServer) || slices.ContainsFunc(t.draining, func(l drainingLink) bool { return now > l.lateAt })
 }
 
 // IsDown reports whether a node has crashed or halted, and has not been restarted.

@@ -122,6 +122,7 @@ func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 	f, c := m.result, s.commits
 	timeout, faultEnd := decisionTimeout(s.view.Setup()), s.view.HealthySince()
 	clusterSettled, now := c.hasSettled(s)
+	isExcused := false
 	reportBlocked := func(detail i18n.Message) {
 		f.Exercised++
 		if f.Status != verdict.Violated {
@@ -139,6 +140,8 @@ func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 			case settled:
 				reportBlocked(i18n.New("invariant.ac5.undecided", "Node", s.nodeName(b.node), "Txn", transactionName(t),
 					"Step", i18n.Step(b.step), "Time", now, "FaultEnd", faultEnd))
+			case (faultEnd == sim.Forever || len(c.halted) > 0) && s.view.Node(b.node) != nil:
+				isExcused = true
 			}
 		}
 		for _, node := range t.participants {
@@ -152,6 +155,9 @@ func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 					"Count", p.Locked(t.id), "Time", now, "FaultEnd", faultEnd))
 			}
 		}
+	}
+	if isExcused { // The run does not show that the participant would decide once the fault ends.
+		f.Exercised = 0
 	}
 	return f
 }

@@ -270,7 +270,7 @@ func TestReportedDamageHolds(t *testing.T) {
 }
 
 // A decision is not required while a node is down or halted, while a link is cut, or soon after a
-// fault.
+// fault. While a fault lasts, a participant that waits leaves the property without evidence.
 func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 	stuck := append(preparedTransfer(), announces(1, tx1, commitText), decides(1, tx1, commitText), crashes(3))
 	halts := does(3, protocols.Note{Kind: protocols.Halted, Text: "damaged"})
@@ -285,7 +285,8 @@ func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 		"a link is cut":      append(slices.Clone(stuck), bootsParticipant(3), cut, advanceTo(5000)),
 		"a long SettleTicks": append(slices.Clone(stuck), bootsParticipant(3), patient, advanceTo(5000)),
 	} {
-		if f := checkRun(t, acts)["ac5"]; f.Status != verdict.Holds || f.Exercised != 1 {
+		isHealthy := name == "too early" || name == "a long SettleTicks"
+		if f := checkRun(t, acts)["ac5"]; f.Status != verdict.Holds || f.IsVacuous() == isHealthy {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}

@@ -35,6 +35,10 @@ runs:
   slow-link:
     protocol: twopc
     timeline: [{at: 2003ms, links: {delay: 60s}, between: ["n1 -> n2", "n3 -> n2"]}]
+  message-outlasts-the-fault:
+    protocol: twopc
+    links: {kind: stream, delay: 5ms}
+    timeline: [{at: 2003ms, links: {delay: 60s}, between: ["n1 -> n2", "n3 -> n2"], for: 3s}]
 
 expect:
   fsync-returns: {ac5: holds}
