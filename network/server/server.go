@@ -223,7 +223,7 @@ func (s *server) run(ctx context.Context) error {
 	log.Info("serving", "protocol", config.Protocol, "clients", s.clientListener.Addr().String(), "peers", config.Listen.Peers, "data", config.Data)
 	go s.admin.CompareReplicas(ctx, time.Minute)
 	go s.admin.CompleteExports(ctx)
-	go watchStores(ctx, s.peerIdentity())
+	go s.watchStores(ctx)
 	go s.admin.LimitSessions(ctx, config.ZooKeeper.Sessions)
 	for {
 		select {

@@ -250,13 +250,12 @@ func describeAdminTLS(options nodeconfig.Admin) string {
 	return text + "; "
 }
 
-// watchStores reads the files of an identity, which may be nil, until ctx is canceled. Peers rarely connect, so a
-// mistake would otherwise be reported only when they do.
-func watchStores(ctx context.Context, identity *tcp.TLSIdentity) {
-	for identity != nil && tcp.Sleep(ctx, time.Second) {
-		identity.Stores.Current()
-		if identity.DialStores != nil {
-			identity.DialStores.Current()
+// watchStores reads the files of all ports until ctx is canceled. Peers rarely connect, so a mistake would otherwise be
+// reported only when they do.
+func (s *server) watchStores(ctx context.Context) {
+	for len(s.stores) > 0 && tcp.Sleep(ctx, time.Second) {
+		for _, stores := range s.stores {
+			stores.Current()
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (f *osFile) lookUp() (isShared bool, err error) {
 		err = errors.New("another file has its name")
 	}
 	if err != nil {
-		return false, fmt.Errorf("%s %w (%w)\n  hint: put it back. If it is lost for good, see network/server/runbooks/replace-a-disk.md", f.name, ErrVanished, err)
+		return false, fmt.Errorf("%s %w (%w)\n  hint: put it back. If it is lost for good, see network/server/runbooks/server-down.md", f.name, ErrVanished, err)
 	}
 	return found.IsShared(), nil
 }

@@ -92,6 +92,14 @@ type State struct {
 	forecast  tree.Forecast
 }
 
+// SeparateLogFolder returns the folder from which the log was read, or "" if that is the source's own.
+func (s State) SeparateLogFolder() string {
+	if len(s.folders) < 2 || s.folders[0] == s.folders[1] {
+		return ""
+	}
+	return s.folders[1]
+}
+
 // FindNewerZooKeeperFiles returns a folder beside the server's own in which ZooKeeper has later transactions, or "".
 func (s State) FindNewerZooKeeperFiles() string {
 	for _, folder := range s.folders {

@@ -174,7 +174,7 @@ func (f *dataFlags) replayFolder(ctx context.Context, name string, onChange func
 		f.Hint("%s", gapWarning)
 	}
 	if err == nil && len(folder.Damage) > 0 {
-		return Failure(fmt.Errorf("%s\n  hint: files that end in .old are only history; for the others, see network/server/runbooks/replace-a-disk.md", strings.Join(folder.Damage, "\n")))
+		return Failure(fmt.Errorf("%s\n  hint: files that end in .old are only history; for the others, see network/server/runbooks/damaged-log.md", strings.Join(folder.Damage, "\n")))
 	}
 	return err
 }
@@ -219,6 +219,9 @@ func (f *dataFlags) verify(ctx context.Context, source string) error {
 	state, err := f.readWhole(ctx, source)
 	if err != nil {
 		return err
+	}
+	if logs := state.SeparateLogFolder(); logs != "" { // The copy of a folder still names the original's.
+		fmt.Fprintln(f.Out, "the log is read from", logs)
 	}
 	if len(state.Damage) > 0 || !state.IsBackup && isDamaged(&state.Header) {
 		fmt.Fprintln(f.Out, describeState(&state))
