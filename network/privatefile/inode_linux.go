@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// An Inode identifies a file. A log asks for one at each write, so it leaves out the file's times. Once those have been
+// An Inode identifies a file. A log asks for one between its writes, so it leaves out the file's times. Once those have been
 // read, Linux gives the next write a finer time, which it must journal.
 type Inode struct{ stat unix.Statx_t }
 

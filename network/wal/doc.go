@@ -14,7 +14,8 @@
 //   - Intact frames are kept whatever follows them, and no value of a client can pass for a frame.
 //   - After a disk error, such as EIO or a disk that is full even without old files, the store reports the error
 //     once and writes nothing more. A failed fsync is never retried, because its effect on the disk is unknown.
-//   - A file that has another hard link keeps its content. If the store must change it, it goes on with a copy.
+//   - A file that has another hard link keeps its content. If the store must change it, it goes on with a copy,
+//     within 5 ms if the file is open.
 //   - No write is reported as durable once a folder or the open segment has been deleted, moved, replaced or
 //     unmounted. That is a disk error too, which an idle store reports within seconds ([ErrVanished]).
 //   - A lock file keeps a second process out of the folder.

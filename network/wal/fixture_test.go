@@ -121,7 +121,7 @@ type hookedFile struct {
 	*hookedCloser
 }
 
-func (f hookedFile) CheckName() error { return f.file.CheckName() }
+func (f hookedFile) Claim() error { return f.file.Claim() }
 
 func (f hookedFile) ReadAt(b []byte, at int64) (int, error) {
 	return callWithResult(f.fs, "ReadAt", f.path, func(string) (int, error) { return f.file.ReadAt(b, at) })

@@ -45,13 +45,13 @@ type File interface {
 	io.Closer
 	// Sync returns when all that was written is on stable storage.
 	Sync() error
-	// CheckName returns an error that wraps ErrVanished unless the name by which this file was opened still leads to it.
-	// So does WriteAt.
-	CheckName() error
+	// Claim returns an error that wraps ErrVanished unless the name by which this file was opened still leads to it.
+	// If the file has got another hard link, Claim leaves it to that, and goes on with a copy.
+	Claim() error
 }
 
 // OS is the FS of the operating system. The files and folders that it creates are accessible only
-// to their owner. It never changes a file that has another hard link, but goes on with a copy.
+// to their owner. It never truncates or reuses a file that has another hard link.
 type OS struct{}
 
 // Create makes an empty file, replacing any file of that name.
@@ -65,36 +65,34 @@ func (OS) Open(name string) (File, error) { return openOSFile(name, os.O_RDWR) }
 // osFile is a File of the operating system.
 type osFile struct {
 	*os.File
-	name  string
-	inode privatefile.Inode
+	name      string
+	inode     privatefile.Inode
+	isClaimed bool
 }
 
-// CheckName takes one system call, which the kernel answers from its caches.
-func (f *osFile) CheckName() error {
-	_, err := f.lookUp()
-	return err
-}
-
-func (f *osFile) lookUp() (isShared bool, err error) {
+// Claim takes one system call, which the kernel answers from its caches.
+func (f *osFile) Claim() error {
 	found, err := privatefile.InodeAt(f.name)
 	if err == nil && !found.Is(&f.inode) {
 		err = errors.New("another file has its name")
 	}
 	if err != nil {
-		return false, fmt.Errorf("%s %w (%w)\n  hint: put it back. If it is lost for good, see network/server/runbooks/server-down.md", f.name, ErrVanished, err)
+		return fmt.Errorf("%s %w (%w)\n  hint: put it back. If it is lost for good, see network/server/runbooks/server-down.md", f.name, ErrVanished, err)
 	}
-	return found.IsShared(), nil
+	if found.IsShared() {
+		err = privatefile.Unshare(f.File)
+		f.inode, _ = privatefile.InodeOf(f.File) // Without one, the next call fails.
+	}
+	f.isClaimed = err == nil
+	return err
 }
 
-// WriteAt looks the file up every time, because an operator may move or link it while it is open.
+// WriteAt claims the file the first time.
 func (f *osFile) WriteAt(b []byte, offset int64) (int, error) {
-	isShared, err := f.lookUp()
-	if isShared {
-		err = privatefile.Unshare(f.File)
-		f.inode, _ = privatefile.InodeOf(f.File) // Without one, the next lookup fails.
-	}
-	if err != nil {
-		return 0, err
+	if !f.isClaimed {
+		if err := f.Claim(); err != nil {
+			return 0, err
+		}
 	}
 	return f.File.WriteAt(b, offset)
 }
@@ -110,7 +108,7 @@ func openOSFile(name string, flags int) (File, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return &osFile{f, name, inode}, nil
+	return &osFile{File: f, name: name, inode: inode}, nil
 }
 
 // Rename moves a file from oldPath to newPath, atomically replacing any file there.

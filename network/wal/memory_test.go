@@ -183,7 +183,7 @@ type memoryFile struct {
 	lock  string
 }
 
-func (f *memoryFile) CheckName() error {
+func (f *memoryFile) Claim() error {
 	if found, err := f.fs.Open(f.name); err != nil || found.(*memoryFile).inode != f.inode {
 		return wal.ErrVanished
 	}
@@ -200,9 +200,6 @@ func (f *memoryFile) ReadAt(b []byte, at int64) (int, error) {
 }
 
 func (f *memoryFile) WriteAt(b []byte, at int64) (int, error) {
-	if err := f.CheckName(); err != nil {
-		return 0, err
-	}
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
 	f.inode.write(b, int(at))

@@ -86,6 +86,8 @@ type Store struct {
 	// snapshots lists the numbers of the existing snapshot files.
 	snapshots   []uint64
 	segmentFile File
+	// claimedAt is when a write has last looked the open files up.
+	claimedAt time.Time
 	// markerFile is the open file that records how far the log was synced.
 	markerFile File
 	// buffer holds the frames that have not been written to segmentFile yet.

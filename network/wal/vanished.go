@@ -14,10 +14,12 @@ import (
 )
 
 // An open file can be written and synced after it has been deleted, but no restart would find those writes. So the
-// store looks a file up by its name before each write, and regularly while it is idle. The marker is written between the
-// fsync of a batch and its report.
+// store looks its files up by their names before it writes to them, and regularly while it is idle.
 
 const (
+	// busyLookupInterval is the least time between two such lookups. One for each write would cost a tenth of the throughput.
+	// A deletion or a link thus counts as if it had been made up to this much later.
+	busyLookupInterval = 5 * time.Millisecond
 	// lookupInterval is the time between two such lookups of an idle store.
 	lookupInterval = 5 * time.Second
 	// lossDelay passes before a loss is recorded. A new file would make the rm -r that caused the loss fail.
@@ -29,9 +31,19 @@ const (
 // ErrVanished means that a store's folder or its open segment was deleted, moved, replaced or unmounted while it was open.
 var ErrVanished = errors.New("was deleted, moved, replaced or unmounted while the node was running")
 
-// checkFilesAreInPlace returns an error unless a restart would find the open segment, and the folder to which it belongs.
-func (s *Store) checkFilesAreInPlace() error {
-	return cmp.Or(s.segmentFile.CheckName(), s.markerFile.CheckName())
+// claimFiles returns an error unless a restart would find the open segment, and the folder to which it belongs. It claims
+// the marker at the same time, so that the two agree in a copy made by `cp -al`.
+func (s *Store) claimFiles() error {
+	return s.retryIfFull(func() error { return cmp.Or(s.segmentFile.Claim(), s.markerFile.Claim()) })
+}
+
+// claimFilesIfDue precedes each write to the segment, and that to the marker, which precedes the report of a batch.
+func (s *Store) claimFilesIfDue() error {
+	if time.Since(s.claimedAt) < busyLookupInterval {
+		return nil
+	}
+	s.claimedAt = time.Now()
+	return s.claimFiles()
 }
 
 // requestLookup makes the writer goroutine call lookUpIfDue.
@@ -42,7 +54,7 @@ func (s *Store) requestLookup() {
 	s.wake.Signal()
 }
 
-// lookUpIfDue calls checkFilesAreInPlace if that was requested, and then sets the timer for the next time.
+// lookUpIfDue calls claimFiles if that was requested, and then sets the timer for the next time.
 func (s *Store) lookUpIfDue(timer *time.Timer) error {
 	s.mu.Lock()
 	isDue := s.lookupDue
@@ -52,7 +64,7 @@ func (s *Store) lookUpIfDue(timer *time.Timer) error {
 		return nil
 	}
 	timer.Reset(lookupInterval)
-	return s.checkFilesAreInPlace()
+	return s.claimFiles()
 }
 
 // lossPaths returns the places for the record of a loss. The first is beside the folder, which must not be created
@@ -71,7 +83,7 @@ func (s *Store) lossPaths() []string {
 // recordLoss leaves the number of durable writes where the next start looks for it, if the only copy of the data has
 // vanished. A service manager would otherwise restart the node at once, and it would serve as a new cluster.
 func (s *Store) recordLoss() {
-	if !s.options.IsOnlyCopy || s.syncedWrites == 0 || s.markerFile.CheckName() == nil {
+	if !s.options.IsOnlyCopy || s.syncedWrites == 0 || !errors.Is(s.markerFile.Claim(), ErrVanished) {
 		return
 	}
 	time.Sleep(lossDelay)

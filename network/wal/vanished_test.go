@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -61,6 +62,7 @@ func TestNothingIsDurableInAFileThatARestartWouldNotFind(t *testing.T) {
 					if err := lose(dir, options.LogDir); err != nil {
 						t.Fatal(err)
 					}
+					virtualtime.Sleep(5 * time.Millisecond)
 					start := time.Now()
 					if next == "idle" {
 						err = <-s.reports

@@ -2,6 +2,7 @@ package wal
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"runtime"
@@ -219,6 +220,9 @@ func (s *Store) endFrame(k frameKind, start int) error {
 
 // flush writes the buffered frames to the open segment, without syncing it.
 func (s *Store) flush() error {
+	if err := s.claimFilesIfDue(); err != nil {
+		return err
+	}
 	open := s.openSegment()
 	at := open.usedBytes
 	open.usedBytes += len(s.buffer)
@@ -240,7 +244,7 @@ func (s *Store) flush() error {
 func (s *Store) startSegment(damagedIndices ...uint64) error {
 	if s.segmentFile != nil {
 		// The new segment would be in its place even in a folder that lacks the others.
-		if err := s.checkFilesAreInPlace(); err != nil {
+		if err := s.claimFiles(); err != nil {
 			return err
 		}
 		if err := s.segmentFile.Close(); err != nil {
@@ -287,7 +291,7 @@ func (s *Store) sync() error {
 	} else {
 		err = errors.Join(err, s.segmentFile.Sync())
 	}
-	if err != nil {
+	if err = cmp.Or(s.claimFilesIfDue(), err); err != nil {
 		return err
 	}
 	s.syncedSequence, s.syncedWrites, s.isSegmentNew = s.sequence, s.writes, false

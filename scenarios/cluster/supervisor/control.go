@@ -127,7 +127,7 @@ var errFolderGone = errors.New("the cluster's folder was deleted, moved or repla
 // watchFolder returns nil when ctx ends, and errFolderGone when the folder's lock file is no longer the supervisor's.
 func (s *Supervisor) watchFolder(ctx context.Context) error {
 	for tcp.Sleep(ctx, time.Second) {
-		if s.lockFile.CheckName() != nil {
+		if found, _ := os.Stat(filepath.Join(s.options.Dir, lockName)); !os.SameFile(found, s.lockFile) {
 			return errFolderGone
 		}
 	}

@@ -86,7 +86,7 @@ type Supervisor struct {
 	// folderLock keeps a second supervisor out of the cluster's folder.
 	folderLock io.Closer
 	// lockFile is the locked file, by which the supervisor knows its folder.
-	lockFile wal.File
+	lockFile os.FileInfo
 	// reservations keeps other clusters from taking this cluster's ports.
 	reservations portReservations
 	closing      sync.Once
@@ -116,7 +116,7 @@ func Start(options Options) (*Supervisor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is in use by another supervisor: %w", options.Dir, err)
 	}
-	lockFile, err := wal.OS{}.Open(filepath.Join(options.Dir, lockName))
+	lockFile, err := os.Stat(filepath.Join(options.Dir, lockName))
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
@@ -398,6 +398,5 @@ func (s *Supervisor) close() {
 		s.namespaces.close()
 	}
 	s.reservations.close()
-	s.lockFile.Close()
 	s.folderLock.Close()
 }
