@@ -49,6 +49,9 @@ func WhyUnchecked(r *runner.Runner, name string) Reasons {
 		definition = p.Lab.Invariants[protocols.IndexOfInvariant(p.Lab.Invariants, name)]
 	}
 	if _, err := invariant.WhyUnknown(definition, invariant.MissingEvidence{}); err != nil {
+		if name == property.Workload || name == property.FinalReads {
+			return Reasons{ModelChecker: i18n.New("invariant.no-clients")}
+		}
 		return Reasons{} // The property is about whole runs.
 	}
 	reason := func(missing invariant.MissingEvidence) i18n.Message {

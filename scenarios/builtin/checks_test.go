@@ -21,6 +21,7 @@ func TestWhereAPropertyIsChecked(t *testing.T) {
 		{property.Liveness, false, true},
 		{property.SessionExpiry, false, false},
 		{property.ZooKeeperModel, false, false},
+		{property.Workload, false, true},
 	} {
 		why := builtin.WhyUnchecked(lab.Runner, test.name)
 		if !why.Simulator.IsZero() || why.ModelChecker.IsZero() != test.modelChecker || why.RealCluster.IsZero() != test.realCluster {

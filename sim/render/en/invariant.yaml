@@ -86,6 +86,7 @@ invariant.job.ran-twice: "Job ran twice: the run of {{.Job}} that was due at {{.
 invariant.job.not-run: "The run of {{.Job}} that was due at {{.Due}} has not taken effect."
 invariant.no-protocol: "no protocol has it yet"
 invariant.simulator-only: "it needs the state of all nodes at each step of a simulated run"
+invariant.no-clients: "the model checker does not run the clients that it needs"
 invariant.second-vote: "{{.Node}} votes for {{.Candidate}} in term {{.Term}}, in which it has already voted for {{.First}}."
 invariant.elected-without-quorum: "{{.Node}} leads term {{.Term}} without a promise of {{.Others}}, which could elect another leader."
 invariant.committed-without-quorum: "{{.Node}} applies slot {{.Slot}}, although {{.Others}} have not accepted that entry, and could go on without it."

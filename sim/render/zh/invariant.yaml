@@ -80,6 +80,7 @@ invariant.job.ran-twice: "任务执行了两次：{{.Job}}应在 {{.Due}} 进行
 invariant.job.not-run: "{{.Job}}应在 {{.Due}} 进行的那次运行没有生效。"
 invariant.no-protocol: "还没有协议具有这个不变式"
 invariant.simulator-only: "它需要模拟运行中每一步所有节点的状态"
+invariant.no-clients: "模型检查器不运行它所需的客户端"
 invariant.second-vote: "{{.Node}} 在任期 {{.Term}} 投票给 {{.Candidate}}，但它在该任期已投票给 {{.First}}。"
 invariant.elected-without-quorum: "{{.Node}} 成为任期 {{.Term}} 的领导者，却没有得到 {{.Others}} 的承诺，而它们足以选出另一个领导者。"
 invariant.committed-without-quorum: "{{.Node}} 应用了槽位 {{.Slot}}，但 {{.Others}} 尚未接受该条目，而它们可以在没有该条目的情况下继续运行。"
