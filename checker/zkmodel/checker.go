@@ -61,9 +61,14 @@ type server struct {
 	isChangingMembers bool
 }
 
-// Model defines the monitor of property.ZooKeeperModel. It watches the runs of the coordination service that
+// Monitors returns those of the coordination service.
+func Monitors() []record.MonitorDefinition {
+	return []record.MonitorDefinition{modelMonitor(), expiryMonitor()}
+}
+
+// modelMonitor defines the monitor of property.ZooKeeperModel. It watches the runs of the coordination service that
 // have a fuzzer or expect that property.
-func Model() record.MonitorDefinition {
+func modelMonitor() record.MonitorDefinition {
 	return record.MonitorDefinition{
 		Property: property.ZooKeeperModel, Rank: record.RankInvariant, Needs: simulatorEvidence(),
 		New: func(run record.MonitoredRun) record.Monitor {

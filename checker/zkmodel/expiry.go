@@ -49,8 +49,8 @@ type expiryChecker struct {
 	step uint64
 }
 
-// SessionExpiry defines the monitor of property.SessionExpiry, which watches the runs that expect that property.
-func SessionExpiry() record.MonitorDefinition {
+// expiryMonitor defines the monitor of property.SessionExpiry, which watches the runs that expect that property.
+func expiryMonitor() record.MonitorDefinition {
 	return record.MonitorDefinition{
 		Property: property.SessionExpiry, Rank: record.RankTiming, Needs: simulatorEvidence(),
 		New: func(run record.MonitoredRun) record.Monitor {

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/zkmodel"
 	"quorumlab/protocols"
 	"quorumlab/protocols/recipes"
@@ -33,7 +32,7 @@ func Kit() runner.Kit {
 	}
 	return runner.Kit{
 		Catalog: registry.Catalog{OtherMutants: recipes.Mutants(), OtherTypes: a.Types}, Applications: a,
-		Monitors: []record.MonitorDefinition{zkmodel.Model(), zkmodel.SessionExpiry()}, Outliners: []plan.Outliner{{Draw: drawRecipeRun}},
+		Monitors: zkmodel.Monitors(), Outliners: []plan.Outliner{{Draw: drawRecipeRun}},
 	}
 }
 

@@ -11,10 +11,9 @@ import (
 	"slices"
 	"sync"
 
-	"quorumlab/checker/boundedcost"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/liveness"
+	"quorumlab/checker/monitors"
 	"quorumlab/checker/property"
 	"quorumlab/network/version"
 	"quorumlab/protocols"
@@ -59,7 +58,7 @@ func New(kits ...Kit) (*Runner, error) {
 		r.add(kit)
 		needsValidation = needsValidation || !kit.IsBuiltin && len(kit.Catalog.Protocols) > 0
 	}
-	r.Monitors = append(r.Monitors, liveness.Monitor(), boundedcost.Monitor())
+	r.Monitors = append(r.Monitors, monitors.General()...)
 	types := sync.OnceValue(r.Catalog.Types)
 	r.codec = sync.OnceValues(func() (*codec.Codec, error) { return codec.NewCodec(types(), sim.Types()) })
 	r.modelCodec = sync.OnceValues(func() (*codec.Codec, error) {

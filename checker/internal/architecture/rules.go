@@ -165,6 +165,7 @@ checker/record pure ranges reflection: protocols/... network sim sim/narrate che
 checker/stats pure ranges: sim checker/record checker/history checker/measure
 checker/boundedcost pure ranges reflection: protocols/... network sim sim/narrate checker/...
 checker/liveness pure ranges: protocols/... network sim sim/narrate checker checker/...
+checker/monitors: checker/...
 checker/nodetrace: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
 checker/zkmodel pure: protocols/... network sim sim/narrate checker/... github.com/cespare/xxhash/v2
 checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...
@@ -204,7 +205,7 @@ const (
 // engine matches the packages that make, run, check and shrink the runs of any subject, and products matches what plugs into them.
 const (
 	engine = "scenarios scenarios/spec scenarios/runner scenarios/internal/... scenarios/stepper scenarios/labtest sim/... " +
-		"checker checker/record checker/liveness checker/invariant checker/expect checker/history/... checker/explore/... checker/nodetrace"
+		"checker checker/record checker/liveness checker/monitors checker/invariant checker/expect checker/history/... checker/explore/... checker/nodetrace"
 	products = allProtocols + " protocols/bootstrap protocols/catalog protocols/external/... network/wasi/... network/server/... network/replica/... " +
 		"checker/refine checker/zkmodel scenarios/builtin scenarios/applications scenarios/programs/... scenarios/assignment/... scenarios/course/... scenarios/cluster/..."
 )

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"quorumlab/network"
@@ -14,9 +13,7 @@ import (
 	"quorumlab/sim"
 )
 
-// perform carries out a scheduled action of the scenario that is due, such as a crash or a
-// partition. A new kind of fault needs a case here and, if it is to be generated at random, in
-// package swarm.
+// perform carries out a scheduled action of the scenario that is due, such as a crash or a partition.
 func (n *Nemesis) perform(action spec.Action) error {
 	switch a := action.(type) {
 	case spec.Partition:
@@ -29,20 +26,12 @@ func (n *Nemesis) perform(action spec.Action) error {
 		return n.changeLinks(a)
 	case spec.Crash:
 		return n.crash(a)
-	case spec.Restart:
-		return n.injectAt(a.Node, sim.Fault{Kind: sim.RestartNode})
-	case spec.Pause:
-		return n.injectTemporary(a.Node, a.For, sim.Fault{Kind: sim.PauseNode}, sim.Fault{Kind: sim.ResumeNode})
-	case spec.Slow:
-		return n.injectTemporary(a.Node, a.For, sim.Fault{Kind: sim.SlowNode, By: a.By}, sim.Fault{Kind: sim.SlowNode})
-	case spec.Preempt:
-		p := protocols.Preemption{Lines: strings.Join(a.Lines, "\n"), Share: uint32(a.Share), Chance: uint32(a.Chance), Longest: a.By}
-		return n.injectTemporary(a.Node, a.For, sim.Fault{Kind: sim.PreemptNode, Preemption: p}, sim.Fault{Kind: sim.PreemptNode})
-	case spec.ClockFault:
-		if a.Jump != nil {
-			return n.injectAt(a.Node, sim.Fault{Kind: sim.JumpClock, By: *a.Jump})
+	case spec.NodeFault:
+		i := a.Injection()
+		if i.End.Kind == "" {
+			return n.injectAt(i.Node, i.Start)
 		}
-		return n.injectAt(a.Node, sim.Fault{Kind: sim.DriftClock, Drift: *a.Drift})
+		return n.injectTemporary(i.Node, i.For, i.Start, i.End)
 	case spec.DiskFault:
 		return n.injectDiskFault(a)
 	case spec.Edit:
