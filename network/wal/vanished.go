@@ -37,9 +37,9 @@ func (s *Store) claimFiles() error {
 	return s.retryIfFull(func() error { return cmp.Or(s.segmentFile.Claim(), s.markerFile.Claim()) })
 }
 
-// claimFilesIfDue precedes each write to the segment, and that to the marker, which precedes the report of a batch.
-func (s *Store) claimFilesIfDue() error {
-	if time.Since(s.claimedAt) < busyLookupInterval {
+// claimFilesAfter calls claimFiles, unless it has done so within the given time.
+func (s *Store) claimFilesAfter(interval time.Duration) error {
+	if time.Since(s.claimedAt) < interval {
 		return nil
 	}
 	s.claimedAt = time.Now()

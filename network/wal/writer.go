@@ -220,7 +220,7 @@ func (s *Store) endFrame(k frameKind, start int) error {
 
 // flush writes the buffered frames to the open segment, without syncing it.
 func (s *Store) flush() error {
-	if err := s.claimFilesIfDue(); err != nil {
+	if err := s.claimFilesAfter(busyLookupInterval); err != nil {
 		return err
 	}
 	open := s.openSegment()
@@ -291,7 +291,11 @@ func (s *Store) sync() error {
 	} else {
 		err = errors.Join(err, s.segmentFile.Sync())
 	}
-	if err = cmp.Or(s.claimFilesIfDue(), err); err != nil {
+	interval := busyLookupInterval
+	if s.options.IsOnlyCopy { // No other node would have this batch.
+		interval = 0
+	}
+	if err = cmp.Or(s.claimFilesAfter(interval), err); err != nil {
 		return err
 	}
 	s.syncedSequence, s.syncedWrites, s.isSegmentNew = s.sequence, s.writes, false
