@@ -301,7 +301,7 @@ func linearize(ctx context.Context, history History, model Model, options Option
 		if b.exhausted() {
 			continue
 		}
-		sortPartials(info)
+		SortPartials(info)
 		for _, partials := range info.PartialLinearizations() {
 			if len(partials) == 0 {
 				continue

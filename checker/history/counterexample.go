@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"quorumlab/checker/verdict"
 )
@@ -36,11 +37,8 @@ func findCounterexample(ops History, b *budget) (Operation, History) {
 	}
 	// A longer prefix only has more constraints, so binary search finds the shortest prefix that is
 	// not linearizable. The longest prefix is the full history.
-	at, _ := slices.BinarySearchFunc(returned[:len(returned)-1], true, func(op Operation, _ bool) int {
-		if b.ctx.Err() == nil && checkObject(prefixUntil(ops, op), b.withLimit(b.limit), nil) == verdict.Violated {
-			return 0
-		}
-		return -1
+	at := sort.Search(len(returned)-1, func(i int) bool {
+		return b.ctx.Err() == nil && checkObject(prefixUntil(ops, returned[i]), b.withLimit(b.limit), nil) == verdict.Violated
 	})
 	offender := returned[at]
 	part := prefixUntil(ops, offender)

@@ -101,7 +101,7 @@ func isEasilyLinearized(ops []*Operation, maxSteps int) bool {
 
 // add appends op to s.operations, and counts it as an observer and as a writer of its values.
 func (s *directSearch) add(op *Operation) {
-	added := directOperation{invoke: op.Invoke, deadline: Never}
+	added := directOperation{invoke: op.Invoke, deadline: op.Deadline()}
 	if v, observes := op.observedValue(); observes {
 		added.required = s.value(v)
 	} else if op.isFailedComparison() {
@@ -109,9 +109,6 @@ func (s *directSearch) add(op *Operation) {
 	}
 	if v, writes := op.writtenValue(); writes {
 		added.written = s.value(v)
-	}
-	if op.Outcome == OK {
-		added.deadline = op.Return
 	}
 	s.count(&added, +1)
 	s.operations = append(s.operations, added)

@@ -178,7 +178,7 @@ func elementViolation(history History, report *elements.Report, forbidsDuplicate
 	first, last := example.Operations[0], example.Operations[len(example.Operations)-1]
 	result.Status, result.Key, result.OffendingID, result.Exercised = verdict.Violated, example.Key, last, max(1, result.Exercised)
 	result.Explanation = i18n.New(id, "Element", example.Element,
-		"First", options.describeSource(history.withID(first)), "Last", options.describeSource(history.withID(last)))
+		"First", options.describeSource(history.WithID(first)), "Last", options.describeSource(history.WithID(last)))
 	result.Counterexample = sortByInvocation(history.filter(func(op *Operation) bool { return slices.Contains(example.Operations, op.ID) }))
 	return result
 }
@@ -186,10 +186,10 @@ func elementViolation(history History, report *elements.Report, forbidsDuplicate
 // lossMessageID returns the ID of the message for a lost element, which depends on the operations
 // that show the loss.
 func lossMessageID(history History, lost elements.Example) string {
-	switch evidence := history.withID(lost.Operations[0]); {
+	switch evidence := history.WithID(lost.Operations[0]); {
 	case len(lost.Operations) == 1:
 		return "elements.example.not-dequeued"
-	case evidence.Kind == Enqueue && history.withID(lost.Operations[1]).Out.Present:
+	case evidence.Kind == Enqueue && history.WithID(lost.Operations[1]).Out.Present:
 		return "elements.example.overtaken"
 	case evidence.Kind == Enqueue:
 		return "elements.example.queue-empty"
@@ -199,8 +199,8 @@ func lossMessageID(history History, lost elements.Example) string {
 	return "elements.example.lost"
 }
 
-// withID returns the operation with the given ID, which must be in h.
-func (h History) withID(id int) *Operation { return &h[slices.Index(h.IDs(), id)] }
+// WithID returns the operation with the given ID, which must be in h.
+func (h History) WithID(id int) *Operation { return &h[slices.Index(h.IDs(), id)] }
 
 // withElements returns the result with the counts of elements, which also end its explanation.
 func (r Result) withElements(report *elements.Report) Result {

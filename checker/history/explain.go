@@ -76,13 +76,7 @@ func (e *explainer) listCounterexample() i18n.Message {
 
 // writersOf returns the operations that wrote v or may have written it.
 func writersOf(ops History, v Value) History {
-	var writers History
-	for i := range ops {
-		if written, writes := ops[i].writtenValue(); writes && written == v {
-			writers = append(writers, ops[i])
-		}
-	}
-	return writers
+	return ops.filter(func(op *Operation) bool { return op.MayWrite() && op.In == v })
 }
 
 // unwrittenValue explains a linearizability violation in which an operation observed a value that

@@ -424,6 +424,11 @@ func InitialWrites(values map[string]Value, history History) History {
 	return writes
 }
 
+// Precedes reports whether the operation had succeeded before another one began.
+func (o *Operation) Precedes(other *Operation) bool {
+	return o.Outcome == OK && o.Return < other.Invoke
+}
+
 // isInitialWrite reports whether the operation is an artificial write that sets a key's initial
 // value before the history begins.
 func (o *Operation) isInitialWrite() bool { return o.ID < 0 }

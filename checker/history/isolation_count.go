@@ -74,10 +74,8 @@ func (t *isolationChecker) countAnomalies(levels []Level, results []LevelResult)
 }
 
 // culprits returns the sorted IDs of the transactions of the result's cycle, or of its counterexample if it has no cycle.
-func (r *LevelResult) culprits() (ids []int) {
-	for _, txn := range r.Counterexample[:cmp.Or(len(r.Cycle), len(r.Counterexample))] {
-		ids = append(ids, txn.ID)
-	}
+func (r *LevelResult) culprits() []int {
+	ids := r.Counterexample[:cmp.Or(len(r.Cycle), len(r.Counterexample))].IDs()
 	slices.Sort(ids)
 	return ids
 }

@@ -231,13 +231,7 @@ func (t *isolationChecker) explainDependency(d depgraph.Dependency) i18n.Message
 		return i18n.New("history.dependency.rt", "First", first, "Second", second, "At", t.options.Clock.at(t.txns[d.To].Invoke))
 	}
 	value, key := Some(t.valueOf(d.Version.Write)).describe(), t.model.keyName(t.keys[d.Version.Key].name)
-	switch d.Kind {
-	case depgraph.WW:
-		return i18n.New("history.dependency.ww", "First", first, "Second", second, "Value", value, "Key", key)
-	case depgraph.WR:
-		return i18n.New("history.dependency.wr", "First", first, "Second", second, "Value", value, "Key", key)
-	}
-	return i18n.New("history.dependency.rw", "First", first, "Second", second, "Value", value, "Key", key)
+	return i18n.New("history.dependency."+kindName(d.Kind), "First", first, "Second", second, "Value", value, "Key", key)
 }
 
 // IsSummarized reports whether the counterexample to an isolation level has so many transactions

@@ -282,11 +282,11 @@ func normalizeAnomalies(given []Anomaly) ([]Anomaly, error) {
 	if len(given) == 0 {
 		return nil, nil
 	}
-	return ParseAnomalies(anomalyNames(given))
+	return ParseAnomalies(AnomalyNames(given))
 }
 
-// anomalyNames converts anomalies to strings.
-func anomalyNames(anomalies []Anomaly) []string {
+// AnomalyNames converts anomalies to strings.
+func AnomalyNames(anomalies []Anomaly) []string {
 	names := make([]string, len(anomalies))
 	for i, anomaly := range anomalies {
 		names[i] = string(anomaly)
@@ -436,7 +436,7 @@ func (l Level) title() i18n.Message {
 		return i18n.Plain(l.Name)
 	}
 	return i18n.New("history.level.adjusted", "Level", l.standardName(),
-		"Allowed", i18n.And(anomalyNames(l.allowed)...), "Forbidden", i18n.And(anomalyNames(l.forbidden)...))
+		"Allowed", i18n.And(AnomalyNames(l.allowed)...), "Forbidden", i18n.And(AnomalyNames(l.forbidden)...))
 }
 
 // explainAllowed says which violations the adjusted level l tolerates, given that it holds. For each

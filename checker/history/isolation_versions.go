@@ -80,12 +80,11 @@ type txnRead struct {
 // newIsolationChecker returns a checker for the transactions in the given history.
 func newIsolationChecker(ctx context.Context, history History, model Model, options Options) *isolationChecker {
 	t := &isolationChecker{
-		txns: make([]*Operation, len(history)), model: model, options: options, budget: newBudget(ctx, options),
+		txns: history.inInvocationOrder(), model: model, options: options, budget: newBudget(ctx, options),
 		keyNumbers: map[string]int32{}, isObserved: make([]bool, len(history)), readAnomalies: map[Anomaly]*finding{}, readCounts: map[Anomaly]int{},
 	}
 	numReads, numWrites := 0, 0
 	for i := range history {
-		t.txns[i] = &history[i]
 		for j := range history[i].MicroOps {
 			if history[i].MicroOps[j].Read {
 				numReads++
@@ -94,7 +93,6 @@ func newIsolationChecker(ctx context.Context, history History, model Model, opti
 			}
 		}
 	}
-	slices.SortFunc(t.txns, compareInvocations)
 	t.reads, t.writes = make([]txnRead, 0, numReads), make([]txnWrite, 0, numWrites)
 	return t
 }

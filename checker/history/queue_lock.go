@@ -299,9 +299,8 @@ func keepDequeuesUnknown(restored, shrunk History) History {
 		enqueued := slices.ContainsFunc(shrunk, func(other Operation) bool {
 			return other.Kind == Enqueue && other.In == op.Out
 		})
-		at := slices.IndexFunc(shrunk, func(other Operation) bool { return other.ID == op.ID })
 		if op.Kind == Dequeue && op.Out.Present && !enqueued {
-			*op = shrunk[at]
+			*op = *shrunk.WithID(op.ID)
 		}
 	}
 	return restored

@@ -95,8 +95,8 @@ func indexUses(ops History) *registerUses {
 	return x
 }
 
-// deadline returns the time by which an operation has taken effect, if it has.
-func (o *Operation) deadline() int64 {
+// Deadline returns the time by which an operation has taken effect, if it has.
+func (o *Operation) Deadline() int64 {
 	if o.Outcome == OK {
 		return o.Return
 	}
@@ -148,8 +148,8 @@ func (x *registerUses) followChain(uses *valueUses) (chain block, swaps int, isI
 	add := func(concurrent ...*Operation) {
 		before := chain.maxInvoke
 		for _, op := range concurrent {
-			isInOrder = isInOrder && op.deadline() >= before
-			chain.minReturn, chain.maxInvoke = min(chain.minReturn, op.deadline()), max(chain.maxInvoke, op.Invoke)
+			isInOrder = isInOrder && op.Deadline() >= before
+			chain.minReturn, chain.maxInvoke = min(chain.minReturn, op.Deadline()), max(chain.maxInvoke, op.Invoke)
 		}
 	}
 	if !uses.isInitial {
@@ -206,7 +206,7 @@ func (d swapDeadlines) of(op *Operation) int64 {
 	if deadline, isBounded := d[op]; isBounded {
 		return deadline
 	}
-	return op.deadline()
+	return op.Deadline()
 }
 
 // boundingRoundsMax limits the work of boundUncertainSwaps, which then bounds nothing.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/anishathalye/porcupine"
 
@@ -36,11 +37,8 @@ func CheckService(ctx context.Context, history History, newModel func() protocol
 		result.Explanation = i18n.New("service.undecided", "Limit", total.limit)
 	case result.Status == verdict.Violated:
 		// A longer prefix only has more constraints, so binary search finds the shortest that is not linearizable.
-		at, _ := slices.BinarySearchFunc(returned[:len(returned)-1], true, func(op Operation, _ bool) int {
-			if search.check(prefixUntil(ops, op), total.withLimit(total.limit)) == verdict.Violated {
-				return 0
-			}
-			return -1
+		at := sort.Search(len(returned)-1, func(i int) bool {
+			return search.check(prefixUntil(ops, returned[i]), total.withLimit(total.limit)) == verdict.Violated
 		})
 		offender := &returned[at]
 		search.offender = offender.Call

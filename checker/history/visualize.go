@@ -67,7 +67,7 @@ func visualize(ctx context.Context, w io.Writer, history History, result Result,
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	sortPartials(info)
+	SortPartials(info)
 	witness := result.Counterexample.idSet()
 	describe := func(op *Operation) string {
 		switch {
@@ -141,9 +141,9 @@ func assignRows(ops History) map[int]int {
 	return rows
 }
 
-// sortPartials sorts porcupine's partial linearizations in place, longest first. Porcupine collects
+// SortPartials sorts porcupine's partial linearizations in place, longest first. Porcupine collects
 // them by iterating over a map, so their order would otherwise differ from run to run.
-func sortPartials(info porcupine.LinearizationInfo) {
+func SortPartials(info porcupine.LinearizationInfo) {
 	for _, partials := range info.PartialLinearizations() {
 		slices.SortFunc(partials, func(a, b []int) int {
 			return cmp.Or(cmp.Compare(len(b), len(a)), slices.Compare(a, b))

@@ -79,7 +79,7 @@ func (r *Replicas) DiscardedWrites(ops history.History, faults []history.Fault) 
 		l := lineage{writes: writes[key], faults: faults}
 		kept := l.keptWrites(updates, r.Owners[key], r.Running)
 		for _, write := range keys[key].acked {
-			isConcurrent := func(other *history.Operation) bool { return !precedes(write, other) && !precedes(other, write) }
+			isConcurrent := func(other *history.Operation) bool { return !write.Precedes(other) && !other.Precedes(write) }
 			if !slices.ContainsFunc(kept, isConcurrent) { // A write is concurrent with itself.
 				discarded = append(discarded, write.ID)
 			}
@@ -88,9 +88,6 @@ func (r *Replicas) DiscardedWrites(ops history.History, faults []history.Fault) 
 	slices.Sort(discarded)
 	return discarded, isComplete
 }
-
-// precedes reports whether a was acknowledged before b began.
-func precedes(a, b *history.Operation) bool { return a.Outcome == history.OK && a.Return < b.Invoke }
 
 // lineage finds out which writes to one key have replaced which.
 type lineage struct {
@@ -133,7 +130,7 @@ func (l *lineage) keptWrites(updates []ReplicaValue, owners, running []string) (
 		for _, next := range l.writesOf(u.Value) {
 			wasStored[storedWrite{next, u.Node}] = true
 			for _, old := range before {
-				if old == next || precedes(next, old) {
+				if old == next || next.Precedes(old) {
 					continue
 				}
 				wasEverywhere := !slices.ContainsFunc(owners, func(node string) bool { return !wasStored[storedWrite{old, node}] })

@@ -136,9 +136,6 @@ func (p *Predicate) SameClient(ops history.History) (pairs [][2]*history.Operati
 	return pairs
 }
 
-// precedes reports whether a had succeeded before b began.
-func precedes(a, b *history.Operation) bool { return a.Outcome == history.OK && a.Return < b.Invoke }
-
 // returnedValues returns the value of a read, or its siblings.
 func returnedValues(read *history.Operation) []string {
 	return strings.Split(read.Out.Text, kv.SiblingSeparator)
@@ -152,7 +149,7 @@ func hasRead(read, write *history.Operation) bool {
 // reflects reports whether one of the values stems from a write, or from an operation that may have replaced it.
 func reflects(ops history.History, values []string, write *history.Operation) bool {
 	return slices.ContainsFunc(ops, func(op history.Operation) bool {
-		if op.Key != write.Key || op.Kind == history.Read || precedes(&op, write) {
+		if op.Key != write.Key || op.Kind == history.Read || op.Precedes(write) {
 			return false
 		}
 		return op.Kind != history.Write || slices.Contains(values, op.In.Text)
@@ -180,7 +177,7 @@ func staleRead(isOneClient bool) func(*Context, *Predicate, []string) (text, pro
 
 // missesWrite reports whether a read misses a write that precedes it.
 func missesWrite(ops history.History, read, write *history.Operation) bool {
-	return write.Kind == history.Write && precedes(write, read) && !reflects(ops, returnedValues(read), write)
+	return write.Kind == history.Write && write.Precedes(read) && !reflects(ops, returnedValues(read), write)
 }
 
 // olderRead returns the form.add for the condition that a read misses a write which an earlier read has returned.
@@ -199,7 +196,7 @@ func olderRead(isOneClient bool) func(*Context, *Predicate, []string) (text, pro
 
 // goesBack reports whether a read misses a write that a read which precedes it has returned.
 func goesBack(ops history.History, read, earlier *history.Operation) bool {
-	return earlier.Kind == history.Read && precedes(earlier, read) && slices.ContainsFunc(ops, func(write history.Operation) bool {
+	return earlier.Kind == history.Read && earlier.Precedes(read) && slices.ContainsFunc(ops, func(write history.Operation) bool {
 		return hasRead(earlier, &write) && !reflects(ops, returnedValues(read), &write)
 	})
 }

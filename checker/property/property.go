@@ -67,7 +67,7 @@ func NeedsEnd(name string) bool {
 // All returns the definitions of the session guarantees, the isolation levels and the other
 // properties that a scenario can expect to hold or to be violated.
 func All() []invariant.Description {
-	return append(append(sessionGuarantees(), isolationLevels()...), otherProperties()...)
+	return slices.Concat(sessionGuarantees(), isolationLevels(), consistencyModels(), propertiesOfTime(), propertiesOfWholeRuns())
 }
 
 // isolationLevels returns the definitions of the isolation levels, from the weakest to the strictest.
@@ -77,10 +77,7 @@ func isolationLevels() []invariant.Description {
 		if level.Name == Causal { // One definition covers single keys and transactions.
 			continue
 		}
-		names := make([]string, len(level.Forbids))
-		for i, anomaly := range level.Forbids {
-			names[i] = string(anomaly)
-		}
+		names := history.AnomalyNames(level.Forbids)
 		all = append(all, invariant.Description{
 			Name:      level.Name,
 			Forbids:   strings.Join(names, ", "),
@@ -89,12 +86,6 @@ func isolationLevels() []invariant.Description {
 		})
 	}
 	return all
-}
-
-// otherProperties returns the definitions of the properties that are neither session guarantees nor
-// isolation levels, such as linearizability, convergence and liveness.
-func otherProperties() []invariant.Description {
-	return slices.Concat(consistencyModels(), propertiesOfTime(), propertiesOfWholeRuns())
 }
 
 // consistencyModels returns the definitions of the properties that say which results clients may see.

@@ -1,7 +1,6 @@
 package linearizability
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,9 +94,7 @@ func Visualize[S, I, O any](ctx context.Context, w io.Writer, result Result[S, I
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	for _, partials := range info.PartialLinearizations() { // Porcupine takes them from a map.
-		slices.SortFunc(partials, func(a, b []int) int { return cmp.Or(cmp.Compare(len(b), len(a)), slices.Compare(a, b)) })
-	}
+	history.SortPartials(info)
 	// Drawing replays the partial linearizations, and no step of them may be rejected.
 	m.ctx, m.remaining = context.WithoutCancel(ctx), math.MaxInt64
 	return history.WritePage(w, model, info, "")

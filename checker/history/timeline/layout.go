@@ -55,11 +55,11 @@ func (t *Timeline) layOut() *layout {
 	var events []event
 	for i := range l.bars {
 		b := &l.bars[i]
-		if i == 0 || l.bars[i-1].op.Session != b.op.Session || endOf(l.bars[i-1].op) >= b.op.Invoke {
+		if i == 0 || l.bars[i-1].op.Session != b.op.Session || l.bars[i-1].op.Deadline() >= b.op.Invoke {
 			l.clients = append(l.clients, b.op.ClientName())
 		}
 		b.row = len(l.clients) - 1
-		events = append(events, event{b, b.op.Invoke, false}, event{b, endOf(b.op), true})
+		events = append(events, event{b, b.op.Invoke, false}, event{b, b.op.Deadline(), true})
 	}
 	slices.SortStableFunc(events, func(a, b event) int {
 		if a.at != b.at || a.isResponse == b.isResponse {
@@ -71,14 +71,6 @@ func (t *Timeline) layOut() *layout {
 	})
 	l.place(events)
 	return l
-}
-
-// endOf returns the last time at which an operation may take effect.
-func endOf(op *history.Operation) int64 {
-	if op.Outcome == history.Info {
-		return history.Never
-	}
-	return op.Return
 }
 
 // place gives each event a column. Before a response it places the points of all operations up to the one that

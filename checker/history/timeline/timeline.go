@@ -72,15 +72,10 @@ func (t *Timeline) Assumptions() i18n.Message {
 func (t *Timeline) describeOrder(ids []int) i18n.Message {
 	var parts []i18n.Message
 	for _, id := range ids {
-		op := t.operation(id)
+		op := t.History.WithID(id)
 		parts = append(parts, i18n.New("history.classified.operation", "Operation", label(op), "Client", op.ClientName()))
 	}
 	return i18n.List(parts...)
-}
-
-// operation returns the operation with the given ID.
-func (t *Timeline) operation(id int) *history.Operation {
-	return &t.History[slices.IndexFunc(t.History, func(op history.Operation) bool { return op.ID == id })]
 }
 
 // label returns an operation in Tanenbaum's notation, such as "W(x)1".
