@@ -16,33 +16,19 @@ import (
 
 // CheckOptions configures [Check].
 type CheckOptions struct {
+	// Options is passed on to package history, except that Check sets Clock, Locate and CountsAnomalies.
+	// With SessionOrder, registers are checked for sequential consistency instead of linearizability.
+	// Level may list several levels, separated by commas, all of which must hold. The first phase of
+	// Progress is "read", which counts kilobytes.
+	history.Options
 	// Model is the data type, such as a register or a queue, that the history is checked against.
 	// If it is the zero Model, Check guesses it from the file.
 	Model history.Model
 	// Initial gives the keys' initial values: either one value for all keys, or a list
 	// KEY=VALUE,KEY=VALUE. If it is "", all keys start absent.
 	Initial string
-	// SessionOrder makes the check ignore real time and rely only on the order within each session.
-	// Registers are then checked for sequential consistency instead of linearizability.
-	SessionOrder bool
-	// Level is the isolation level that transactions must satisfy. "" means the strictest. It
-	// may list several levels, separated by commas, all of which must hold.
-	Level string
-	// Allow lists anomalies that do not violate those levels, as in history.Options.
-	Allow []history.Anomaly
-	// Forbid lists further anomalies that violate those levels.
-	Forbid []history.Anomaly
-	// TotalAmount, if not nil, is the sum that the balances of a bank must have.
-	TotalAmount *int64
-	// AllowNegativeBalances is true if an account of a bank may be overdrawn.
-	AllowNegativeBalances bool
-	// MaxSteps limits the steps of the search for a valid order of each key's operations. 0 means
-	// history.DefaultMaxSteps.
-	MaxSteps int
 	// Size is the length of the file in bytes, or 0 if it is not known.
 	Size int64
-	// Progress is as in history.Options. The first phase is "read", which counts kilobytes.
-	Progress func(phase string, done, total int)
 	// AcceptModel, if not nil, is called with a guessed model. If it returns an error, Check returns
 	// that error and does not check the history.
 	AcceptModel func(history.Model) error
@@ -92,11 +78,8 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 	}
 	initial := result.Initial
 	maps.DeleteFunc(initial, func(_ string, value history.Value) bool { return !value.Present })
-	search := history.Options{
-		MaxSteps: options.MaxSteps, Clock: report.Clock, Locate: report.Places.Describe, SessionOrder: options.SessionOrder, Progress: options.Progress,
-		Level: options.Level, Allow: options.Allow, Forbid: options.Forbid, CountsAnomalies: true,
-		TotalAmount: options.TotalAmount, AllowNegativeBalances: options.AllowNegativeBalances,
-	}
+	search := options.Options
+	search.Clock, search.Locate, search.CountsAnomalies = report.Clock, report.Places.Describe, true
 	if search.Progress != nil {
 		search.Progress("check", 0, 0)
 	}

@@ -83,15 +83,12 @@ func (e *ednReader) next() (form, error) {
 	return f, e.err
 }
 
-// closerOf returns the bracket that closes the given opening bracket.
+// closerOf returns the bracket that closes a vector or list with the given opening bracket.
 func closerOf(opener int) int {
-	switch opener {
-	case '[':
+	if opener == '[' {
 		return ']'
-	case '(':
-		return ')'
 	}
-	return '}'
+	return ')'
 }
 
 // skipSpace consumes white space, comments and values discarded with #_, and returns the next byte

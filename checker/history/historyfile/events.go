@@ -302,9 +302,7 @@ func (d *decoder) addCompletion(event form, outcome history.Outcome) error {
 	d.spare = append(d.spare, c)
 	op := &d.ops[c.index]
 	op.Outcome, op.Return, d.report.Places[c.index] = outcome, d.clock, placeOf(event)
-	if reason := event.field("error"); reason.isPresent() {
-		op.Error = reason.name()
-	}
+	op.Error = event.field("error").name()
 	if d.timeField == "invoke" {
 		if err := d.readReturnTime(op, event.field("return")); err != nil {
 			return err

@@ -80,10 +80,7 @@ func (f *faultTracker) finish(end int64) []history.Fault {
 // format, one entry holds a whole fault. Jepsen's fault injector (the nemesis) instead writes two
 // entries for each action.
 func (d *decoder) addNemesisEvent(event form) error {
-	name, details := event.field("f").name(), ""
-	if value := event.field("value"); value.isPresent() {
-		details = value.value().Text
-	}
+	name, details := event.field("f").name(), event.field("value").value().Text
 	if event.field("invoke").isPresent() {
 		from, err := parseTime(event.field("invoke"))
 		if err != nil {
