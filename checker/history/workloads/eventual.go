@@ -126,18 +126,24 @@ type counterAdd struct {
 	least, most int64
 }
 
-// checkCounter checks each node's final read of a counter. It must equal the sum of the adds
-// acknowledged long enough before, plus any subset of the adds that are recent or have an unknown
-// outcome. Maelstrom ignores the earlier reads, so impossible values among them are only counted.
-func checkCounter(ch *checker) {
-	adds := []counterAdd{{Operation: &history.Operation{}}} // The counter begins at 0.
-	for _, c := range ch.calls {
+// counterAdds returns the adds to a counter, after an entry for its initial value, 0.
+func (ch *checker) counterAdds() []counterAdd {
+	adds := []counterAdd{{Operation: &history.Operation{}}}
+	for _, c := range ch.possibleCalls("add") {
 		var delta int64
-		if c.hasType("add") && c.Outcome != history.Fail && json.Unmarshal(c.request["delta"], &delta) == nil {
+		if json.Unmarshal(c.request["delta"], &delta) == nil {
 			before := adds[len(adds)-1]
 			adds = append(adds, counterAdd{c, delta, before.least + min(delta, 0), before.most + max(delta, 0)})
 		}
 	}
+	return adds
+}
+
+// checkCounter checks each node's final read of a counter. It must equal the sum of the adds
+// acknowledged long enough before, plus any subset of the adds that are recent or have an unknown
+// outcome. Maelstrom ignores the earlier reads, so impossible values among them are only counted.
+func checkCounter(ch *checker) {
+	adds := ch.counterAdds()
 	isFinal, impossible := ch.finalReads(), 0
 	for _, read := range ch.successfulCalls("read") {
 		var value int64
@@ -198,13 +204,7 @@ func hasSubsetSum(numbers []int64, sum int64) bool {
 func CountsAcrossPartition(h history.History, sides map[int]bool) bool {
 	const witnessesMin = 3
 	ch, witnesses := newChecker(Recording{History: h}), map[bool]int{}
-	var adds []counterAdd
-	for _, c := range ch.calls {
-		var delta int64
-		if c.hasType("add") && c.Outcome != history.Fail && json.Unmarshal(c.request["delta"], &delta) == nil {
-			adds = append(adds, counterAdd{call: c, delta: delta})
-		}
-	}
+	adds := ch.counterAdds()[1:]
 	for _, read := range ch.successfulCalls("read") {
 		var value int64
 		side, isWithin := sides[read.ID]

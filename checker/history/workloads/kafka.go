@@ -188,15 +188,8 @@ func (kc kafkaChecker) recordEntry(key string, e entry) {
 // checkSends records the offset that each acknowledged send got for its message. It checks that
 // each producer's offsets for a key do not decrease.
 func (kc kafkaChecker) checkSends() {
-	type producer struct {
-		session uint64
-		key     string
-	}
-	last := map[producer]entry{}
-	for _, c := range kc.calls {
-		if !c.hasType("send") || c.Outcome == history.Fail {
-			continue
-		}
+	last := map[clientKey]entry{}
+	for _, c := range kc.possibleCalls("send") {
 		key, e := fromJSON(c.request["key"]).Text, entry{message: maelstrom.CanonicalJSON(c.request["msg"]), source: c}
 		key = strings.Trim(key, `"`) // A poll's maps have string keys, so use the same form.
 		kc.partition(key).sent[e.message] = true
@@ -205,10 +198,10 @@ func (kc kafkaChecker) checkSends() {
 		}
 		kc.recordEntry(key, e)
 		kc.partition(key).acknowledged = append(kc.partition(key).acknowledged, e)
-		if before, sent := last[producer{c.Session, key}]; sent && before.offset > e.offset {
+		if before, sent := last[clientKey{c.Session, key}]; sent && before.offset > e.offset {
 			kc.reportViolation(c, "maelstrom.kafka.nonmonotonic-send", "Offset", e.offset, "Earlier", before.source.describe(), "EarlierOffset", before.offset)
 		}
-		last[producer{c.Session, key}] = e
+		last[clientKey{c.Session, key}] = e
 	}
 }
 

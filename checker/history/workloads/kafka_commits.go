@@ -21,10 +21,7 @@ import (
 func (kc kafkaChecker) checkUncommittedOffsets(polls []pollBatch) {
 	uncommitted := map[string]int64{} // the offset after the highest committed one
 	hasUnknownCommit := map[uint64]bool{}
-	for _, c := range kc.calls {
-		if !c.hasType("commit_offsets") || c.Outcome == history.Fail {
-			continue
-		}
+	for _, c := range kc.possibleCalls("commit_offsets") {
 		hasUnknownCommit[c.Session] = hasUnknownCommit[c.Session] || c.Outcome != history.OK
 		offsets := requestedOffsets(c)
 		for _, key := range slices.Sorted(maps.Keys(offsets)) {
@@ -51,8 +48,8 @@ func (kc kafkaChecker) checkUncommittedOffsets(polls []pollBatch) {
 	}
 }
 
-// consumer identifies one client's view of one key.
-type consumer struct {
+// clientKey identifies one client's view of one key.
+type clientKey struct {
 	session uint64
 	key     string
 }
@@ -62,17 +59,14 @@ type consumer struct {
 // would then begin.
 func (kc kafkaChecker) checkForgottenCommits() {
 	commits, hasUnknownOffsets := map[string][]entry{}, false
-	for _, c := range kc.calls {
-		if !c.hasType("commit_offsets") || c.Outcome == history.Fail {
-			continue
-		}
+	for _, c := range kc.possibleCalls("commit_offsets") {
 		offsets := requestedOffsets(c)
 		hasUnknownOffsets = hasUnknownOffsets || offsets == nil
 		for _, key := range slices.Sorted(maps.Keys(offsets)) {
 			commits[key] = append(commits[key], entry{offset: offsets[key], source: c})
 		}
 	}
-	checked, lagging := map[consumer]bool{}, 0
+	checked, lagging := map[clientKey]bool{}, 0
 	for _, list := range slices.Backward(kc.successfulCalls("list_committed_offsets")) {
 		var keys []string
 		var listed map[string]int64
@@ -80,10 +74,10 @@ func (kc kafkaChecker) checkForgottenCommits() {
 			continue
 		}
 		for _, key := range keys {
-			if checked[consumer{list.Session, key}] {
+			if checked[clientKey{list.Session, key}] {
 				continue
 			}
-			checked[consumer{list.Session, key}] = true
+			checked[clientKey{list.Session, key}] = true
 			own, highest := kc.settledCommits(commits[key], list)
 			offset, isListed := listed[key]
 			// A commit without a reply has unknown offsets, and may have overwritten any other.

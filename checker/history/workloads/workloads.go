@@ -270,6 +270,11 @@ func (ch *checker) successfulCalls(kind string) []call {
 	return slices.DeleteFunc(slices.Clone(ch.calls), func(c call) bool { return !c.hasType(kind) || c.Outcome != history.OK })
 }
 
+// possibleCalls returns the requests of the given type that did not certainly fail.
+func (ch *checker) possibleCalls(kind string) []call {
+	return slices.DeleteFunc(slices.Clone(ch.calls), func(c call) bool { return !c.hasType(kind) || c.Outcome == history.Fail })
+}
+
 // reportViolation records that the reply to the client request c violates the rules of the
 // Maelstrom workload. id and namesAndValues are the ID and parameters of the translatable
 // explanation; the parameter "Call", which describes c, is added. Of all violations, only the one
