@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports/internal/charts"
 )
@@ -41,7 +42,7 @@ func (r *Report) latencyPlot(rows []*RowReport) *plot {
 		for i, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
 			series := charts.Series{Name: r.legend("ok", "fail", "info")[i], IsScatter: true}
 			for _, op := range run.ops {
-				if op.Started && op.Return != history.Never && op.Outcome == outcome && op.Error != measure.Unsupported {
+				if op.Started && op.Return != history.Never && op.Outcome == outcome && op.Error != protocols.Unsupported {
 					latency := toMillis(op.Return - op.Invoke)
 					series.Points = append(series.Points, charts.Point{X: float64(op.Invoke) / 1e9, Y: max(latency, plottedMillisMin)})
 					latencies = append(latencies, latency)

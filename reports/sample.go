@@ -124,12 +124,12 @@ func newSample(result *runner.Result, seed uint64) *sample {
 func (s *sample) markUnsupported() {
 	isRefused, isServed := map[history.Kind]bool{}, map[history.Kind]bool{}
 	for _, op := range s.ops {
-		isRefused[op.Kind] = isRefused[op.Kind] || op.Error == measure.Unsupported
+		isRefused[op.Kind] = isRefused[op.Kind] || op.Error == protocols.Unsupported
 		isServed[op.Kind] = isServed[op.Kind] || op.Started && op.Outcome == history.OK
 	}
 	for i, op := range s.ops {
 		if isRefused[op.Kind] && !isServed[op.Kind] {
-			s.ops[i].Error = measure.Unsupported
+			s.ops[i].Error = protocols.Unsupported
 		}
 	}
 }
@@ -149,7 +149,7 @@ func measureRun(result *runner.Result, seed uint64) *sample {
 func (s *sample) measurePlaces(places []place, indexOf func(*measure.Operation) int) {
 	requests := make([][]measure.Operation, len(places))
 	for i := range s.ops {
-		if op := &s.ops[i]; op.Error != measure.Unsupported {
+		if op := &s.ops[i]; op.Error != protocols.Unsupported {
 			requests[indexOf(op)] = append(requests[indexOf(op)], *op)
 		}
 	}
@@ -269,7 +269,7 @@ func (s *sample) setWindows(ready int64) {
 func (s *sample) measureHistory() {
 	started := make(history.History, 0, len(s.ops))
 	for _, op := range s.ops {
-		if op.Error == measure.Unsupported && !slices.Contains(s.unsupportedKinds, op.Kind) {
+		if op.Error == protocols.Unsupported && !slices.Contains(s.unsupportedKinds, op.Kind) {
 			s.unsupportedKinds = append(s.unsupportedKinds, op.Kind)
 		}
 		if op.Kind != history.Read && contains(s.faultWindows, op.Intended) {

@@ -23,16 +23,6 @@ type Share struct {
 	Refused int `json:"-"`
 }
 
-// The names of the errors with which a client operation can end without the system counting as
-// unavailable.
-const (
-	// Unsupported is the error for an operation that the protocol does not offer.
-	Unsupported = "unsupported"
-	// Declined is the error of a transaction that was processed but changed nothing, because its
-	// precondition was false.
-	Declined = "declined"
-)
-
 // ClientStarting is the error of an operation that was never sent, because its client's program was still starting.
 const ClientStarting = "client-starting"
 
@@ -120,7 +110,7 @@ func Availability(ops iter.Seq[Operation], windows []Window, maxLatency, runEnd 
 	for op := range ops {
 		window := slices.IndexFunc(windows, func(w Window) bool { return w.Contains(op.Intended) })
 		answered := op.Wait() <= maxLatency
-		if window < 0 || op.Error == Unsupported || answered && op.Return > windows[window].To || op.IsCutOff(maxLatency, runEnd) {
+		if window < 0 || op.Error == protocols.Unsupported || answered && op.Return > windows[window].To || op.IsCutOff(maxLatency, runEnd) {
 			continue
 		}
 		at := slices.IndexFunc(shares, func(s SideShare) bool { return s.Side == op.Side && s.Kind == op.Kind })

@@ -49,23 +49,11 @@ func LostWrites(ops history.History) (lost []int, checked int) {
 // time is not counted either, because no order is promised between them. Keys are left out if their values cannot be traced to
 // single writes, and then isComplete is false.
 func (r *Replicas) DiscardedWrites(ops history.History, faults []history.Fault) (discarded []int, isComplete bool) {
-	keys := map[string]*keyHistory{}
-	writes := map[string]map[history.Value]*history.Operation{}
-	for i := range ops {
-		op := &ops[i]
-		if op.Outcome == history.Fail {
-			continue
-		}
-		historyOf(keys, op.Key).add(op)
-		if op.Kind == history.Transfer {
-			historyOf(keys, op.To).hasDerivedValues = true
-		}
-		if writes[op.Key] == nil {
-			writes[op.Key] = map[history.Value]*history.Operation{}
-		}
-		if op.MayWrite() {
-			keys[op.Key].hasDerivedValues = keys[op.Key].hasDerivedValues || writes[op.Key][op.In] != nil || !op.In.Present
-			writes[op.Key][op.In] = op
+	ops = slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return op.Outcome == history.Fail })
+	keys := keyHistories(ops)
+	for _, op := range ops {
+		if k := keys[op.Key]; op.MayWrite() && (len(k.writes[op.In]) > 1 || !op.In.Present) {
+			k.hasDerivedValues = true
 		}
 	}
 	isComplete = !slices.ContainsFunc(ops, func(op history.Operation) bool {
@@ -76,7 +64,7 @@ func (r *Replicas) DiscardedWrites(ops history.History, faults []history.Fault) 
 		if keys[key] == nil || keys[key].hasDerivedValues {
 			continue
 		}
-		l := lineage{writes: writes[key], faults: faults}
+		l := lineage{writes: keys[key].writes, faults: faults}
 		kept := l.keptWrites(updates, r.Owners[key], r.Running)
 		for _, write := range keys[key].acked {
 			isConcurrent := func(other *history.Operation) bool { return !write.Precedes(other) && !other.Precedes(write) }
@@ -91,7 +79,7 @@ func (r *Replicas) DiscardedWrites(ops history.History, faults []history.Fault) 
 
 // lineage finds out which writes to one key have replaced which.
 type lineage struct {
-	writes map[history.Value]*history.Operation
+	writes map[history.Value][]*history.Operation
 	faults []history.Fault
 }
 
@@ -99,9 +87,7 @@ type lineage struct {
 func (l *lineage) writesOf(values ...history.Value) (writes []*history.Operation) {
 	for _, value := range values {
 		for _, version := range value.Siblings() {
-			if write := l.writes[version]; write != nil {
-				writes = append(writes, write)
-			}
+			writes = append(writes, l.writes[version]...)
 		}
 	}
 	return writes

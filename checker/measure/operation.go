@@ -46,7 +46,7 @@ func (o *Operation) Wait() int64 {
 // IsServed reports whether the system processed an operation. It did if the operation succeeded, or
 // if it was a transaction that was declined because its precondition was false.
 func IsServed(op *history.Operation) bool {
-	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == Declined
+	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == protocols.Declined
 }
 
 // IsCutOff reports whether the run ended too early to tell if the operation is answered in time: at

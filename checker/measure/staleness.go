@@ -29,14 +29,7 @@ type ReadStaleness struct {
 // make a read stale. A read is omitted if its value cannot be traced to a single write, as with
 // account balances, lists, and values that were written twice.
 func Staleness(ops history.History) []ReadStaleness {
-	keys := map[string]*keyHistory{}
-	for i := range ops {
-		op := &ops[i]
-		historyOf(keys, op.Key).add(op)
-		if op.Kind == history.Transfer {
-			historyOf(keys, op.To).hasDerivedValues = true
-		}
-	}
+	keys := keyHistories(ops)
 	var reads []ReadStaleness
 	for i := range ops {
 		op := &ops[i]
@@ -62,17 +55,30 @@ type keyHistory struct {
 	hasDerivedValues bool
 	// acked holds the acknowledged writes.
 	acked []*history.Operation
-	// writes counts the operations that may have written each value.
-	writes map[history.Value]int
+	// writes holds the operations that may have written each value.
+	writes map[history.Value][]*history.Operation
 	// visibleBy holds the earliest time at which each value was acknowledged or read.
 	visibleBy map[history.Value]int64
+}
+
+// keyHistories returns the summary of the operations on each key.
+func keyHistories(ops history.History) map[string]*keyHistory {
+	keys := map[string]*keyHistory{}
+	for i := range ops {
+		op := &ops[i]
+		historyOf(keys, op.Key).add(op)
+		if op.Kind == history.Transfer {
+			historyOf(keys, op.To).hasDerivedValues = true
+		}
+	}
+	return keys
 }
 
 // historyOf returns the summary of the operations on a key, and adds an empty one to the map if the
 // key is new.
 func historyOf(keys map[string]*keyHistory, key string) *keyHistory {
 	if keys[key] == nil {
-		keys[key] = &keyHistory{writes: map[history.Value]int{}, visibleBy: map[history.Value]int64{}}
+		keys[key] = &keyHistory{writes: map[history.Value][]*history.Operation{}, visibleBy: map[history.Value]int64{}}
 	}
 	return keys[key]
 }
@@ -84,7 +90,7 @@ func (k *keyHistory) add(op *history.Operation) {
 	case op.Kind == history.Transfer || op.Kind == history.Append:
 		k.hasDerivedValues = true
 	case op.MayWrite():
-		k.writes[op.In]++
+		k.writes[op.In] = append(k.writes[op.In], op)
 		if op.Outcome == history.OK {
 			k.acked = append(k.acked, op)
 			k.markVisible(op.In, op.Return)
@@ -110,7 +116,7 @@ func (k *keyHistory) markVisible(v history.Value, visibleAt int64) {
 func (k *keyHistory) visibleTime(v history.Value) (int64, bool) {
 	latest := int64(math.MinInt64)
 	for _, v := range v.Siblings() {
-		switch k.writes[v] {
+		switch len(k.writes[v]) {
 		case 0:
 		case 1:
 			latest = max(latest, k.visibleBy[v])

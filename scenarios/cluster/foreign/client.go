@@ -73,7 +73,7 @@ func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.R
 	single, isSingle := command.(kv.Command)
 	kind := map[kv.Op]history.Kind{kv.Get: history.Read, kv.Put: history.Write, kv.CAS: history.CAS}[single.Op]
 	if !isSingle || kind == "" || single.Absent {
-		return nil, Refusal(measure.Unsupported)
+		return nil, Refusal(protocols.Unsupported)
 	}
 	return c.request(ctx, workloads.RegisterRequest(kind, single.Key, single.Expect, single.Value))
 }
@@ -98,7 +98,7 @@ func (c *Client) request(ctx context.Context, request guest.Request) (protocols.
 	if reply := maelstrom.ParseHeader(body); reply.Type == "error" {
 		switch reason := maelstrom.Refusal(maelstrom.ParseHeader(string(request)), reply); {
 		case reply.Code == maelstrom.NotSupported:
-			return nil, Refusal(measure.Unsupported)
+			return nil, Refusal(protocols.Unsupported)
 		case strings.HasPrefix(reason, protocols.Indefinite):
 			return nil, errors.Join(tcp.ErrUnknown, Refusal(reason))
 		case reason != "":
