@@ -37,7 +37,7 @@ func (t *FaultTracker) observeDraining(w *sim.World, now time.Duration) {
 			lateAt = sim.Forever
 		}
 		if now > l.lateAt && now <= lateAt {
-			t.drainedAt, t.changedAt = now, now
+			t.health.DrainedAt, t.changedAt = now, now
 		}
 		if l.lateAt = lateAt; hasOldMessage || mayDelayNewOnes {
 			kept = append(kept, l)

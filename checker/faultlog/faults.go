@@ -81,13 +81,7 @@ type DiskLoss struct {
 
 // NeedsRepair reports whether, at the given time, a node had yet to recover data that its disk lost.
 func (h *Health) NeedsRepair(node protocols.NodeID, at time.Duration) bool {
-	return needsRepair(h.DiskLosses, node, at)
-}
-
-// needsRepair reports whether the node has a disk loss in the given list that was still unrepaired
-// at the given time.
-func needsRepair(losses []DiskLoss, node protocols.NodeID, at time.Duration) bool {
-	return slices.ContainsFunc(losses, func(l DiskLoss) bool { return l.Node == node && l.RepairedAt > at })
+	return slices.ContainsFunc(h.DiskLosses, func(l DiskLoss) bool { return l.Node == node && l.RepairedAt > at })
 }
 
 // NeedsTime reports whether a fault does its harm only while it lasts. A kill does it at once.

@@ -22,19 +22,12 @@ type FaultTracker struct {
 	degraded []degradedLink
 	// draining lists the links whose messages an ended fault may still delay.
 	draining []drainingLink
-	// slowFsyncs is Health.SlowFsyncs. It is replaced, not changed in place.
-	slowFsyncs []protocols.NodeID
-	// drainedAt is as in Health.DrainedAt.
-	drainedAt time.Duration
+	// health holds the fields that are kept up to date: FaultyMTUs, MTUsChangedAt, DiskLosses, DrainedAt and
+	// SlowFsyncs. The last is replaced, not changed in place.
+	health Health
 	// currentMTUs holds the MTU, or 0 for none, of each link whose settings a fault has changed.
 	currentMTUs map[network.Pair]uint64
-	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
-	faultyMTUs map[network.Pair]uint64
-	// mtusChangedAt is the time of the last change to the network's links for which some link had
-	// an abnormal MTU, either before or after the change.
-	mtusChangedAt time.Duration
-	diskLosses    []DiskLoss
-	// earlierLosses holds those that a later loss of the same disk has superseded.
+	// earlierLosses holds the losses that a later loss of the same disk has superseded.
 	earlierLosses []DiskLoss
 	// cuts holds the links that each partition cut, by the partition's name.
 	cuts map[string][]network.Pair
@@ -96,7 +89,7 @@ func (t *FaultTracker) NormalLink(from, to protocols.NodeID) network.Conditions 
 }
 
 // FaultyMTUs returns what Health.FaultyMTUs holds. The caller must not change it.
-func (t *FaultTracker) FaultyMTUs() map[network.Pair]uint64 { return t.faultyMTUs }
+func (t *FaultTracker) FaultyMTUs() map[network.Pair]uint64 { return t.health.FaultyMTUs }
 
 // HasAffectedServers reports whether there has been any fault but crashes of applications, which have the
 // IDs above the given number of servers.
@@ -110,8 +103,8 @@ func (t *FaultTracker) AffectsServers(servers int, now time.Duration) bool {
 	isInEffect := func(s span) bool { return s.to == sim.Forever && int(s.target.node) <= servers }
 	isUnrepaired := func(loss DiskLoss) bool { return t.NeedsRepair(loss.Node, now) }
 	isServer := func(id protocols.NodeID) bool { return int(id) <= servers }
-	return slices.ContainsFunc(t.spans, isInEffect) || slices.ContainsFunc(t.diskLosses, isUnrepaired) ||
-		slices.ContainsFunc(t.slowFsyncs, isServer) || slices.ContainsFunc(t.draining, func(l drainingLink) bool { return now > l.lateAt })
+	return slices.ContainsFunc(t.spans, isInEffect) || slices.ContainsFunc(t.health.DiskLosses, isUnrepaired) ||
+		slices.ContainsFunc(t.health.SlowFsyncs, isServer) || slices.ContainsFunc(t.draining, func(l drainingLink) bool { return now > l.lateAt })
 }
 
 // IsDown reports whether a node has crashed or halted, and has not been restarted.
@@ -121,7 +114,7 @@ func (t *FaultTracker) IsDown(node protocols.NodeID) bool {
 
 // NeedsRepair reports whether, at the given time, a node had yet to recover data that its disk lost.
 func (t *FaultTracker) NeedsRepair(node protocols.NodeID, at time.Duration) bool {
-	return needsRepair(t.diskLosses, node, at)
+	return t.health.NeedsRepair(node, at)
 }
 
 // RecordInstant records a fault that has no duration and does not appear in the simulator's steps,
@@ -151,8 +144,8 @@ func (t *FaultTracker) Observe(w *sim.World, step *sim.Step) {
 	case step.Choice.Kind == sim.Resume:
 		t.end(target{fault: sim.PauseNode, node: step.Choice.Node}, now)
 	}
-	for i := range t.diskLosses {
-		if loss := &t.diskLosses[i]; loss.Node == step.Node || step.Fault != nil { // Nothing else changes the node.
+	for i := range t.health.DiskLosses {
+		if loss := &t.health.DiskLosses[i]; loss.Node == step.Node || step.Fault != nil { // Nothing else changes the node.
 			loss.update(w, step)
 		}
 	}
@@ -161,7 +154,7 @@ func (t *FaultTracker) Observe(w *sim.World, step *sim.Step) {
 			loss.update(w, step)
 		}
 	}
-	if len(t.slowFsyncs) > 0 {
+	if len(t.health.SlowFsyncs) > 0 {
 		t.observeSlowFsyncs(step)
 	}
 	if len(t.draining) > 0 {
@@ -175,8 +168,8 @@ func (t *FaultTracker) observeSlowFsyncs(step *sim.Step) {
 	if step.Choice.Kind == sim.Sync {
 		node = step.Choice.Node
 	}
-	if slices.Contains(t.slowFsyncs, node) {
-		t.slowFsyncs = SelectNodes(t.slowFsyncs, func(id protocols.NodeID) bool { return id != node })
+	if slices.Contains(t.health.SlowFsyncs, node) {
+		t.health.SlowFsyncs = SelectNodes(t.health.SlowFsyncs, func(id protocols.NodeID) bool { return id != node })
 		t.changedAt = step.Time
 	}
 }
@@ -253,7 +246,7 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 	case sim.SetLinks:
 		t.updateDegraded(f, now)
 		t.updateMTUs(f, now)
-		t.setActive(len(t.degraded)+len(t.faultyMTUs) > 0, sim.FaultLinks, affected, now)
+		t.setActive(len(t.degraded)+len(t.health.FaultyMTUs) > 0, sim.FaultLinks, affected, now)
 	case sim.HoldLinks:
 		if t.heldLinks == nil {
 			t.heldLinks = map[string]int{}
@@ -273,7 +266,7 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 			t.savedEdits[f.Node] = f.Edit
 		}
 		if f.Kind == sim.SlowDisk && !f.Starts() && t.activeSpan(affected) >= 0 && w.Nodes[f.Node-1].Disk.Syncing > 0 {
-			t.slowFsyncs = append(slices.Clip(t.slowFsyncs), f.Node)
+			t.health.SlowFsyncs = append(slices.Clip(t.health.SlowFsyncs), f.Node)
 		}
 		t.hasUnnoticedRollback = t.hasUnnoticedRollback || f.Unnoticed
 		traits := f.Kind.Traits()
@@ -290,17 +283,17 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 
 // addDiskLoss records that a node's disk has lost data now.
 func (t *FaultTracker) addDiskLoss(node protocols.NodeID, now time.Duration) {
-	if i := slices.IndexFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == node }); i >= 0 {
-		t.diskLosses[i].supersededAt = now
-		t.earlierLosses = append(t.earlierLosses, t.diskLosses[i])
-		t.diskLosses = slices.Delete(t.diskLosses, i, i+1)
+	if i := slices.IndexFunc(t.health.DiskLosses, func(l DiskLoss) bool { return l.Node == node }); i >= 0 {
+		t.health.DiskLosses[i].supersededAt = now
+		t.earlierLosses = append(t.earlierLosses, t.health.DiskLosses[i])
+		t.health.DiskLosses = slices.Delete(t.health.DiskLosses, i, i+1)
 	}
-	t.diskLosses = append(t.diskLosses, DiskLoss{Node: node, RepairedAt: sim.Forever, at: now, supersededAt: sim.Forever})
+	t.health.DiskLosses = append(t.health.DiskLosses, DiskLoss{Node: node, RepairedAt: sim.Forever, at: now, supersededAt: sim.Forever})
 }
 
 // DiskLossesAt returns the latest loss of each disk at the given time.
 func (t *FaultTracker) DiskLossesAt(at time.Duration) []DiskLoss {
-	return slices.DeleteFunc(slices.Concat(t.earlierLosses, t.diskLosses), func(l DiskLoss) bool { return at < l.at || at >= l.supersededAt })
+	return slices.DeleteFunc(slices.Concat(t.earlierLosses, t.health.DiskLosses), func(l DiskLoss) bool { return at < l.at || at >= l.supersededAt })
 }
 
 // addInstant records a fault that has no duration, such as a jump of a clock.
@@ -408,25 +401,25 @@ func isSlower(current, normal network.Distribution) bool {
 // no excuse: it counts as cut, and the nodes must work around it.
 func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 	if t.currentMTUs == nil {
-		t.currentMTUs, t.faultyMTUs = map[network.Pair]uint64{}, map[network.Pair]uint64{}
+		t.currentMTUs, t.health.FaultyMTUs = map[network.Pair]uint64{}, map[network.Pair]uint64{}
 	}
-	before := len(t.faultyMTUs)
+	before := len(t.health.FaultyMTUs)
 	for _, pair := range f.Pairs {
 		t.currentMTUs[pair] = f.Conditions.MTU
-		delete(t.faultyMTUs, pair)
+		delete(t.health.FaultyMTUs, pair)
 		if mtu := f.Conditions.MTU; mtu > 0 && mtu != t.normal(pair.From, pair.To).MTU {
-			t.faultyMTUs[pair] = mtu
+			t.health.FaultyMTUs[pair] = mtu
 		}
 	}
-	if before+len(t.faultyMTUs) > 0 {
-		t.mtusChangedAt = now
+	if before+len(t.health.FaultyMTUs) > 0 {
+		t.health.MTUsChangedAt = now
 	}
 }
 
 // Health summarizes which links are degraded, and which disks hang or have lost data, in a cluster
 // of nodeCount nodes at the time now.
 func (t *FaultTracker) Health(nodeCount int, now time.Duration) Health {
-	h := Health{FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses, DrainedAt: t.drainedAt, SlowFsyncs: t.slowFsyncs}
+	h := t.health
 	degraded := slices.Clip(t.degraded)
 	for _, link := range t.draining {
 		if now > link.lateAt {

@@ -41,12 +41,7 @@ func describeFaultsOf(r *record.Recording, id protocols.NodeID) (facts []i18n.Me
 			facts = append(facts, i18n.New("check.node.fault", "Kind", f.Kind))
 		}
 	}
-	var unreachable []protocols.NodeID
-	for peer := protocols.NodeID(1); int(peer) <= setup.Servers(); peer++ {
-		if peer != id && !record.ReachEachOther(r.World, id, peer) {
-			unreachable = append(unreachable, peer)
-		}
-	}
+	unreachable := r.SelectServers(func(peer protocols.NodeID) bool { return !record.ReachEachOther(r.World, id, peer) })
 	if unreachable != nil {
 		facts = append(facts, i18n.New("check.node.cut-off", "Nodes", nameNodes(setup, unreachable)))
 	}
@@ -77,9 +72,5 @@ func describeStatus(setup *sim.Setup, node protocols.Node) (facts []i18n.Message
 
 // nameNodes lists the names of nodes.
 func nameNodes(setup *sim.Setup, ids []protocols.NodeID) i18n.Message {
-	names := make([]string, len(ids))
-	for i, id := range ids {
-		names[i] = setup.Name(id)
-	}
-	return i18n.And(names...)
+	return i18n.And(record.NodeNames(setup, ids)...)
 }

@@ -207,7 +207,7 @@ func (m *monitor) isOptimisticWrite(a *attempt) bool {
 
 // measureCommand returns the size of a command, with that of the value that it may read.
 func (t *requestTracker) measureCommand(command protocols.Command) int {
-	bytes := sizeOf(command)
+	bytes := kv.SizeOf(command)
 	if c, ok := command.(kv.Command); ok && c.Op == kv.Get {
 		bytes += t.valueBytes[c.Key]
 	} else if ok && bytes > envelopeBytes {
@@ -493,7 +493,7 @@ func (m *monitor) dutyOf(command protocols.Command) duty {
 		}
 	}
 	for _, mtu := range m.run.Faults.FaultyMTUs() {
-		if uint64(sizeOf(command)) > mtu {
+		if uint64(kv.SizeOf(command)) > mtu {
 			return serveLargeWrite
 		}
 	}
@@ -511,14 +511,6 @@ func keysOf(command protocols.Command) (keys []string) {
 		}
 	}
 	return keys
-}
-
-// sizeOf returns the approximate size of a command in bytes, or 0 if it does not say.
-func sizeOf(command protocols.Command) int {
-	if sized, ok := command.(protocols.Sized); ok {
-		return sized.Size()
-	}
-	return 0
 }
 
 // blockKeys records that a fault may have interrupted the transactions that held locks at the given time.

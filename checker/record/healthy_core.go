@@ -28,12 +28,7 @@ type Core struct {
 // HealthyCore returns the core of the cluster. Data that nodes lacked at the given time counts as lost.
 func (r *Recording) HealthyCore(since time.Duration) Core {
 	setup := r.World.Setup()
-	var healthy []protocols.NodeID
-	for id := protocols.NodeID(1); int(id) <= setup.Servers(); id++ {
-		if r.World.Nodes[id-1].Up && !r.IsImpaired(id) {
-			healthy = append(healthy, id)
-		}
-	}
+	healthy := r.SelectServers(func(id protocols.NodeID) bool { return r.World.Nodes[id-1].Up && !r.IsImpaired(id) })
 	if setup.Protocol.Sharded {
 		group := r.largestGroup(r.withAllData(healthy, since))
 		return Core{Quorum: group, Nodes: group, LacksShards: len(group) < setup.Servers()}
@@ -53,6 +48,12 @@ func (r *Recording) HealthyCore(since time.Duration) Core {
 		return r.hasOrCanGetData(id, healthy, since) && r.reachesEveryLeader(id)
 	}
 	return Core{Quorum: quorum, Nodes: faultlog.SelectNodes(healthy, isInCore)}
+}
+
+// SelectServers returns the servers that satisfy a condition.
+func (r *Recording) SelectServers(condition func(protocols.NodeID) bool) []protocols.NodeID {
+	setup := r.World.Setup()
+	return faultlog.SelectNodes(setup.NodeIDs()[:setup.Servers()], condition)
 }
 
 // findQuorum returns some of the candidates that reach each other and suffice for the protocol, or nil.
@@ -124,12 +125,7 @@ func (r *Recording) reachesEveryLeader(id protocols.NodeID) bool {
 // couldLead reports whether a node is linked to a running member of every quorum. A leader needs no more: its
 // followers need not reach each other.
 func (r *Recording) couldLead(id protocols.NodeID, areLinked func(a, b protocols.NodeID) bool) bool {
-	var others []protocols.NodeID
-	for peer := protocols.NodeID(1); int(peer) <= r.World.Setup().Servers(); peer++ {
-		if !r.IsRunning(peer) || !areLinked(id, peer) {
-			others = append(others, peer)
-		}
-	}
+	others := r.SelectServers(func(peer protocols.NodeID) bool { return !r.IsRunning(peer) || !areLinked(id, peer) })
 	return r.IsRunning(id) && r.MayVote(id) && !r.canProgress(others, r.Membership.Possible)
 }
 

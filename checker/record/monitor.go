@@ -4,11 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker/expect"
 	"quorumlab/checker/faultlog"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
-	"quorumlab/network"
 	"quorumlab/sim"
 )
 
@@ -67,22 +65,12 @@ func (d *MonitorDefinition) Suffices(missing invariant.MissingEvidence) bool {
 
 // MonitoredRun is what a monitor knows of a run before its first step.
 type MonitoredRun struct {
+	// RecorderConfig holds the plan and the expectations. For the traces of real nodes, only Refine is set.
+	RecorderConfig
 	// Setup holds the protocol, the nodes and the parameters.
 	Setup *sim.Setup
-	// Expect holds the run's expectations.
-	Expect expect.Expectations
-	// Refine is true if the run is to be compared with the protocol's specification.
-	Refine bool
 	// Faults follows the faults that take effect. It is nil without the evidence invariant.Faults.
 	Faults *faultlog.FaultTracker
-	// Fsync is the latency of a disk without a fault.
-	Fsync network.Distribution
-	// ClientDelay is the latency between a client and a node, in one direction.
-	ClientDelay network.Distribution
-	// Real is true if the nodes are real processes.
-	Real bool
-	// Until is the planned end of the run.
-	Until time.Duration
 	// State returns a recording that holds only the plan, the cluster, its members and the current faults
 	// of its nodes. It is nil without the evidence invariant.Faults.
 	State func() *Recording

@@ -123,10 +123,7 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("protocol %s: %w", protocol.Name, err)
 	}
-	run := MonitoredRun{
-		Setup: w.Setup(), Expect: config.Expect, Refine: config.Refine, Faults: &r.Faults, Fsync: config.Fsync, ClientDelay: config.ClientDelay,
-		Until: config.Until, Real: config.Real, State: r.state, InDoubt: r.inDoubt.lockingBranches,
-	}
+	run := MonitoredRun{RecorderConfig: config, Setup: w.Setup(), Faults: &r.Faults, State: r.state, InDoubt: r.inDoubt.lockingBranches}
 	r.monitors = StartMonitors(set, config.Monitors, run, missing)
 	if len(protocol.Lab.Goals) > 0 {
 		r.goals = invariant.NewGoalSet(protocol.Lab.Goals...)

@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/display"
+	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
 
@@ -15,26 +16,18 @@ func (r *Recording) DescribeFinalState(isQuiet bool) i18n.Message {
 	if !isQuiet {
 		return i18n.New("check.final-state.restless", "Time", r.Duration)
 	}
-	var down []string
-	for id := protocols.NodeID(1); int(id) <= r.World.Setup().Servers(); id++ {
-		if !r.World.Nodes[id-1].Up {
-			down = append(down, r.World.Setup().Name(id))
-		}
-	}
+	down := r.SelectServers(func(id protocols.NodeID) bool { return !r.World.Nodes[id-1].Up })
 	if down == nil {
 		return r.describeQuietState()
 	}
-	return i18n.Sentences(r.describeQuietState(), i18n.New("check.final-state.down", "Nodes", i18n.List(down...), "Count", len(down)))
+	return i18n.Sentences(r.describeQuietState(), i18n.New("check.final-state.down", "Nodes", i18n.List(NodeNames(r.World.Setup(), down)...), "Count", len(down)))
 }
 
 // describeQuietState says who leads a cluster in which nothing changes any more, or why it is stuck.
 func (r *Recording) describeQuietState() i18n.Message {
 	setup := r.World.Setup()
 	if len(r.blockedNodes) > 0 {
-		var names []string
-		for _, id := range r.blockedNodes {
-			names = append(names, setup.Name(id))
-		}
+		names := NodeNames(setup, r.blockedNodes)
 		return i18n.New("check.final-state.blocked", "Nodes", i18n.List(names...), "Count", len(names))
 	}
 	if !setup.Protocol.HasLeader() || setup.Protocol.Lab.LeadsWithoutQuorum || setup.Servers() < 2 {
@@ -51,6 +44,14 @@ func (r *Recording) describeQuietState() i18n.Message {
 		return i18n.New("check.final-state.lone-leader", "Node", setup.Name(leader))
 	}
 	return i18n.New("check.final-state.leader", "Node", setup.Name(leader), "State", node.State)
+}
+
+// NodeNames returns the names of the given nodes.
+func NodeNames(setup *sim.Setup, ids []protocols.NodeID) (names []string) {
+	for _, id := range ids {
+		names = append(names, setup.Name(id))
+	}
+	return names
 }
 
 // IsRunning reports whether a node is up and not paused at the end of the run.
