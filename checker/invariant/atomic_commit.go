@@ -17,8 +17,8 @@ type ac1Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a commit or abort decision differs from the first decision that
 // any node made on the same transaction.
-func (m *ac1Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
-	if !isNew || !m.beginCheck() || len(t.decisions) == 0 {
+func (m *ac1Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision) {
+	if !m.beginCheck() || len(t.decisions) == 0 {
 		return
 	}
 	if other := t.decisions[0]; other.outcome != d.outcome {
@@ -33,8 +33,8 @@ type ac2Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a node commits a transaction that it had aborted, or aborts one
 // that it had committed.
-func (m *ac2Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
-	if !isNew || !m.beginCheck() {
+func (m *ac2Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision) {
+	if !m.beginCheck() {
 		return
 	}
 	for _, other := range t.decisions {
@@ -52,8 +52,8 @@ type ac3Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a node commits a transaction on which some participant has
 // voted NO or has not voted.
-func (m *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
-	if !isNew || d.outcome != protocols.Commit || !m.beginCheck() {
+func (m *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision) {
+	if d.outcome != protocols.Commit || !m.beginCheck() {
 		return
 	}
 	if !t.started {
@@ -81,8 +81,8 @@ type ac4Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if the first decision on a transaction is to abort, although no NO
 // vote, missing vote, timeout or fault justifies that.
-func (m *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
-	if !isNew || len(t.decisions) > 0 || !t.started || t.timedOut || s.commits.hadFault {
+func (m *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision) {
+	if len(t.decisions) > 0 || !t.started || t.timedOut || s.commits.hadFault {
 		return
 	}
 	for _, node := range t.participants {

@@ -288,10 +288,10 @@ func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, outcome string) {
 	d := txnDecision{node: s.step.Node, outcome: outcome, step: s.step.Number}
 	isNew := !slices.ContainsFunc(t.decisions, func(f txnDecision) bool { return f.node == d.node && f.outcome == d.outcome })
-	for _, r := range s.subscribers[topicTransactions] {
-		r.onDecision(s, t, d, isNew)
-	}
 	if isNew {
+		for _, r := range s.subscribers[topicTransactions] {
+			r.onDecision(s, t, d)
+		}
 		t.decisions = append(t.decisions, d)
 	}
 	// A coordinator that is also a participant has decided in both roles only when it has released

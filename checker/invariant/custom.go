@@ -19,12 +19,12 @@ type customMonitor struct {
 // checking code, so that it can be run like the standard invariants.
 func customDefinition(i protocols.Invariant) definition {
 	e := definition{
-		name: i.Name, statement: i.Statement, source: i.Source, topics: topicList{topicCustom},
+		name: i.Name, statement: i.Statement, source: i.Source, topics: []topic{topicCustom},
 		newMonitor: func() monitor { return &customMonitor{noteMonitor: readsNotes(i.Notes...), watcher: i.NewWatcher()} },
 	}
 	if _, isLiveness := i.NewWatcher().(protocols.LivenessWatcher); isLiveness {
 		// topicTransactions enables the commitTracker, which knows when the last fault ended.
-		e.topics, e.evidence = topicList{topicCustom, topicTransactions}, evidenceList{Faults}
+		e.topics, e.evidence = []topic{topicCustom, topicTransactions}, []Evidence{Faults}
 		e.newMonitor = func() monitor {
 			return &customLivenessMonitor{customMonitor{noteMonitor: readsNotes(i.Notes...), watcher: i.NewWatcher()}}
 		}

@@ -22,7 +22,7 @@ type deliveryTree struct {
 	// transaction. Index 0 is unused.
 	primaries []primary
 	// primaryIndex maps a node and epoch to its index in primaries.
-	primaryIndex map[leadership]int32
+	primaryIndex map[nodeTerm]int32
 	// latestPrimary is the index of the primary that broadcast most recently, or 0.
 	latestPrimary int32
 	// maxTerm is the highest epoch of any primary.
@@ -63,15 +63,15 @@ type transaction struct {
 	firstPosition position
 }
 
-// leadership identifies a node as the leader or primary of one term (in Zab, an epoch).
-type leadership struct {
+// nodeTerm identifies a node as the leader, the primary or a voter of one term (in Zab, an epoch).
+type nodeTerm struct {
 	node protocols.NodeID
 	term uint64
 }
 
 // primary records the broadcasts of one node in one epoch.
 type primary struct {
-	leadership
+	nodeTerm
 	// last is the index in deliveryTree.transactions of the primary's most recent broadcast.
 	last int32
 	// start identifies the sequence of transactions that the primary had delivered when it first
@@ -127,7 +127,7 @@ type cursor struct {
 func newDeliveryTree() deliveryTree {
 	return deliveryTree{
 		transactions: make([]transaction, 1), firstByKey: map[txnKey]int32{}, requests: map[requestKey]int32{},
-		primaries: make([]primary, 1), primaryIndex: map[leadership]int32{},
+		primaries: make([]primary, 1), primaryIndex: map[nodeTerm]int32{},
 		branches: make([]branch, 1), laterPositions: map[int32][]position{},
 	}
 }
@@ -198,7 +198,7 @@ func (dt *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.N
 		return tx, false
 	}
 	p := &dt.primaries[dt.latestPrimary]
-	if own := (leadership{node, note.Term}); dt.latestPrimary == 0 || p.leadership != own {
+	if own := (nodeTerm{node, note.Term}); dt.latestPrimary == 0 || p.nodeTerm != own {
 		p = dt.selectPrimary(own)
 	}
 	t.primary, t.previous, p.last = dt.latestPrimary, p.last, tx
@@ -207,12 +207,12 @@ func (dt *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.N
 
 // selectPrimary returns the record of what one node has broadcast in one epoch, and adds one if
 // there is none. It also remembers that node as the primary that broadcast most recently.
-func (dt *deliveryTree) selectPrimary(leader leadership) *primary {
+func (dt *deliveryTree) selectPrimary(leader nodeTerm) *primary {
 	number, known := dt.primaryIndex[leader]
 	if !known {
 		number = int32(len(dt.primaries))
 		at := dt.cursorOf(leader.node)
-		dt.primaries = append(dt.primaries, primary{leadership: leader, start: at.at, startKnown: !at.unknown})
+		dt.primaries = append(dt.primaries, primary{nodeTerm: leader, start: at.at, startKnown: !at.unknown})
 		dt.primaryIndex[leader] = number
 		dt.maxTerm = max(dt.maxTerm, leader.term)
 	}
@@ -383,7 +383,7 @@ func (dt *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	if slot == 0 {
 		return true
 	}
-	if p, ok := dt.findSlot(dt.tipOf(own), term, slot); ok {
+	if p, ok := dt.findSlot(dt.tip(int(own.branch)), term, slot); ok {
 		n.at = p
 		return true
 	}
@@ -396,11 +396,6 @@ func (dt *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	n.unknown = true
 	return false
 }
-
-// tipOf returns seq, a sequence of delivered transactions, followed by the transactions that nodes
-// went on to deliver after it. Where nodes disagree on what comes next, it follows the continuation
-// that was delivered first.
-func (dt *deliveryTree) tipOf(seq position) position { return dt.tip(int(seq.branch)) }
 
 // findSlot returns the longest prefix of seq, a sequence of delivered transactions, whose last
 // transaction has the given slot. The term must match too, unless it is 0. It reports false if

@@ -36,7 +36,7 @@ type durabilityMonitor struct {
 	// terms is the set of terms that have had a leader.
 	terms map[uint64]bool
 	// newLeaders holds the leaders that were established in the simulator step being checked.
-	newLeaders []leadership
+	newLeaders []nodeTerm
 	// positionAtDiskLoss holds the sequence of transactions that each node had delivered when it
 	// lost its disk.
 	positionAtDiskLoss map[protocols.NodeID]position
@@ -137,19 +137,19 @@ func (m *durabilityMonitor) isWrite(s *Set, command protocols.Command) bool {
 	return !query
 }
 
-// onBallotNote tracks the highest Paxos ballot in which a value was chosen. Tracking leaders'
+// onNote remembers a newly established leader. At the end of the current simulator step, that
+// leader is checked for having all acknowledged writes.
+//
+// It also tracks the highest Paxos ballot in which a value was chosen. Tracking leaders'
 // announcements is not enough, because a Paxos leader may reply to clients before it has finished
 // recovery and announced itself.
-func (m *durabilityMonitor) onBallotNote(_ *Set, _ protocols.NodeID, note *protocols.Note) {
-	if note.Kind == protocols.Chosen {
+func (m *durabilityMonitor) onNote(_ *Set, node protocols.NodeID, note *protocols.Note) {
+	switch note.Kind {
+	case protocols.Leading:
+		m.newLeaders = append(m.newLeaders, nodeTerm{node, note.Term})
+	case protocols.Chosen:
 		m.maxTerm = max(m.maxTerm, note.Term)
 	}
-}
-
-// onLeader remembers a newly established leader. At the end of the current simulator step, that
-// leader is checked for having all acknowledged writes.
-func (m *durabilityMonitor) onLeader(_ *Set, leader leadership) {
-	m.newLeaders = append(m.newLeaders, leader)
 }
 
 // onStepEnd checks that each leader established in this step has delivered all acknowledged writes.
@@ -192,7 +192,7 @@ func (m *durabilityMonitor) onBoot(s *Set, node protocols.NodeID, disk *protocol
 // m.acks[i]. A leader may already be deposed, and is therefore exempt, if its term is no higher
 // than the highest term that existed when the write was acknowledged. No leader is exempt if
 // termsRestarted is true, which means that the cluster has reused term numbers after losing disks.
-func (m *durabilityMonitor) checkDelivered(s *Set, leader leadership, termsRestarted bool, i int) {
+func (m *durabilityMonitor) checkDelivered(s *Set, leader nodeTerm, termsRestarted bool, i int) {
 	a := &m.acks[i]
 	if leader.term <= a.term && !termsRestarted || !m.beginCheck() {
 		return

@@ -18,15 +18,15 @@ type leaseMonitor struct {
 
 // leaseHolder records a lease that a node has acquired in some term.
 type leaseHolder struct {
-	leadership
+	nodeTerm
 	// until is the time at which the lease expires, on the holder's clock.
 	until time.Duration
 	// step is the number of the simulator step in which the node first acquired the lease.
 	step uint64
 }
 
-// onBallotNote records that a node has acquired, renewed or given up a lease.
-func (m *leaseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+// onNote records that a node has acquired, renewed or given up a lease.
+func (m *leaseMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.LeaseExpired:
 		m.removeHolder(node)
@@ -42,7 +42,7 @@ func (m *leaseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protoco
 				return
 			}
 		}
-		m.holders = append(m.holders, leaseHolder{leadership{node, note.Term}, time.Duration(until), s.step.Number})
+		m.holders = append(m.holders, leaseHolder{nodeTerm{node, note.Term}, time.Duration(until), s.step.Number})
 		m.checkOverlap(s)
 	}
 }

@@ -82,12 +82,6 @@ func (m *sameRequestMonitor) appendFacts(f *factList) {
 	}
 }
 
-// nodeTerm is a term of one node.
-type nodeTerm struct {
-	node protocols.NodeID
-	term uint64
-}
-
 // oneVoteMonitor checks "one-vote-a-term".
 type oneVoteMonitor struct {
 	noteMonitor

@@ -29,18 +29,12 @@ type monitor interface {
 	onNewDelivery(s *Set, d newDelivery)
 	// onAcknowledged is called when a client learns that its request has succeeded.
 	onAcknowledged(s *Set)
-	// onLeader is called when a node reports that it is the established leader of an epoch.
-	onLeader(s *Set, leader leadership)
-	// onBallotNote is called when a node reports a Paxos proposal, promise, vote or chosen value,
-	// or a change of membership, disks or leases. The shared record of such events (Set.ballots)
-	// does not include this one yet.
-	onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note)
 	// onFault is called when a node stops or a fault is injected.
 	onFault(s *Set)
 
-	// onDecision is called when a node reports that it commits or aborts a transaction. isNew is
-	// true if the node has not reported the same decision before.
-	onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool)
+	// onDecision is called when a node reports that it commits or aborts a transaction, unless
+	// it has reported the same decision before.
+	onDecision(s *Set, t *distributedTxn, d txnDecision)
 	// onTxnStep is called after a node has handled an event that matters to atomic commit. That is
 	// so if the node booted, reported progress on a transaction, or was waiting for a decision
 	// after voting YES.
@@ -48,7 +42,8 @@ type monitor interface {
 	// onRequest is called when a client sends a request.
 	onRequest(command protocols.Command)
 
-	// onNote is called when a node reports an event about locks, fencing tokens or scheduled jobs.
+	// onNote is called when a node reports an event of topicLeaders, topicBallots or topicCoordination.
+	// The shared record of Paxos events (Set.ballots) does not include this one yet.
 	// For an invariant that a protocol defines itself, it is called for every reported event.
 	onNote(s *Set, node protocols.NodeID, note *protocols.Note)
 	// onBoot is called when a node starts or restarts with the given disk.
@@ -93,20 +88,13 @@ func (*baseMonitor) onNewDelivery(*Set, newDelivery) {}
 // has succeeded.
 func (*baseMonitor) onAcknowledged(*Set) {}
 
-// onLeader does nothing. An invariant checker overrides it to learn when a node becomes leader.
-func (*baseMonitor) onLeader(*Set, leadership) {}
-
-// onBallotNote does nothing. An invariant checker overrides it to learn of Paxos events, such as
-// proposals, promises and votes.
-func (*baseMonitor) onBallotNote(*Set, protocols.NodeID, *protocols.Note) {}
-
 // onFault does nothing. An invariant checker overrides it to learn when a node stops or a fault is
 // injected.
 func (*baseMonitor) onFault(*Set) {}
 
 // onDecision does nothing. An invariant checker overrides it to learn when a node commits or aborts
 // a transaction.
-func (*baseMonitor) onDecision(*Set, *distributedTxn, txnDecision, bool) {}
+func (*baseMonitor) onDecision(*Set, *distributedTxn, txnDecision) {}
 
 // onTxnStep does nothing. An invariant checker overrides it to inspect a node that has just worked
 // on a distributed transaction.

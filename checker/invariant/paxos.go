@@ -16,9 +16,9 @@ import (
 // when a quorum accepts it in the same ballot, or when a node reports it as chosen.
 type agreementMonitor struct{ baseMonitor }
 
-// onBallotNote checks that a newly chosen value equals any value chosen earlier in the same slot.
+// onNote checks that a newly chosen value equals any value chosen earlier in the same slot.
 // It acts when a node reports a value as chosen, or casts the vote that completes a quorum.
-func (m *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *agreementMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Chosen:
 		m.checkChosen(s, chosenValue{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
@@ -53,9 +53,9 @@ func (m *agreementMonitor) checkChosen(s *Set, chosen chosenValue, slot uint64) 
 // a request, a client has sent that request.
 type validityMonitor struct{ baseMonitor }
 
-// onBallotNote reports a violation if a node announces as chosen a value that was never proposed,
+// onNote reports a violation if a node announces as chosen a value that was never proposed,
 // or a request that its client never sent.
-func (m *validityMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *validityMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != protocols.Chosen || !m.beginCheck() {
 		return
 	}
@@ -76,9 +76,9 @@ func (m *validityMonitor) onBallotNote(s *Set, node protocols.NodeID, note *prot
 // have the same value.
 type oneValueMonitor struct{ baseMonitor }
 
-// onBallotNote compares a proposal or vote with the earlier proposals and votes for the same slot
+// onNote compares a proposal or vote with the earlier proposals and votes for the same slot
 // and ballot.
-func (m *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *oneValueMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != protocols.Proposed && note.Kind != protocols.Accepted || !m.beginCheck() {
 		return
 	}
@@ -103,9 +103,9 @@ func (m *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *prot
 // because no ballot is lower.
 type p2cMonitor struct{ baseMonitor }
 
-// onBallotNote checks condition P2c of "Paxos Made Simple" when a node reports a new proposal. The
+// onNote checks condition P2c of "Paxos Made Simple" when a node reports a new proposal. The
 // proposed value must be allowed by the promises and earlier votes of the slot's acceptors.
-func (m *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *p2cMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != protocols.Proposed || note.Term == 0 || !m.beginCheck() {
 		return
 	}
@@ -166,9 +166,9 @@ func isSafeToPropose(lastVotes []ballotValue, quorumSize int, value any) bool {
 // again.
 type promiseMonitor struct{ baseMonitor }
 
-// onBallotNote reports a violation if an acceptor promises or votes in a ballot below its highest
+// onNote reports a violation if an acceptor promises or votes in a ballot below its highest
 // promise.
-func (m *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *promiseMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != protocols.Promised && note.Kind != protocols.Accepted || !m.beginCheck() {
 		return
 	}
@@ -192,8 +192,8 @@ func (m *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *proto
 // earlier. Alpha is the Multi-Paxos parameter that delays membership changes.
 type configurationMonitor struct{ baseMonitor }
 
-// onBallotNote checks a node's report that a value was chosen or that the membership has changed.
-func (m *configurationMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+// onNote checks a node's report that a value was chosen or that the membership has changed.
+func (m *configurationMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Chosen:
 		m.checkChosen(s, node, note)

@@ -35,7 +35,7 @@ func NewGoalSet(goals ...protocols.Goal) *Set {
 	definitions := make([]definition, len(goals))
 	for i, g := range goals {
 		definitions[i] = definition{
-			name: g.String(), topics: topicList{topicStates}, evidence: evidenceList{States},
+			name: g.String(), topics: []topic{topicStates}, evidence: []Evidence{States},
 			newMonitor: func() monitor { return &goalMonitor{predicate: g.Sometimes} },
 		}
 	}
@@ -45,7 +45,7 @@ func NewGoalSet(goals ...protocols.Goal) *Set {
 // predicateDefinition builds the definition of an invariant that has the field Always.
 func predicateDefinition(i protocols.Invariant) definition {
 	return definition{
-		name: i.Name, statement: i.Statement, source: i.Source, topics: topicList{topicStates}, evidence: evidenceList{States},
+		name: i.Name, statement: i.Statement, source: i.Source, topics: []topic{topicStates}, evidence: []Evidence{States},
 		newMonitor: func() monitor { return &predicateMonitor{predicate: i.Always} },
 	}
 }

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/support/display"
 )
@@ -127,14 +128,15 @@ type epochLeaderMonitor struct {
 // leaderRecord holds a leader, its epoch, and the simulator step in which it announced its
 // leadership.
 type leaderRecord struct {
-	leadership
+	nodeTerm
 	step uint64
 }
 
-// onLeader records the first leader of each epoch, and reports a violation if another node leads
+// onNote records the first leader of each epoch, and reports a violation if another node leads
 // that epoch too. If m.establishOnce is set, it is a violation even for the same node to establish
 // the epoch again.
-func (m *epochLeaderMonitor) onLeader(s *Set, leader leadership) {
+func (m *epochLeaderMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	leader := nodeTerm{node, note.Term}
 	m.result.Exercised++
 	before, hadLeader := m.leaders[leader.term]
 	switch {

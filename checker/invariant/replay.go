@@ -147,9 +147,7 @@ func (r *replayer) executeNewDelivery(s *Set, d newDelivery) {
 	if !r.canReplay(s) {
 		return
 	}
-	for len(r.tips) <= int(d.at.branch) {
-		r.tips = append(r.tips, nil)
-	}
+	r.tips = growTo(r.tips, d.at.branch)
 	if r.tips[d.at.branch] == nil {
 		r.tips[d.at.branch] = r.replayTo(s, d.from)
 	}

@@ -280,10 +280,8 @@ func (s *Set) recordBoot(node protocols.NodeID, disk *protocols.Disk) {
 	if s.hasSubscribers(topicDeliveries) {
 		s.tree.resetCursor(node)
 	}
-	for _, t := range []topic{topicDeliveries, topicCoordination} {
-		for _, r := range s.subscribers[t] {
-			r.onBoot(s, node, disk)
-		}
+	for _, r := range s.subscribers[topicDeliveries] {
+		r.onBoot(s, node, disk)
 	}
 }
 
@@ -300,20 +298,14 @@ func (s *Set) dispatchNote(node protocols.NodeID, note *protocols.Note) {
 	switch noteTopic {
 	case topicDeliveries:
 		s.recordDeliveryNote(node, note)
-	case topicLeaders:
-		for _, r := range s.subscribers[topicLeaders] {
-			r.onLeader(s, leadership{node, note.Term})
-		}
-	case topicBallots:
-		for _, r := range s.subscribers[topicBallots] {
-			r.onBallotNote(s, node, note)
-		}
-		s.ballots.record(s, node, note)
 	case topicTransactions:
 		s.commits.recordNote(s, note)
-	case topicCoordination:
-		for _, r := range s.subscribers[topicCoordination] {
+	default:
+		for _, r := range s.subscribers[noteTopic] {
 			r.onNote(s, node, note)
+		}
+		if noteTopic == topicBallots {
+			s.ballots.record(s, node, note)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func stepRuleDefinition(i protocols.Invariant) (definition, error) {
 		return definition{}, fmt.Errorf("no step rule %q; use steprule.Invariants", i.Name)
 	}
 	return definition{
-		name: i.Name, statement: i.Statement, source: i.Source, topics: topicList{topicStepRules}, evidence: evidenceList{History},
+		name: i.Name, statement: i.Statement, source: i.Source, topics: []topic{topicStepRules}, evidence: []Evidence{History},
 		newMonitor: func() monitor { return &stepRuleMonitor{rule: rule} },
 	}, nil
 }
