@@ -101,21 +101,15 @@ func (n *node) skipIncarnation() error {
 type diskOutline struct {
 	serial uint64
 	logStart
-	// next is the index of the next log record to be appended.
-	next uint64
-	// meta is the metadata, and last is the last log record or nil.
-	meta, last protocols.Record
+	logTail
+	meta protocols.Record
 }
 
 // outlineOf summarizes a disk by its ID, the index range and last record of its log, its metadata,
 // and whether it has a snapshot.
 func outlineOf(d protocols.Disk) diskOutline {
 	start := logStart{first: max(d.First, 1), hasSnapshot: d.Snapshot != nil}
-	o := diskOutline{serial: d.Serial, logStart: start, next: d.NextIndex(), meta: d.Meta}
-	if len(d.Log) > 0 {
-		o.last = d.Log[len(d.Log)-1]
-	}
-	return o
+	return diskOutline{serial: d.Serial, logStart: start, logTail: tailOf(&d), meta: d.Meta}
 }
 
 // matchesOutline reports whether the disk that a node found at startup agrees with a summary of its

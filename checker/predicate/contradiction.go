@@ -133,7 +133,7 @@ func (c *Context) leaderContradiction(nodes []protocols.Sketch) i18n.Message {
 func (c *Context) outdatedLeader(nodes []protocols.Sketch) i18n.Message {
 	for i := range nodes {
 		s := &nodes[i]
-		term := lastTermOf(s)
+		term := lastEntry(s.Log).Term
 		if s.Leads && s.HasLog {
 			term = max(term, s.Term)
 		}
@@ -144,7 +144,7 @@ func (c *Context) outdatedLeader(nodes []protocols.Sketch) i18n.Message {
 			}
 		}
 		opponents := countNodes(nodes, func(voter *protocols.Sketch) bool {
-			own := lastTermOf(voter)
+			own := lastEntry(voter.Log).Term
 			isMoreRecent := own > last.Term || own == last.Term && uint64(len(voter.Log)) > last.Index
 			// A node in a later term may have got its entries from a later leader, after it had voted.
 			return isMoreRecent && own < term && voter.Term != 0 && voter.Term <= term
@@ -173,8 +173,8 @@ func (c *Context) commitContradiction(nodes []protocols.Sketch) i18n.Message {
 			if other := &nodes[j]; other.Leads && s.Term != 0 && other.Term >= s.Term && !mayHave(other) {
 				return i18n.New("predicate.no.leader-completeness", "Node", c.Names[j], "Entry", c.entryName(s.Log, at))
 			}
-			if rival := &nodes[j]; !mayHave(rival) && lastTermOf(rival) > s.Log[at].Term && countNodes(nodes, func(voter *protocols.Sketch) bool {
-				return !voter.HasLog || mayHave(voter) && lastTermOf(voter) > lastTermOf(rival)
+			if rival := &nodes[j]; !mayHave(rival) && lastEntry(rival.Log).Term > s.Log[at].Term && countNodes(nodes, func(voter *protocols.Sketch) bool {
+				return !voter.HasLog || mayHave(voter) && lastEntry(voter.Log).Term > lastEntry(rival.Log).Term
 			}) < c.majority() {
 				return i18n.New("predicate.no.committed-despite-rival", "Node", c.Names[j], "Entry", c.entryName(s.Log, at))
 			}
@@ -183,12 +183,12 @@ func (c *Context) commitContradiction(nodes []protocols.Sketch) i18n.Message {
 	return i18n.Message{}
 }
 
-// lastTermOf returns the term of a node's last entry, or 0.
-func lastTermOf(s *protocols.Sketch) uint64 {
-	if s.Log == nil {
-		return 0
+// lastEntry returns the last entry of a log, or the zero entry.
+func lastEntry(log []protocols.SketchEntry) protocols.SketchEntry {
+	if len(log) == 0 {
+		return protocols.SketchEntry{}
 	}
-	return s.Log[len(s.Log)-1].Term
+	return log[len(log)-1]
 }
 
 // ballotContradiction finds two values in one ballot, or a value above a ballot in which another was chosen.

@@ -93,15 +93,9 @@ func (p *Picture) Distance(nodes []*protocols.Sketch) (distance int) {
 
 // canBeElected reports whether a majority could still vote for the leader of a term that has no entries yet.
 func (p *Picture) canBeElected(nodes []*protocols.Sketch, r *termHistory) bool {
-	last := func(log []protocols.SketchEntry) (e protocols.SketchEntry) {
-		if len(log) > 0 {
-			e = log[len(log)-1]
-		}
-		return e
-	}
-	voters, own := 0, last(r.before)
+	voters, own := 0, lastEntry(r.before)
 	for i, s := range nodes {
-		other := last(s.Log)
+		other := lastEntry(s.Log)
 		if s.Term <= r.term && (i == r.leader || cmp.Or(cmp.Compare(other.Term, own.Term), cmp.Compare(other.Index, own.Index)) <= 0) {
 			voters++
 		}

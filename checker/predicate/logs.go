@@ -197,7 +197,7 @@ func (c *Context) committedAtStart() (committed []protocols.SketchEntry) {
 			e := log[at]
 			holders := countNodes(c.Start, func(s *protocols.Sketch) bool { return hasEntry(s.Log, e) })
 			rivals := countNodes(c.Start, func(s *protocols.Sketch) bool {
-				return !hasEntry(s.Log, e) && (s.Leads && s.Term > e.Term || lastTermOf(s) > e.Term)
+				return !hasEntry(s.Log, e) && (s.Leads && s.Term > e.Term || lastEntry(s.Log).Term > e.Term)
 			})
 			if e.Index <= c.Start[i].Committed || holders >= c.majority() && rivals == 0 {
 				committed = log[:at+1]
