@@ -165,14 +165,13 @@ func (s *scan) visitWrite(target ast.Expr) {
 		case *ast.SliceExpr:
 			target = e.X
 		case *ast.SelectorExpr:
-			if s.isPackageVariable(e.Sel) {
-				s.reportWrite(e.Sel)
-				return
-			}
 			target = e.X
+			if s.isPackageVariable(e.Sel) {
+				target = e.Sel
+			}
 		case *ast.Ident:
 			if s.isPackageVariable(e) {
-				s.reportWrite(e)
+				s.addFinding(e, "write to the package variable "+e.Name, "hold it in a value that the caller owns")
 			}
 			return
 		default:
@@ -185,12 +184,6 @@ func (s *scan) visitWrite(target ast.Expr) {
 func (s *scan) isPackageVariable(name *ast.Ident) bool {
 	v, ok := s.info.Uses[name].(*types.Var)
 	return ok && v.Pkg() != nil && v.Parent() == v.Pkg().Scope()
-}
-
-// reportWrite reports a write to the named package variable, which is forbidden in a package that
-// must be deterministic.
-func (s *scan) reportWrite(name *ast.Ident) {
-	s.addFinding(name, "write to the package variable "+name.Name, "hold it in a value that the caller owns")
 }
 
 // isMap reports whether a range over a value of this type iterates over a map. For a type
