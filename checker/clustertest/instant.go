@@ -11,12 +11,9 @@ import (
 
 // Config returns the configuration of the first of size nodes of a key-value store. Parameters that set lacks have their defaults.
 func Config(protocol protocols.Protocol, size int, tick time.Duration, set map[string]string) protocols.Config {
-	config := protocols.Config{Self: 1, Tick: tick, Machine: kv.NewKV(), Parameters: map[string]string{}}
+	config := protocols.Config{Self: 1, Tick: tick, Machine: kv.NewKV(), Parameters: protocol.DefaultConfig().Parameters}
 	for id := range protocols.NodeID(size) {
 		config.Nodes = append(config.Nodes, id+1)
-	}
-	for _, p := range protocol.Parameters {
-		config.Parameters[p.Name] = p.Default
 	}
 	maps.Copy(config.Parameters, set)
 	return config

@@ -21,10 +21,7 @@ import (
 // clients and the protocol's default parameters.
 func newPlayer(protocol protocols.Protocol) *player {
 	p := &player{seed: 1, answers: map[protocols.ClientID]string{}, copies: map[protocols.NodeID]protocols.Disk{}}
-	p.setup = sim.Setup{Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{}, NewStateMachine: kv.Factory(protocol, nil)}
-	for _, parameter := range protocol.Parameters {
-		p.setup.Parameters[parameter.Name] = parameter.Default
-	}
+	p.setup = sim.Setup{Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: protocol.DefaultConfig().Parameters, NewStateMachine: kv.Factory(protocol, nil)}
 	p.narrator = narrate.Of(&p.setup)
 	p.applySetting("nodes: 3")
 	p.applySetting("clients: 3")
