@@ -40,8 +40,9 @@ func (w *World) deliver(c *Choice, step *Step) {
 func (w *World) applyNetworkFault(c Choice, step *Step) {
 	switch c.Kind {
 	case Drop:
-		step.Done = w.Network.Drop(c.Node, c.Peer, c.ID)
-		step.Lost = count(step.Done)
+		if w.Network.Drop(c.Node, c.Peer, c.ID) {
+			step.Done, step.Lost = true, 1
+		}
 	case Duplicate:
 		if id := w.Network.Duplicate(c.Node, c.Peer, c.ID); id != 0 {
 			step.Done = true
@@ -266,11 +267,3 @@ func recordMarkers(markers []network.Marker, step *Step) {
 // flight to a peer still arrive. It answers "all of them". That is right if only the node's process
 // has died, because the messages have already left its machine.
 func keepAll(_ protocols.NodeID, inFlight int) int { return inFlight }
-
-// count returns 1 if b is true, and 0 otherwise.
-func count(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
-}

@@ -96,18 +96,14 @@ func (d *Disk) SavesSnapshot(keep int) bool {
 
 // Unsynced returns the number of writes that a crash may lose, not counting a snapshot that is
 // being written in the background.
-func (d *Disk) Unsynced() int {
-	n := 0
-	for _, persist := range d.Pending {
-		n += len(persist.Writes)
-	}
-	return n
-}
+func (d *Disk) Unsynced() int { return countWrites(d.Pending) }
 
 // WritesInSync returns the number of writes that the fsync in progress covers.
-func (d *Disk) WritesInSync() int {
+func (d *Disk) WritesInSync() int { return countWrites(d.Pending[:d.Syncing]) }
+
+func countWrites(batches []protocols.Persist) int {
 	n := 0
-	for _, persist := range d.Pending[:d.Syncing] {
+	for _, persist := range batches {
 		n += len(persist.Writes)
 	}
 	return n
