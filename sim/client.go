@@ -61,6 +61,16 @@ type Operation struct {
 	Command protocols.Command
 }
 
+// IsAdminCommand reports whether a request is an administrator's command to the cluster, such as a
+// membership change, rather than an ordinary client operation.
+func IsAdminCommand(command protocols.Command) bool {
+	switch command.(type) {
+	case protocols.Reconfigure, protocols.TransferLeadership:
+		return true
+	}
+	return false
+}
+
 // Call is one attempt of a client's operation: a request to one node, and its reply.
 type Call struct {
 	// ID identifies the call in the run.

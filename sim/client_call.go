@@ -88,11 +88,7 @@ func (w *World) arrive(id uint64, step *Step) {
 // lacksRoomFor reports whether the node of a call has reached protocols.Lab.MaxWaitingRequests.
 func (w *World) lacksRoomFor(call *Call) bool {
 	room := w.setup.Protocol.Lab.MaxWaitingRequests
-	if room == 0 || len(w.Calls) <= room || int(call.Node) > w.setup.Servers() {
-		return false
-	}
-	switch call.Command.(type) {
-	case protocols.Reconfigure, protocols.TransferLeadership:
+	if room == 0 || len(w.Calls) <= room || int(call.Node) > w.setup.Servers() || IsAdminCommand(call.Command) {
 		return false
 	}
 	for i := range w.Calls {

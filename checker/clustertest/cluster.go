@@ -84,12 +84,10 @@ func (c *Cluster[N]) must(err error) {
 	}
 }
 
-type observerFunc func(*sim.Step)
-
-func (f observerFunc) Observe(_ *sim.World, step *sim.Step) { f(step) }
-
 // AfterStep calls observe after every step. It must not cause a step itself.
-func (c *Cluster[N]) AfterStep(observe func(*sim.Step)) { c.Watch(observerFunc(observe)) }
+func (c *Cluster[N]) AfterStep(observe func(*sim.Step)) {
+	c.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) { observe(step) }))
+}
 
 func (c *Cluster[N]) record(step *sim.Step) {
 	for _, effect := range step.Effects {

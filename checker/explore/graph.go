@@ -177,7 +177,7 @@ func (g *stateGraph) pathTo(to uint32) *Path {
 	slices.Reverse(numbers)
 	path := &Path{States: [][]uint32{slices.Clone(g.state(numbers[0]))}}
 	for _, number := range numbers[1:] {
-		path.States, path.Steps = append(path.States, g.state(number)), append(path.Steps, g.labels[number])
+		path.Extend(g.labels[number], g.state(number))
 	}
 	return path
 }

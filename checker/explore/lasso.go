@@ -75,7 +75,7 @@ func (g *stateGraph) buildLasso(outEdges [][]edge, loopStart uint32, constraintM
 		for _, step := range cycles.ShortestPath(outEdges, edge.target, int(at), func(e edge) bool {
 			return constraintMask == 0 && e.to == loopStart || (e.discharges|^g.obligations[e.to])&constraintMask != 0
 		}) {
-			path.States, path.Steps = append(path.States, g.state(step.to)), append(path.Steps, step.label)
+			path.Extend(step.label, g.state(step.to))
 			constraintMask &^= step.discharges | ^g.obligations[step.to]
 			at = step.to
 		}

@@ -101,6 +101,11 @@ type Path struct {
 	Loop int
 }
 
+// Extend appends a step, and the state to which it leads.
+func (p *Path) Extend(step Label, state []uint32) {
+	p.States, p.Steps = append(p.States, state), append(p.Steps, step)
+}
+
 // Result holds the outcome of a search: a verdict for each property, any counterexamples, and
 // statistics such as the number of states.
 type Result struct {

@@ -34,7 +34,7 @@ func (s *search) replayIndexes(indexes []int) *Path {
 		if at < 0 {
 			panic("explore: a step of a path cannot be replayed; the model is not deterministic")
 		}
-		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
+		path.Extend(labels[at], states[at])
 	}
 	return path
 }

@@ -51,7 +51,7 @@ func (s *shortener) replayWithout(path *Path, at, size int) *Path {
 		if next < 0 {
 			continue
 		}
-		shorter.States, shorter.Steps = append(shorter.States, states[next]), append(shorter.Steps, labels[next])
+		shorter.Extend(labels[next], states[next])
 		if s.expander.Matches(states[next])>>s.property&1 != 0 {
 			return shorter
 		}

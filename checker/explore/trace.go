@@ -124,7 +124,7 @@ func ReplayTrace(m Model, t *Trace) (*Path, error) {
 		if at < 0 {
 			return nil, fmt.Errorf("step %d is not possible: %s", i+1, words)
 		}
-		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
+		path.Extend(labels[at], states[at])
 	}
 	if path.Loop = t.Loop; path.Loop == 0 {
 		return path, nil

@@ -182,7 +182,7 @@ func (w *walker) walk(r *Result) {
 		}
 		at := w.pickStep(labels, w.changePoints[step])
 		r.StepsByKind[labels[at].Kind()]++
-		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
+		path.Extend(labels[at], states[at])
 		r.Depth = max(r.Depth, len(path.States))
 	}
 }

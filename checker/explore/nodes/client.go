@@ -58,12 +58,7 @@ func (c *Client) requestNumber(n int) uint64 { return uint64(c.earlierRequests +
 
 // clientIndex returns the index in Config.Clients of the client with the given ID, or -1.
 func (m *Model) clientIndex(id protocols.ClientID) int {
-	for i := range m.config.Clients {
-		if m.config.Clients[i].id == id {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(m.config.Clients, func(c Client) bool { return c.id == id })
 }
 
 // contact returns the node to which a client sends its current request. The client moves on to the
@@ -107,7 +102,7 @@ func (m *Model) deliverReply(s *mutableState, client int) {
 		}
 		s.setClient(client, m.clients.Intern(clientState{invoked: c.invoked, late: c.late, members: c.members.withoutRequest()}))
 		s.recordEntry(historyEntry{client: uint8(client), outcome: okOutcome, result: c.result})
-		if m.checksDurability && client != m.operator && int(m.contact(client, &c)) <= m.serverCount() {
+		if m.checksDurability && client != m.operator && int(m.contact(client, &c)) <= m.setup.Servers() {
 			s.observeAcknowledgement(client, c.invoked)
 		}
 		return

@@ -3,7 +3,6 @@ package nodes
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
@@ -15,26 +14,11 @@ import (
 
 // Config describes the cluster to explore, its clients, and the bounds of the search.
 type Config struct {
-	// Protocol is the protocol that the nodes run. Protocol.Links says whether they communicate
-	// over TCP-like streams or by datagrams.
-	Protocol protocols.Protocol
-	// Parameters holds a value for each of the protocol's parameters.
-	Parameters map[string]string
-	// Tick is the unit of the nodes' timeouts, and the amount by which the clocks advance whenever
-	// the search lets time pass.
-	Tick time.Duration
-	// Names holds the names of the nodes. Node i+1 is called Names[i].
-	Names []string
-	// Members lists the initial voters. If it is nil, all nodes vote.
-	Members []protocols.NodeID
-	// NewStateMachine creates the state machine of a booting node.
-	NewStateMachine func() protocols.StateMachine
-	// Wrap, if not nil, wraps each new node. It serves to inject a deliberate bug that the search
-	// should find.
-	Wrap func(protocols.Node) protocols.Node
-	// SkipConfigCheck turns off the check that makes a node refuse to boot after an invalid change
-	// to its configuration. Some deliberately injected bugs show only without that check.
-	SkipConfigCheck bool
+	// Setup describes the nodes. Its Links and Clients must be empty, because Protocol.Links and the
+	// field Clients below take their place. Tick is also the amount by which the clocks advance whenever
+	// the search lets time pass. Codec must also know the types of the specifications, and those that
+	// this package's function Types returns.
+	sim.Setup
 	// NewSpec, if not nil, creates the abstract specification against which a node's steps are
 	// checked. It is called whenever a node boots.
 	NewSpec func(protocols.NodeID) Spec
@@ -42,10 +26,6 @@ type Config struct {
 	SpecProperty string
 	// CheckStepRules runs the observers that check each step of a node (package steprule).
 	CheckStepRules bool
-	// Codec encodes and copies states. It must know the Go types of the protocol, the state
-	// machine, the specifications and the simulator, and those that this package's function Types
-	// returns.
-	Codec *codec.Codec
 	// Clients lists the clients and their commands. It must be empty if Prefix is set.
 	Clients []Client
 	// Start says in which cluster state the search starts, such as just after boot. It is ignored

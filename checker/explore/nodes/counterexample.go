@@ -2,12 +2,10 @@ package nodes
 
 import (
 	"cmp"
-	"context"
 	"slices"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
@@ -20,7 +18,10 @@ import (
 func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Message {
 	last := path.States[len(path.Steps)]
 	if m.MaxSuffixes() > 0 && m.Expander().Matches(last)>>explore.PropertyIndex(m, property)&1 == 0 {
-		return m.describeSuffixViolation(path, property)
+		if reason := explore.SuffixViolation(m, path, property); !reason.IsZero() {
+			return i18n.New("model.violation.in-suffix", "Reason", reason)
+		}
+		return i18n.Message{}
 	}
 	if explanation, ok := m.DescribePredicate(path, property); ok {
 		return explanation
@@ -52,18 +53,6 @@ func (m *Model) Failure(path *explore.Path) *sim.Failure {
 	}
 	failure, _ := m.replayObserved(path, ignoreStep) // Replay reports a path that the simulator cannot repeat.
 	return failure
-}
-
-// describeSuffixViolation runs a simulation onward from the last state of an explored path, and
-// explains how the resulting run violates the named property.
-func (m *Model) describeSuffixViolation(path *explore.Path, property string) i18n.Message {
-	verdicts, _ := m.SimulateSuffix(context.Background(), path) // The search has already reported any error.
-	for _, v := range verdicts {
-		if v.Property == property && v.Status == verdict.Violated {
-			return i18n.New("model.violation.in-suffix", "Reason", v.Detail)
-		}
-	}
-	return i18n.Message{}
 }
 
 // describeInvariantViolation explains how a counterexample from the model checker violates an

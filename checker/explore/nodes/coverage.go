@@ -112,9 +112,7 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 		case protocols.SetTimer:
 			c.taken[branch{ofEvent, actionFired, e.Timer.Name}] += 0
 		case protocols.Persist:
-			for _, write := range e.Writes {
-				c.countWrite(write)
-			}
+			collectTypes(reflect.ValueOf(e.Writes), c.types)
 		case protocols.Note:
 			note(branch{ofNote, "", string(e.Kind)})
 			for _, milestone := range m.config.Protocol.Lab.Milestones {
@@ -123,21 +121,6 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 				}
 			}
 		}
-	}
-}
-
-// countWrite records which Go types occur in the log record, metadata or snapshot that a node
-// writes to disk. The coverage report lists the protocol's types that never occurred.
-func (c *coverageCounts) countWrite(write protocols.Write) {
-	switch w := write.(type) {
-	case protocols.Append:
-		collectTypes(reflect.ValueOf(w.Record), c.types)
-	case protocols.SetLabel:
-		collectTypes(reflect.ValueOf(w.Label), c.types)
-	case protocols.SetMeta:
-		collectTypes(reflect.ValueOf(w.Meta), c.types)
-	case protocols.SaveSnapshot:
-		collectTypes(reflect.ValueOf(w.Snapshot), c.types)
 	}
 }
 

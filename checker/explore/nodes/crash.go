@@ -79,10 +79,7 @@ func (x *expander) crash(id protocols.NodeID, keptWrites int, lost lostPackets) 
 	for _, peer := range x.ids {
 		if peer != id {
 			a, b := min(id, peer), max(id, peer)
-			v := linkEvent{kind: crashSender, at: uint8(lost.of(peer)), up: s.upPair(a, b), cut: s.isCut(a, b)}
-			if id == b {
-				v.direction = 1
-			}
+			v := linkEvent{kind: crashSender, direction: uint8(directionTo(peer, id)), at: uint8(lost.of(peer)), up: s.upPair(a, b), cut: s.isCut(a, b)}
 			at := x.linkIndex(a, b)
 			s.words[at] = x.linkTransitionOf(s.words[at], v).link
 		}

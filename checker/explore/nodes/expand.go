@@ -110,14 +110,11 @@ func (s *mutableState) apply(node protocols.NodeID, o *transition) {
 	s.words[node-1] = o.node
 	s.upNodes |= 1 << (node - 1) // The node counts as up while it sends, even if it then panics.
 	for i := 0; o.send(i) != 0; i++ {
-		to, direction := o.send(i).to(), uint8(0)
-		if node > to {
-			direction = 1
-		}
+		to := o.send(i).to()
 		a, b := min(node, to), max(node, to)
 		at := s.m.linkIndex(a, b)
 		s.words[at] = s.m.linkAfterSend(s.words[at], linkEvent{
-			kind: sendMessage, direction: direction, message: o.send(i).message(), up: s.upPair(a, b), cut: s.isCut(a, b),
+			kind: sendMessage, direction: uint8(directionTo(to, node)), message: o.send(i).message(), up: s.upPair(a, b), cut: s.isCut(a, b),
 		})
 	}
 	s.updateMonitor(o) // The notes come before the replies, so that a new leader is known when it answers.
@@ -344,7 +341,7 @@ func (x *expander) expandRestarts(id protocols.NodeID) {
 	}
 	c, used := x.node(id), x.countRestartFaults()
 	x.variants = appendRestarts(x.variants[:0], c, allowedRestarts{
-		isEdited: used.Edits < x.budgets.Edits && int(id) <= x.serverCount(), isDamaged: used.DamagedRecords < x.budgets.DamagedRecords,
+		isEdited: used.Edits < x.budgets.Edits && int(id) <= x.setup.Servers(), isDamaged: used.DamagedRecords < x.budgets.DamagedRecords,
 	})
 	if used.DiskLosses < x.budgets.DiskLosses {
 		x.variants = slices.Insert(x.variants, 1, restartEmptyDisk)

@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
 )
 
 // Gap is a kind of event, such as a crash or a timer firing, that never occurred in a
@@ -138,7 +139,7 @@ func (m *Model) scriptGaps() (gaps []Gap) {
 	first := m.prefixEnd + 1
 	for _, client := range m.setup.Clients {
 		for _, operation := range client.Script {
-			if operation.At >= time.Millisecond && !isAdminCommand(operation.Command) {
+			if operation.At >= time.Millisecond && !sim.IsAdminCommand(operation.Command) {
 				first = min(first, operation.At)
 			}
 		}

@@ -43,7 +43,6 @@ func (m *Model) prepareLiveness() error {
 	if m.checksService && !m.setup.Capabilities().Sessions {
 		return errors.New("eventually must be off, because its clients repeat requests, and the protocol declares no sessions")
 	}
-	m.timerFairness.nodes = m.nodeCount
 	m.timerFairness.first = m.nodeCount*m.nodeCount + len(m.config.Clients) + 1
 	m.timerFairness.known = map[nodeTimer]int{}
 	m.timerFairness.counts = make([]int, m.nodeCount)
@@ -75,7 +74,6 @@ func (m *Model) healClass() uint64 { return 1 << (m.nodeCount*m.nodeCount + len(
 // share its last bit.
 type timerClasses struct {
 	sync.Mutex
-	nodes  int               // the number of nodes
 	first  int               // the lowest bit that is available for timers
 	known  map[nodeTimer]int // the bit of each timer that has appeared
 	counts []int             // the number of timers that have appeared at each node
@@ -100,7 +98,7 @@ func (m *Model) timerClass(node protocols.NodeID, timer protocols.Timer) uint64 
 	number, known := t.known[key]
 	if !known {
 		const classes = 64
-		buffer := (classes - t.first) / t.nodes
+		buffer := (classes - t.first) / m.nodeCount
 		number = t.first + int(node-1)*buffer + min(t.counts[node-1], buffer-1)
 		t.counts[node-1]++
 		t.known[key] = number

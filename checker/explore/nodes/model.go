@@ -200,10 +200,7 @@ func New(config Config) (*Model, error) {
 // changes. It also builds the simulator's description of the cluster and these clients.
 func (m *Model) prepareClients() error {
 	config := &m.config
-	m.setup = &sim.Setup{
-		Protocol: config.Protocol, Tick: config.Tick, Parameters: config.Parameters, Names: config.Names,
-		Members: config.Members, NewStateMachine: config.NewStateMachine, Wrap: config.Wrap, SkipConfigCheck: config.SkipConfigCheck, Codec: m.codec,
-	}
+	m.setup = new(config.Setup)
 	m.ids = m.setup.NodeIDs()
 	m.retriesOnlyRefusals = config.Prefix == nil && !m.setup.Capabilities().Sessions
 	config.Clients = slices.Clone(config.Clients)

@@ -61,7 +61,7 @@ func (m *Model) addOperator(id protocols.ClientID) error {
 		return fmt.Errorf("membership changes can be explored with at most %d nodes", maxNodesWithOperator)
 	}
 	// The commands are placeholders, because expandOperator chooses each membership.
-	operator := Client{Name: operatorName, Contacts: m.setup.NodeIDs()[:m.serverCount()], Commands: make([]protocols.Command, changes), id: id}
+	operator := Client{Name: operatorName, Contacts: m.setup.NodeIDs()[:m.setup.Servers()], Commands: make([]protocols.Command, changes), id: id}
 	m.operator = len(m.config.Clients)
 	m.config.Clients = append(slices.Clip(m.config.Clients), operator)
 	return nil
@@ -93,14 +93,10 @@ func (m *Model) memberBits(members []protocols.NodeID) (all uint8) {
 		all |= 1 << (id - 1)
 	}
 	if all == 0 {
-		all = 1<<m.serverCount() - 1
+		all = 1<<m.setup.Servers() - 1
 	}
 	return all
 }
-
-// serverCount returns the number of nodes that can be cluster members. Any nodes with higher IDs
-// run client programs, such as users of a lock, that use the cluster as a service.
-func (m *Model) serverCount() int { return m.nodeCount - m.config.Protocol.Lab.Applications }
 
 // membersOf returns the nodes in a bit set, in ascending order.
 func membersOf(set uint8) (ids []protocols.NodeID) {
@@ -124,7 +120,7 @@ func (m *Model) command(a inputEvent) protocols.Command {
 // server that could be added or removed. c is the state of the operator, the client that makes
 // these requests.
 func (x *expander) expandOperator(c clientState) {
-	for i := range x.serverCount() {
+	for i := range x.setup.Servers() {
 		wanted := c.members.current ^ 1<<i
 		if wanted == 0 {
 			continue

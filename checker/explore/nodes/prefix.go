@@ -80,7 +80,7 @@ type prefixRecord struct {
 // simulatePrefix runs the simulation that leads to the model checker's start state, and returns the
 // simulated cluster in that state. It calls `observe` for each step. If a node panics, the second
 // result describes the panic; the third is for all other errors.
-func (m *Model) simulatePrefix(observe observerFunc) (*sim.World, *sim.Failure, error) {
+func (m *Model) simulatePrefix(observe sim.ObserverFunc) (*sim.World, *sim.Failure, error) {
 	w, err := m.config.Prefix.Simulate(observe)
 	if failure, ok := errors.AsType[*sim.Failure](err); ok {
 		return w, failure, nil
@@ -113,16 +113,16 @@ func (m *Model) selectClients() error {
 		for _, call := range lateCalls(w, c) {
 			first = min(first, int(call.Request)-1)
 		}
-		if hasOperation := c.Next < len(c.Script) && !isAdminCommand(c.Script[c.Next].Command); hasOperation && clientsLeft > 0 {
+		if hasOperation := c.Next < len(c.Script) && !sim.IsAdminCommand(c.Script[c.Next].Command); hasOperation && clientsLeft > 0 {
 			clientsLeft--
 			end = min(c.Next+m.config.Prefix.MaxOperations, len(c.Script))
-			m.hasOmittedOperations = m.hasOmittedOperations || end < len(c.Script) && !isAdminCommand(c.Script[end].Command)
+			m.hasOmittedOperations = m.hasOmittedOperations || end < len(c.Script) && !sim.IsAdminCommand(c.Script[end].Command)
 		} else if hasOperation {
 			m.omittedClients = append(m.omittedClients, c.Name)
 		}
 		client := Client{Name: c.Name, Contacts: c.Contacts, id: c.ID, earlierRequests: first, invokedAtStart: c.Next - first}
 		for _, operation := range c.Script[first:end] {
-			if isAdminCommand(operation.Command) {
+			if sim.IsAdminCommand(operation.Command) {
 				return startErrorf("a membership change or leadership transfer is in progress")
 			}
 			client.Commands = append(client.Commands, operation.Command)
@@ -135,16 +135,6 @@ func (m *Model) selectClients() error {
 		return startErrorf("%d clients have requests in flight", len(m.config.Clients))
 	}
 	return nil
-}
-
-// isAdminCommand reports whether a request is an administrator's command to the cluster, such as a
-// membership change, rather than an ordinary client operation.
-func isAdminCommand(command protocols.Command) bool {
-	switch command.(type) {
-	case protocols.Reconfigure, protocols.TransferLeadership:
-		return true
-	}
-	return false
 }
 
 // lateCalls returns the requests of a simulator client that are still in flight although the client
@@ -318,7 +308,7 @@ func (p *prefixImporter) observeClient(w *sim.World, c *sim.ClientStep) {
 	if change, ok := c.Command.(protocols.Reconfigure); ok && c.Outcome == sim.OK {
 		p.members = change.Members
 	}
-	if isAdminCommand(c.Command) {
+	if sim.IsAdminCommand(c.Command) {
 		return
 	}
 	client, now := &w.Clients[c.Client-1], p.prefixEvents
@@ -335,7 +325,7 @@ func (p *prefixImporter) observeClient(w *sim.World, c *sim.ClientStep) {
 		return
 	}
 	p.fillOperation(op, c.Command, c.Result)
-	if p.checksDurability && int(c.Node) <= p.serverCount() {
+	if p.checksDurability && int(c.Node) <= p.setup.Servers() {
 		p.prefixObservations = append(p.prefixObservations, newAcknowledgement(c.Client, uint64(client.Next), c.Command))
 	}
 }

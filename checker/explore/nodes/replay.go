@@ -21,12 +21,6 @@ func (m *Model) Replay(path *explore.Path) error {
 	return err
 }
 
-// observerFunc adapts a function to sim.Observer.
-type observerFunc func(*sim.World, *sim.Step)
-
-// Observe calls f with a step of the simulator.
-func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
-
 // ignoreStep is an observer of simulator steps that does nothing.
 func ignoreStep(*sim.World, *sim.Step) {}
 
@@ -34,7 +28,7 @@ func ignoreStep(*sim.World, *sim.Step) {}
 // model and the simulator agree. It passes each simulator event to the callback `observe`. An event
 // carries the number of the path's transition that it belongs to, or 0 if it precedes the start of
 // the search. If the path ends with a node's panic, the first result describes that panic.
-func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.Failure, error) {
+func (m *Model) replayObserved(path *explore.Path, observe sim.ObserverFunc) (*sim.Failure, error) {
 	w, err := m.buildStartWorld(observe)
 	switch {
 	case err != nil:
@@ -51,7 +45,7 @@ func (m *Model) StartWorld() (*sim.World, error) { return m.buildStartWorld(igno
 // buildStartWorld returns a new simulated cluster in the model checker's initial state, from which
 // a counterexample can be replayed. It passes the simulator events that lead to that state to the
 // given observer, all with the step number 0.
-func (m *Model) buildStartWorld(observe observerFunc) (w *sim.World, err error) {
+func (m *Model) buildStartWorld(observe sim.ObserverFunc) (w *sim.World, err error) {
 	if m.config.Prefix != nil {
 		w, _, err = m.simulatePrefix(func(w *sim.World, step *sim.Step) {
 			unnumbered := *step
@@ -208,7 +202,7 @@ func (m *Model) replayInstantEvents(w *sim.World, stateAfter []uint32, apply fun
 // replayPath repeats a path that the model checker found in the simulated cluster w, which must be
 // in the path's first state. It calls `observe` for each simulator step. If the path ends with a
 // node's panic, the first result describes that panic.
-func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFunc) (*sim.Failure, error) {
+func (m *Model) replayPath(w *sim.World, path *explore.Path, observe sim.ObserverFunc) (*sim.Failure, error) {
 	if err := m.checkDeterminism(); err != nil {
 		return nil, err
 	}

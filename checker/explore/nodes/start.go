@@ -74,7 +74,7 @@ func (m *Model) electLeader(stepper *explore.Stepper) error {
 			break
 		}
 		lastNode, _, _ = operands(labels[at])
-		m.extendWarmUp(next[at], labels[at])
+		m.warmUp.Extend(labels[at], next[at])
 		if err := m.completeInFlight(stepper); err != nil {
 			return err
 		}
@@ -115,20 +115,13 @@ func (m *Model) completeInFlight(stepper *explore.Stepper) error {
 		if at < 0 {
 			return nil
 		}
-		m.extendWarmUp(next[at], labels[at])
+		m.warmUp.Extend(labels[at], next[at])
 	}
 	return fmt.Errorf("the nodes still exchange messages %d steps after they booted; try start=boot", maxWarmUpSteps)
 }
 
 // startState returns the state where the search starts.
 func (m *Model) startState() []uint32 { return m.warmUp.States[len(m.warmUp.Steps)] }
-
-// extendWarmUp appends a step, and the state after it, to the warm-up run. That run takes the
-// cluster from boot to the state at which model checking starts, such as one with an elected
-// leader.
-func (m *Model) extendWarmUp(state []uint32, label explore.Label) {
-	m.warmUp.States, m.warmUp.Steps = append(m.warmUp.States, state), append(m.warmUp.Steps, label)
-}
 
 // writeBootState fills s with the state in which all nodes have booted at the same instant.
 func (x *expander) writeBootState(s *mutableState) {

@@ -75,7 +75,7 @@ func (m *Model) storeRules(c *nodeState, state *ruleState) {
 // checkStepRules shows a step that the node c has just taken to its observer, and records any broken
 // rule in o.
 func (m *Model) checkStepRules(c *nodeState, step *steprule.Step, o *transition) {
-	if !m.config.CheckStepRules || int(c.ID) > m.serverCount() {
+	if !m.config.CheckStepRules || int(c.ID) > m.setup.Servers() {
 		return
 	}
 	node, _ := protocols.As[steprule.Observable](c.Node) // prepareStepRules has checked that.
