@@ -13,35 +13,35 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"quorumlab/network/privatefile"
 )
 
 // Files names the stores of one end of a TLS connection, and the algorithms that it may use. One file
-// may serve as both stores.
+// may serve as both stores. The tags are the keys in a node's configuration.
 type Files struct {
 	// Certificate is the key store, or a PEM file with a certificate chain. It is "" if this end
 	// shows no certificate.
-	Certificate string
+	Certificate string `yaml:"certificate"`
 	// Key is the PEM file with the private key. It is "" if the key is in the file Certificate.
-	Key string
+	Key string `yaml:"key,omitempty"`
 	// KeyPassword is the password of the key store and of the key in it.
-	KeyPassword string
+	KeyPassword string `yaml:"keyPassword,omitempty"`
 	// KeyPasswordPath, if not "", is a file whose content replaces KeyPassword.
-	KeyPasswordPath string
+	KeyPasswordPath string `yaml:"keyPasswordPath,omitempty"`
 	// Authority is the trust store. It is "" if this end trusts no certificate.
-	Authority string
+	Authority string `yaml:"authority"`
 	// AuthorityPassword is the password of the trust store.
-	AuthorityPassword string
+	AuthorityPassword string `yaml:"authorityPassword,omitempty"`
 	// AuthorityPasswordPath, if not "", is a file whose content replaces AuthorityPassword.
-	AuthorityPasswordPath string
+	AuthorityPasswordPath string `yaml:"authorityPasswordPath,omitempty"`
 	// Protocols, if not "", lists the allowed versions of TLS with commas, as in TLSv1.2,TLSv1.3.
-	Protocols string
+	Protocols string `yaml:"protocols,omitempty"`
 	// CipherSuites, if not "", lists the allowed cipher suites with commas, by their standard names.
-	CipherSuites string
+	CipherSuites string `yaml:"cipherSuites,omitempty"`
 }
 
 // Credentials is the content of a key store and a trust store. It must not be modified.
@@ -125,7 +125,7 @@ func (f Files) read() (c contents, firstErr error) {
 		if file.name == "" {
 			continue
 		}
-		data, err := readFile(file.name)
+		data, err := privatefile.ReadConfig(file.name)
 		if err != nil {
 			firstErr = cmp.Or[error](firstErr, &Error{file.field, err})
 		}
@@ -134,14 +134,6 @@ func (f Files) read() (c contents, firstErr error) {
 		}
 	}
 	return c, firstErr
-}
-
-// readFile reads a small regular file. A pipe or a device could block a handshake forever.
-func readFile(name string) ([]byte, error) {
-	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
-		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
-	}
-	return os.ReadFile(name)
 }
 
 // decode decrypts and parses the content of the files.

@@ -80,3 +80,13 @@ func CheckFolder(folder string) error {
 	}
 	return err
 }
+
+// ReadConfig reads a file that configures a node. It refuses files of more than 1 MiB. It also
+// refuses devices and pipes, which may never end, and which the node could not read a second time
+// to pick up changes.
+func ReadConfig(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
+	}
+	return os.ReadFile(name)
+}

@@ -9,6 +9,7 @@ import (
 	"net"
 	"strings"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/network/server/internal/kerberos"
 	"quorumlab/network/server/internal/peerlogin"
 	"quorumlab/network/server/nodeconfig"
@@ -131,7 +132,7 @@ func readKerberosConfig(settings nodeconfig.Kerberos) (kerberos.Config, error) {
 		kdcs := strings.ReplaceAll(settings.KDC, ":", "\nkdc = ")
 		return kerberos.ParseConfig(fmt.Sprintf("[libdefaults]\ndefault_realm = %s\n[realms]\n%[1]s = {\nkdc = %s\n}\n", settings.Realm, kdcs))
 	}
-	text, err := tcp.ReadConfigFile(cmp.Or(settings.Config, "/etc/krb5.conf"))
+	text, err := privatefile.ReadConfig(cmp.Or(settings.Config, "/etc/krb5.conf"))
 	if err != nil && (settings.Config != "" || !errors.Is(err, fs.ErrNotExist)) {
 		return kerberos.Config{}, err
 	}

@@ -42,7 +42,7 @@ func (s *server) loadStores(p *startPlan) error {
 		if use.files == nil {
 			continue
 		}
-		stores, err := keystore.NewReloader(keystore.Files(*use.files), s.log.With("port", use.port))
+		stores, err := keystore.NewReloader(*use.files, s.log.With("port", use.port))
 		if invalid, ok := errors.AsType[*keystore.Error](err); ok {
 			hint := "stores are files in PEM, PKCS12 or JKS; relative names start from the folder in which the program was started"
 			if errors.Is(err, keystore.ErrPassword) {

@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net"
-	"os"
 	"time"
 
 	"quorumlab/protocols"
@@ -200,16 +198,6 @@ func (c *Config) validate() error {
 		return fmt.Errorf("tcp: links of kind %q are unknown", c.Links)
 	}
 	return nil
-}
-
-// ReadConfigFile reads a file that configures a node. It refuses files of more than 1 MiB. It also
-// refuses devices and pipes, which may never end, and which the node could not read a second time
-// to pick up changes.
-func ReadConfigFile(name string) ([]byte, error) {
-	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
-		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
-	}
-	return os.ReadFile(name)
 }
 
 // Disk is the stable storage of one node, as a Driver uses it. wal.Store implements it. A Disk

@@ -106,7 +106,7 @@ network pure:
 network/internal/bufferpool:
 network/internal/socketio: unsafe golang.org/x/sys/unix
 network/internal/virtualtime tests:
-network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
+network/keystore: network/privatefile github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
 network/privatefile: golang.org/x/sys/unix
 network/unixprocess:
 network/version:
@@ -123,7 +123,7 @@ network/wasi: protocols/external/... protocols/support/guest network/unixprocess
 network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
 network/server/commitbench: protocols/kv network/server/adminapi scenarios/cluster/load scenarios/cluster/supervisor github.com/jackc/pgx/v5
-network/server/internal/kerberos: network/tcp github.com/jcmturner/gokrb5/v8
+network/server/internal/kerberos: network/privatefile network/tcp github.com/jcmturner/gokrb5/v8
 network/server/zkfolder: protocols/zookeeper/... protocols/support/restore network/privatefile network/wal network/server/adminapi golang.org/x/sys/unix
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2

@@ -16,6 +16,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
+	"quorumlab/network/keystore"
 	"quorumlab/network/privatefile"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -110,26 +111,7 @@ type Listen struct {
 
 // TLS names the files that a node needs for TLS: its certificate, its key and the trusted
 // certificate authorities. They are in PEM, PKCS12 or JKS.
-type TLS struct {
-	// Certificate is the key store, or a PEM file with the node's certificate chain.
-	Certificate string `yaml:"certificate"`
-	// Key is the PEM file with the private key. It is "" if the key is in the file Certificate.
-	Key string `yaml:"key,omitempty"`
-	// KeyPassword is the password of the key store.
-	KeyPassword string `yaml:"keyPassword,omitempty"`
-	// KeyPasswordPath, if not "", is a file whose content replaces KeyPassword.
-	KeyPasswordPath string `yaml:"keyPasswordPath,omitempty"`
-	// Authority is the trust store, which has the certificates of the trusted authorities.
-	Authority string `yaml:"authority"`
-	// AuthorityPassword is the password of the trust store.
-	AuthorityPassword string `yaml:"authorityPassword,omitempty"`
-	// AuthorityPasswordPath, if not "", is a file whose content replaces AuthorityPassword.
-	AuthorityPasswordPath string `yaml:"authorityPasswordPath,omitempty"`
-	// Protocols, if not "", lists the allowed versions of TLS with commas, as in TLSv1.2,TLSv1.3.
-	Protocols string `yaml:"protocols,omitempty"`
-	// CipherSuites, if not "", lists the allowed cipher suites with commas, by their standard names.
-	CipherSuites string `yaml:"cipherSuites,omitempty"`
-}
+type TLS = keystore.Files
 
 // HTTP controls access to a node's HTTP APIs. One is for operators, at the admin address. The other
 // is for clients, unless they use ZooKeeper's protocol.
@@ -177,7 +159,7 @@ type Problem = hint.Problem
 // Read reads, parses and validates the named configuration file. An invalid configuration is
 // reported as one or more *Problem errors.
 func Read(name string) (*Config, error) {
-	source, err := tcp.ReadConfigFile(name)
+	source, err := privatefile.ReadConfig(name)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/network/tcp"
+	"quorumlab/network/privatefile"
 	"quorumlab/protocols/zookeeper"
 )
 
@@ -105,7 +105,7 @@ func (c *Config) pointedAt(dynamicFile string) (string, error) {
 		return "", errors.New("a -D flag names servers or their file")
 	}
 	if c.ZooCfg.DynamicFile != "" {
-		text, err := tcp.ReadConfigFile(c.ZooCfg.DynamicFile)
+		text, err := privatefile.ReadConfig(c.ZooCfg.DynamicFile)
 		if err != nil {
 			return "", err
 		}

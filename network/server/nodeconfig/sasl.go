@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/network/tcp"
+	"quorumlab/network/privatefile"
 	"quorumlab/protocols/support/lazyregexp"
 )
 
@@ -103,7 +103,7 @@ func (c *Config) loadSASLUsers() error {
 		if !IsZooKeeper(c.Protocol) {
 			return c.ErrorAt("$.zookeeper.sasl.jaas", "remove it; http.login protects the clients' address of other protocols", "SASL needs the protocol zookeeper")
 		}
-		text, err := tcp.ReadConfigFile(s.JAAS)
+		text, err := privatefile.ReadConfig(s.JAAS)
 		if err != nil {
 			return c.ErrorAt("$.zookeeper.sasl.jaas", "the user that runs the node must be able to read it", "the JAAS file cannot be read: %v", err)
 		}

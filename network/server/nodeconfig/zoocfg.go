@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/network/tcp"
+	"quorumlab/network/privatefile"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/lazyregexp"
 )
@@ -106,7 +106,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.add(parseProperties(name, source))
 	if file := r.text("dynamicConfigFile"); file != "" {
 		c.ZooCfg.DynamicFile = file
-		dynamic, err := tcp.ReadConfigFile(file)
+		dynamic, err := privatefile.ReadConfig(file)
 		if err != nil {
 			r.reject("dynamicConfigFile", "name the file that has the server.N lines", "dynamicConfigFile cannot be read: %v", err)
 		}
@@ -165,7 +165,7 @@ func (p *zooCfgParser) checkStartScripts() {
 	const notRun = "ZooKeeper's start runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
 	for _, script := range []string{"java.env", "zookeeper-env.sh", "environment"} {
 		path := filepath.Join(filepath.Dir(p.config.name), script)
-		text, err := tcp.ReadConfigFile(path)
+		text, err := privatefile.ReadConfig(path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			p.problems = append(p.problems, property{source: path}.problem("make it readable, or move it away",
 				"the script may hold settings that concern security, and cannot be read: %v", err))

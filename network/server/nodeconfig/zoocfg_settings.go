@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/network/tcp"
+	"quorumlab/network/privatefile"
 	"quorumlab/protocols"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/protocols/zookeeper"
@@ -88,7 +88,7 @@ func (p *zooCfgParser) readServers() {
 	}
 	if len(lines) == 0 || len(lines) == 1 && mayBeStandalone {
 		// A standalone server needs no number, but it keeps the one with which it may join an ensemble later.
-		myid, _ := tcp.ReadConfigFile(filepath.Join(c.ZooCfg.DataDir, "myid"))
+		myid, _ := privatefile.ReadConfig(filepath.Join(c.ZooCfg.DataDir, "myid"))
 		c.ID = cmp.Or(parseMyID(myid), 1)
 		for _, line := range lines { // The line may have the client port, as in ZooKeeper's Docker image.
 			own = line
@@ -114,7 +114,7 @@ func (p *zooCfgParser) readServers() {
 // records an error and returns 0.
 func (p *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) protocols.NodeID {
 	file := filepath.Join(p.config.ZooCfg.DataDir, "myid")
-	content, err := tcp.ReadConfigFile(file)
+	content, err := privatefile.ReadConfig(file)
 	if err != nil {
 		p.reject("dataDir", "check that the disk is mounted; if the server is new or has lost its data, echo N > "+file, "the number of this server is missing: %v", err)
 		return 0

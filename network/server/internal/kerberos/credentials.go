@@ -10,7 +10,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/config"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
-	"quorumlab/network/tcp"
+	"quorumlab/network/privatefile"
 )
 
 // Credentials are a principal and the file that has its keys. The file is read whenever a key is needed, so it can be replaced.
@@ -32,7 +32,7 @@ func (c Credentials) Check() error {
 
 func (c Credentials) readKeys() (keys *keytab.Keytab, err error) {
 	defer catchPanic(&err)
-	content, err := tcp.ReadConfigFile(c.Keytab)
+	content, err := privatefile.ReadConfig(c.Keytab)
 	if err != nil {
 		return nil, err
 	}
