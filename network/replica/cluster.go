@@ -47,7 +47,7 @@ func (r *Replica[M, C, R]) Status() Status {
 }
 
 func (h *host) connectedPeers() (connected []ID) {
-	if driver := h.client.Driver(); driver != nil && !isClosed(driver.Done()) {
+	if driver := h.client.Driver(); driver != nil && !tcp.IsClosed(driver.Done()) {
 		for _, peer := range driver.Stats().Peers {
 			if peer.Connected {
 				connected = append(connected, peer.ID)

@@ -36,7 +36,7 @@ func unknown(cause error) error { return fmt.Errorf("%w: %w", ErrUnknown, cause)
 // interruption returns why no request with this context can go on, or nil.
 func (h *host) interruption(ctx context.Context) error {
 	switch {
-	case !isClosed(h.done):
+	case !tcp.IsClosed(h.done):
 		return ctx.Err()
 	case h.err != nil:
 		return fmt.Errorf("%w: %w", ErrClosed, h.err)

@@ -250,16 +250,7 @@ func (h *host) await(ctx context.Context, isReady func() bool) error {
 func (h *host) awaitDriver(ctx context.Context) (driver *tcp.Driver, err error) {
 	err = h.await(ctx, func() bool {
 		driver = h.client.Driver()
-		return driver != nil && !isClosed(driver.Done())
+		return driver != nil && !tcp.IsClosed(driver.Done())
 	})
 	return driver, err
-}
-
-func isClosed(channel <-chan struct{}) bool {
-	select {
-	case <-channel:
-		return true
-	default:
-		return false
-	}
 }

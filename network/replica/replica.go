@@ -223,7 +223,7 @@ func (r *Replica[M, C, R]) Done() <-chan struct{} { return r.host.done }
 // Err returns why the replica has failed, such as a panic of the state machine or an error of the disk. It returns nil
 // while the replica runs, and after a clean Close.
 func (r *Replica[M, C, R]) Err() error {
-	if !isClosed(r.host.done) {
+	if !tcp.IsClosed(r.host.done) {
 		return nil
 	}
 	return r.host.err

@@ -81,7 +81,7 @@ func isAuthenticated(conn net.Conn) bool {
 func (d *Driver) verifyCaller(conn net.Conn, h hello) error {
 	addresses := d.callerAddresses(h.From)
 	if addresses == "" {
-		notify(d.acceptor.namesWanted)
+		Notify(d.acceptor.namesWanted)
 		return &refusal{Code: refuseNode, Text: fmt.Sprintf("node %d has no address for node %d, and without TLS or SASL it needs one: "+
 			"add the caller to its peers (server.N in a zoo.cfg), or by reconfig", d.config.Self, h.From)}
 	}
@@ -115,7 +115,7 @@ func (d *Driver) verifyCaller(conn net.Conn, h hello) error {
 
 // refuseUnverified returns the refusal for a caller that was not found at the given addresses.
 func (d *Driver) refuseUnverified(h hello, addresses string, cause error) *refusal {
-	notify(d.acceptor.namesWanted)
+	Notify(d.acceptor.namesWanted)
 	if refused, ok := errors.AsType[*refusal](cause); ok {
 		cause = errors.New(refused.Text)
 	}
@@ -182,18 +182,11 @@ func (d *Driver) callBack(id protocols.NodeID) ([]secretHash, error) {
 	deadline := time.Now().Add(d.callbackTimeout())
 	ctx, cancel := context.WithDeadline(d.ctx, deadline)
 	defer cancel()
-	conn, answer, err := d.config.dialAndGreet(ctx, id, d.callerAddresses(id), hello{IsCallback: true, Identity: d.Identity()})
+	reply, err := ask[callbackReply](ctx, &d.config, id, d.callerAddresses(id), hello{IsCallback: true, Identity: d.Identity()})
 	if err != nil && !time.Now().Before(deadline) { // The first caller's wait ends at the same moment.
 		return nil, errNoAnswer
-	} else if err != nil {
-		return nil, err
 	}
-	defer conn.Close()
-	reply, ok := answer.(callbackReply)
-	if !ok {
-		return nil, errNoHandshake
-	}
-	return reply.Calls, nil
+	return reply.Calls, err
 }
 
 // callerAddresses returns all addresses at which a caller with the given ID may listen, in the form of Config.Peers.

@@ -182,14 +182,7 @@ func newDriver(config Config) (*Driver, protocols.Disk, error) {
 
 // hasStarted reports whether the consensus node has handled its first event, which gives it the
 // content of its disk.
-func (d *Driver) hasStarted() bool {
-	select {
-	case <-d.started:
-		return true
-	default:
-		return false
-	}
-}
+func (d *Driver) hasStarted() bool { return IsClosed(d.started) }
 
 // onSynced tells the node that its disk writes up to the sequence number mark are durable. If err
 // is not nil, the disk has failed, and the driver stops instead.

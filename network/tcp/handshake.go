@@ -388,6 +388,25 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
+// Notify wakes the goroutine that waits on the channel `wake`, which has a buffer of one. It never
+// blocks: if a wake-up is already pending, it does nothing.
+func Notify(wake chan<- struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default:
+	}
+}
+
+// IsClosed reports whether a channel on which nothing is ever sent has been closed.
+func IsClosed(channel <-chan struct{}) bool {
+	select {
+	case <-channel:
+		return true
+	default:
+		return false
+	}
+}
+
 // connect dials the peer and performs the handshake, except for the final empty frame with which
 // the dialer confirms the connection. It also returns the peer's answer.
 func (p *peer) connect(ctx context.Context) (net.Conn, welcome, error) {

@@ -65,7 +65,7 @@ func (m *mailbox) deliver(ctx context.Context, sender protocols.NodeID, messages
 	}
 	m.entries[len(m.entries)-1].frameBytes = size
 	m.mu.Unlock()
-	notify(m.wake)
+	Notify(m.wake)
 	return true
 }
 
@@ -99,17 +99,8 @@ func (m *mailbox) post(entry mailboxEntry) bool {
 	}
 	m.entries = append(m.entries, entry)
 	m.mu.Unlock()
-	notify(m.wake)
+	Notify(m.wake)
 	return true
-}
-
-// notify wakes the goroutine that waits on the channel `wake`, which has a buffer of one. It never
-// blocks: if a wake-up is already pending, it does nothing.
-func notify(wake chan<- struct{}) {
-	select {
-	case wake <- struct{}{}:
-	default:
-	}
 }
 
 // take removes and returns all work that is queued for the event loop. It reuses the memory of

@@ -244,7 +244,7 @@ func (p *peer) Flush() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stream != nil && !p.stream.tryWrite() {
-		notify(p.stream.wake)
+		Notify(p.stream.wake)
 	}
 }
 
@@ -380,7 +380,7 @@ func (p *peer) startStream(conn net.Conn, agreed welcome, identity bootstrap.Ide
 	p.stream.peerIdentity.Store(uint64(identity))
 	p.stream.peerTypes = agreed.Types
 	p.driver.goroutines.Go(p.stream.run)
-	notify(p.stream.wake)
+	Notify(p.stream.wake)
 }
 
 // onStreamEnded records that a connection has ended for the given reason. All messages that it

@@ -190,18 +190,11 @@ func (d *Driver) probePeers(ctx context.Context, peers map[protocols.NodeID]stri
 // probe asks one peer which nodes it knows, and whether another process is connected to it under
 // this node's ID.
 func (d *Driver) probe(ctx context.Context, id protocols.NodeID, address string) (probeReply, error) {
-	conn, answer, err := d.config.dialAndGreet(ctx, id, address, hello{IsProbe: true, Identity: d.Identity()})
+	reply, err := ask[probeReply](ctx, &d.config, id, address, hello{IsProbe: true, Identity: d.Identity()})
 	if refused, ok := errors.AsType[*refusal](err); ok && refused.Code == refuseDuplicateID {
 		return probeReply{DuplicateID: true, Identity: refused.Identity}, nil
-	} else if err != nil {
-		return probeReply{}, err
 	}
-	defer conn.Close()
-	reply, ok := answer.(probeReply)
-	if !ok {
-		return probeReply{}, errNoHandshake
-	}
-	return reply, nil
+	return reply, err
 }
 
 // answerProbe answers a probe, a peer's one-off query; h is the peer's request. The answer lists
@@ -229,10 +222,8 @@ func FindOtherVersions(ctx context.Context, c Config) (nodes []protocols.NodeID)
 	)
 	for id, address := range c.Peers {
 		all.Go(func() {
-			conn, _, err := c.dialAndGreet(ctx, id, address, hello{IsProbe: true})
-			if err == nil {
-				conn.Close()
-			} else if refused, ok := errors.AsType[*refusal](err); ok && refused.Code == refuseVersion {
+			_, err := ask[any](ctx, &c, id, address, hello{IsProbe: true})
+			if refused, ok := errors.AsType[*refusal](err); ok && refused.Code == refuseVersion {
 				mu.Lock()
 				defer mu.Unlock()
 				nodes = append(nodes, id)
@@ -242,4 +233,18 @@ func FindOtherVersions(ctx context.Context, c Config) (nodes []protocols.NodeID)
 	all.Wait()
 	slices.Sort(nodes)
 	return nodes
+}
+
+// ask sends a probe or a callback on a connection of its own, and returns the answer, which must be a Reply.
+func ask[Reply any](ctx context.Context, c *Config, id protocols.NodeID, addresses string, h hello) (reply Reply, err error) {
+	conn, answer, err := c.dialAndGreet(ctx, id, addresses, h)
+	if err != nil {
+		return reply, err
+	}
+	defer conn.Close()
+	reply, ok := answer.(Reply)
+	if !ok {
+		return reply, errNoHandshake
+	}
+	return reply, nil
 }

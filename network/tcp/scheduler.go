@@ -99,7 +99,7 @@ func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	}
 	s.mu.Unlock()
 	if idle || closed {
-		notify(s.wakeLoop)
+		Notify(s.wakeLoop)
 	}
 }
 
@@ -111,7 +111,7 @@ func (s *scheduler) suspend(l *Link) {
 	defer s.mu.Unlock()
 	if l.scheduled = l.changed; l.scheduled {
 		s.woken = append(s.woken, l)
-		notify(s.wakeLoop)
+		Notify(s.wakeLoop)
 	}
 }
 

@@ -231,10 +231,7 @@ func (d *Driver) greetWith(credentials *keystore.Credentials, id protocols.NodeI
 	config.TLS = &identity
 	ctx, cancel := context.WithTimeout(d.ctx, probeTimeout)
 	defer cancel()
-	conn, _, err := config.dialAndGreet(ctx, id, address, hello{IsProbe: true, Identity: d.Identity()})
-	if err == nil {
-		conn.Close()
-	}
+	_, err := ask[any](ctx, &config, id, address, hello{IsProbe: true, Identity: d.Identity()})
 	return err
 }
 

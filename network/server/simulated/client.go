@@ -155,10 +155,7 @@ func (c *client) send(e protocols.Send) {
 		if conn.unwritten = append(conn.unwritten, packet...); conn.relay != nil {
 			conn.relay.onClientSent(packet[lengthBytes:])
 		}
-		select {
-		case conn.wake <- struct{}{}:
-		default:
-		}
+		tcp.Notify(conn.wake)
 	}
 }
 

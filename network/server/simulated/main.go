@@ -31,6 +31,7 @@ import (
 	"quorumlab/network/server"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/server/simulated/realserver"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 )
@@ -141,7 +142,7 @@ func (m *machine) serve() {
 		if ctx.Err() == nil {
 			exitOnError(fmt.Errorf("the server has stopped: %w", err))
 		}
-		if cancel(); current.isClosed() {
+		if cancel(); tcp.IsClosed(current.closed) {
 			exitOnError(err)
 		}
 		// A server whose fsync stalls returns early, so that its process can exit. This process

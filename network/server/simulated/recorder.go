@@ -6,6 +6,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"quorumlab/network/server/simulated/realserver"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
@@ -61,21 +62,11 @@ func (r *recorder) Observe(_ time.Time, now time.Duration, event protocols.Event
 
 // Close ends the observation.
 func (r *recorder) Close() error {
-	if !r.isClosed() {
+	if !tcp.IsClosed(r.closed) {
 		locked(r.timers.stop)
 		close(r.closed)
 	}
 	return nil
-}
-
-// isClosed reports whether Close has been called.
-func (r *recorder) isClosed() bool {
-	select {
-	case <-r.closed:
-		return true
-	default:
-		return false
-	}
 }
 
 // add adds a note with a number and the hash of a value, which may be nil.

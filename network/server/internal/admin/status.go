@@ -90,12 +90,10 @@ func (s *Service) checkRunning(context.Context) error {
 	if driver == nil {
 		return errors.New("the node is starting")
 	}
-	select {
-	case <-driver.Done():
+	if tcp.IsClosed(driver.Done()) {
 		return errors.New("the node has stopped")
-	default:
-		return nil
 	}
+	return nil
 }
 
 // minProbeTimeout is the shortest time that a readiness probe allows an fsync or a read. It keeps a node

@@ -13,6 +13,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
+
+	"quorumlab/network/tcp"
 )
 
 // An Attempt is a login for which there is a ticket.
@@ -27,10 +29,7 @@ type Attempt struct {
 func (a *Attempt) LogIn(authorization string, exchange func(token string) (string, error)) (last string, err error) {
 	defer func() {
 		if err != nil {
-			select {
-			case a.doubts <- struct{}{}:
-			default:
-			}
+			tcp.Notify(a.doubts)
 		}
 	}()
 	defer catchPanic(&err)

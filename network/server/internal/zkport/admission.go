@@ -322,12 +322,12 @@ func (c *connection) hasRoom() bool {
 func (c *connection) awaitRoom() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !c.hasRoom() && !c.isEnded && !c.isClosed() {
+	for !c.hasRoom() && !c.isEnded && !tcp.IsClosed(c.closed) {
 		c.progress.Wait()
 	}
 	c.readSlot.release()
 	c.multiSlot.release()
-	return !c.isEnded && !c.isClosed()
+	return !c.isEnded && !tcp.IsClosed(c.closed)
 }
 
 // awaitAnswers blocks while the client has unanswered requests. Those may be many and expensive, and a
@@ -357,7 +357,7 @@ type slot struct {
 
 // acquire waits for a permit. It reports false if the connection is closed first.
 func (c *connection) acquire(s *slot) bool {
-	if c.isClosed() { // Otherwise select might prefer a free permit.
+	if tcp.IsClosed(c.closed) { // Otherwise select might prefer a free permit.
 		return false
 	}
 	c.awaitsSlot.Store(true)

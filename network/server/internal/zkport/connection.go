@@ -188,16 +188,6 @@ func (c *connection) close(cause error) {
 	})
 }
 
-// isClosed reports whether the connection has been closed.
-func (c *connection) isClosed() bool {
-	select {
-	case <-c.closed:
-		return true
-	default:
-		return false
-	}
-}
-
 // handshakeTimeout is how long a new client may take to send a four-letter word, or to request a session
 // and, if that is required, to log in.
 const handshakeTimeout = 10 * time.Second
@@ -482,7 +472,7 @@ func (c *connection) deliver(messages []protocols.Message, requests []pendingReq
 func (c *connection) await(done func() bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !done() && !c.isClosed() {
+	for !done() && !tcp.IsClosed(c.closed) {
 		c.progress.Wait()
 	}
 }

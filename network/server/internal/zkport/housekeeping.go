@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network/tcp"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -162,7 +163,7 @@ func dropLargest(holders []holder, excess int64, cause string) (freed int64) {
 		if freed > excess || h.bytes == 0 {
 			break
 		}
-		if !h.isClosed() {
+		if !tcp.IsClosed(h.closed) {
 			freed += h.bytes
 			h.close(newDropError(reasonOutputLimit, cause))
 		}

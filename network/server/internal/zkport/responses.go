@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
@@ -180,10 +181,7 @@ func (c *connection) popAnswered() *pendingRequest {
 
 // Flush wakes the goroutine that writes the queued messages to the client.
 func (c *connection) Flush() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	tcp.Notify(c.wake)
 }
 
 // eventBytes is the approximate memory that a message queued for a client takes, not counting a
