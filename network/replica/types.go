@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -89,10 +88,7 @@ func (t types) store(dir string) error {
 	if err := t.checkFolder(dir); err != nil { // Another version may have run before the lock was taken.
 		return err
 	}
-	return wal.WriteFileAtomically(wal.OS{}, name, func(w io.Writer) error {
-		_, err := io.WriteString(w, encoded)
-		return err
-	})
+	return wal.WriteTextAtomically(wal.OS{}, name, encoded)
 }
 
 // peerTypes is what the last handshake with a peer of another version has shown.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -138,10 +137,7 @@ func (e exporter) withdraw(zxid int64) error {
 	folder := filepath.Join(e.snapshots, zkfolder.Subfolder)
 	snapshot := filepath.Join(folder, zkfolder.SnapshotName(zxid))
 	if _, err := os.Stat(snapshot); !errors.Is(err, fs.ErrNotExist) { // Otherwise the export has failed, and these are ZooKeeper's own files.
-		err := wal.WriteFileAtomically(e.files, filepath.Join(e.logs, zkfolder.Subfolder, fmt.Sprintf("log.%x", zxid)), func(w io.Writer) error {
-			_, err := io.WriteString(w, withdrawalNotice)
-			return err
-		})
+		err := wal.WriteTextAtomically(e.files, filepath.Join(e.logs, zkfolder.Subfolder, fmt.Sprintf("log.%x", zxid)), withdrawalNotice)
 		if err != nil {
 			return err
 		} else if err := cmp.Or(e.files.Remove(snapshot), e.files.SyncFolder(folder)); err != nil {

@@ -84,7 +84,7 @@ func (s *server) observeNotes(step tcp.Step) {
 				s.log.Warn("the copies of ZooKeeper's data differ or some are missing, and this server's is loaded without the confirmation of all voters",
 					"copies", note.Text)
 			}
-			tcp.Notify(s.takeoverChosen) // An earlier incarnation's choice has not been acted on yet.
+			tcp.Notify(s.takeoverChosen) // An earlier incarnation's choice may still be pending.
 		case zookeeper.VotersDiffer:
 			s.log.Warn("the voters are not the participants in this server's file", "voters", note.Value.(protocols.Reconfigure).Members,
 				"hint", "they change once a majority of the voters and all new ones have been restarted with the same participants, "+

@@ -83,10 +83,7 @@ func (s *server) replaceConfigFile(file nodeconfig.File, model string) error {
 	if target, err := filepath.EvalSymlinks(file.Name); err == nil {
 		file.Name = target
 	}
-	err = wal.WriteFileAtomically(s.files, file.Name, func(w io.Writer) error {
-		_, err := io.WriteString(w, file.Content)
-		return err
-	})
+	err = wal.WriteTextAtomically(s.files, file.Name, file.Content)
 	return cmp.Or(err, os.Chmod(file.Name, info.Mode().Perm()))
 }
 

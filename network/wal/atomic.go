@@ -19,3 +19,11 @@ func WriteFileAtomically(files FS, name string, write func(io.Writer) error) err
 	}
 	return errors.Join(files.Rename(name+".new", name), files.SyncFolder(filepath.Dir(name)))
 }
+
+// WriteTextAtomically is WriteFileAtomically for a content that is at hand.
+func WriteTextAtomically(files FS, name, text string) error {
+	return WriteFileAtomically(files, name, func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
+		return err
+	})
+}

@@ -50,13 +50,8 @@ func (r request) sendToAny(ctx context.Context, addresses []string) error {
 	return err
 }
 
-// getFromEach sends a GET request to all addresses concurrently. It returns the first JSON object of each
+// sendToEach sends a request, which must be safe to repeat, to all addresses concurrently. It returns the first JSON object of each
 // response, and each error, in the order of the addresses.
-func getFromEach[T any](ctx context.Context, addresses []string, path string) ([]T, []error) {
-	return sendToEach[T](ctx, addresses, http.MethodGet, path)
-}
-
-// sendToEach is getFromEach for any method. The request must be safe to repeat.
 func sendToEach[T any](ctx context.Context, addresses []string, method, path string) ([]T, []error) {
 	responses, errs := make([]T, len(addresses)), make([]error, len(addresses))
 	var wg sync.WaitGroup
@@ -76,7 +71,7 @@ func newIdempotencyKey() string { return strconv.Itoa(1 + rand.IntN(MaxIdempoten
 // may have been made.
 func Reconfigure(ctx context.Context, addresses []string, members []protocols.NodeID, options RetryOptions) error {
 	r := request{method: http.MethodPut, path: "/members", idempotencyKey: newIdempotencyKey(), body: Members{members}}
-	nodes := failover{addresses: addresses, singleRound: options.SingleRound, onRetry: options.OnRetry}
+	nodes := failover{addresses: addresses, options: options}
 	outcomeUnknown, err := nodes.try(ctx, false, func(address string) error {
 		ctx, cancel := context.WithTimeout(ctx, options.attemptTimeout())
 		defer cancel()
@@ -112,7 +107,7 @@ func AppendMark(ctx context.Context, addresses []string, timeout time.Duration) 
 // that the replicas can be compared. It returns the hashes and the errors in the order of
 // addresses.
 func GetDigests(ctx context.Context, addresses []string, mark Mark) ([]Digest, []error) {
-	return getFromEach[Digest](ctx, addresses, "/digest?mark="+mark.Name)
+	return sendToEach[Digest](ctx, addresses, http.MethodGet, "/digest?mark="+mark.Name)
 }
 
 // OpenBackup starts to download a backup from the first node that can provide one. If local is
@@ -170,7 +165,7 @@ func RestoreSubtree(ctx context.Context, addresses []string, backup io.ReaderAt,
 
 // CheckExports asks each node whether it could write an export for ZooKeeper.
 func CheckExports(ctx context.Context, addresses []string) ([]ExportFiles, []error) {
-	return getFromEach[ExportFiles](ctx, addresses, "/export")
+	return sendToEach[ExportFiles](ctx, addresses, http.MethodGet, "/export")
 }
 
 // SetExportStage asks any node to move the cluster's export to another stage, and returns the stage that it has then.

@@ -16,7 +16,6 @@ import (
 // to the next node when one fails. It executes one command at a time, so concurrent goroutines
 // should each have their own.
 type CommandClient struct {
-	options RetryOptions
 	// mu is held while a command is executed.
 	mu       sync.Mutex
 	failover failover
@@ -25,7 +24,7 @@ type CommandClient struct {
 // NewCommandClient returns a client for the nodes with the given client addresses (host:port), of which
 // there must be at least one. It opens no connection yet.
 func NewCommandClient(addresses []string, options RetryOptions) *CommandClient {
-	return &CommandClient{options: options, failover: failover{addresses: addresses, singleRound: options.SingleRound, onRetry: options.OnRetry}}
+	return &CommandClient{failover: failover{addresses: addresses, options: options}}
 }
 
 // Do executes a kv.Command or a kv.Transaction, and returns its kv.Result or kv.TransactionResult. A write
@@ -56,13 +55,13 @@ func (c *CommandClient) execute(ctx context.Context, command Command) (result Re
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.options.SingleRound {
+	if c.failover.options.SingleRound {
 		c.failover.next = 0
 	}
-	isWrite, timeout := command.Op != kv.Get, c.options.attemptTimeout()
+	isWrite, timeout := command.Op != kv.Get, c.failover.options.attemptTimeout()
 	// A client that may keep trying gets only one real attempt at a write, so it checks the node first,
 	// and then waits as long as it can.
-	probesFirst := isWrite && !c.options.SingleRound
+	probesFirst := isWrite && !c.failover.options.SingleRound
 	if probesFirst {
 		timeout = maxAttemptTimeout
 	}
@@ -76,7 +75,7 @@ func (c *CommandClient) execute(ctx context.Context, command Command) (result Re
 		if probesFirst {
 			return r.sendIfAlive(ctx, address, "/v1/status")
 		}
-		if !c.options.SingleRound { // A large value may need more time than the first attempt had.
+		if !c.failover.options.SingleRound { // A large value may need more time than the first attempt had.
 			timeout = min(timeout*3/2, max(timeout, maxAttemptTimeout))
 		}
 		return r.send(ctx, address)

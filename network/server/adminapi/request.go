@@ -261,12 +261,9 @@ var transientKinds = []string{protocols.NoQuorum, protocols.NotLeader, protocols
 // failover tries a request at one node after another.
 type failover struct {
 	addresses []string
+	options   RetryOptions
 	// next counts the failed attempts. The next attempt goes to addresses[next%len(addresses)].
 	next int
-	// singleRound limits the attempts to one for each node.
-	singleRound bool
-	// onRetry is RetryOptions.OnRetry.
-	onRetry func(next int, err error)
 }
 
 // try calls the function attempt with one node's address after another, until a call succeeds or
@@ -291,7 +288,7 @@ func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(ad
 			return true, err
 		}
 		endsRound := attempts%len(f.addresses) == 0
-		if ctx.Err() != nil || endsRound && (f.singleRound || !tcp.Sleep(ctx, backoff)) {
+		if ctx.Err() != nil || endsRound && (f.options.SingleRound || !tcp.Sleep(ctx, backoff)) {
 			if len(f.addresses) == 1 {
 				return outcomeUnknown, fmt.Errorf("the node does not serve: %w", cause)
 			}
@@ -300,8 +297,8 @@ func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(ad
 		if endsRound {
 			backoff = min(2*backoff, maxBackoff)
 		}
-		if f.onRetry != nil {
-			f.onRetry(f.next%len(f.addresses), err)
+		if f.options.OnRetry != nil {
+			f.options.OnRetry(f.next%len(f.addresses), err)
 		}
 	}
 }

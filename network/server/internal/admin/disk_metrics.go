@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"time"
 
+	"quorumlab/network/internal/realnode"
 	"quorumlab/network/server/internal/metric"
 	"quorumlab/network/wal"
 )
 
-// reportDiskUse calls report for each gauge of the space that the node's folders take and have left.
-// folder is "data" or "log". The gauges of one name are reported in a row, as Prometheus requires.
-func (s *Service) reportDiskUse(report func(name, help, folder string, bytes float64)) {
+// writeDiskMetrics writes the gauges of the space that the node's folders take and have left.
+// Their label is "data" or "log". The gauges of one name are reported in a row, as Prometheus requires.
+func (s *Service) writeDiskMetrics(write realnode.MetricWriter) {
 	if s.config.Data == "" {
 		return
 	}
@@ -23,16 +24,16 @@ func (s *Service) reportDiskUse(report func(name, help, folder string, bytes flo
 		if f.name == "log" && f.path == s.config.Data {
 			continue // A sum over the folders must not count a file twice.
 		}
-		report("disk_used_bytes", "Size of the node's files in the folder.", f.name, float64(metric.FolderSize(f.path)))
+		write(gauge, prefix+"disk_used_bytes", float64(metric.FolderSize(f.path)), "Size of the node's files in the folder.", "folder", f.name)
 		if size, available, err := metric.DiskSpace(f.path); err == nil {
 			fileSystems = append(fileSystems, fileSystem{f.name, size, available})
 		}
 	}
 	for _, f := range fileSystems {
-		report("disk_size_bytes", "Size of the file system that holds the folder.", f.folder, f.size)
+		write(gauge, prefix+"disk_size_bytes", f.size, "Size of the file system that holds the folder.", "folder", f.folder)
 	}
 	for _, f := range fileSystems {
-		report("disk_available_bytes", "Space that is left in the file system that holds the folder.", f.folder, f.available)
+		write(gauge, prefix+"disk_available_bytes", f.available, "Space that is left in the file system that holds the folder.", "folder", f.folder)
 	}
 }
 

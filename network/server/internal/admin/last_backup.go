@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -26,10 +25,7 @@ func (s *Service) serveLastBackup(r *request) (any, error) {
 	if now := time.Now(); saved.Time.After(now) { // Another node's clock must not silence the alert.
 		saved.Time = now
 	}
-	if err := wal.WriteFileAtomically(wal.OS{}, filepath.Join(s.config.Data, lastBackupFile), func(w io.Writer) error {
-		_, err := io.WriteString(w, saved.Time.UTC().Format(time.RFC3339))
-		return err
-	}); err != nil {
+	if err := wal.WriteTextAtomically(wal.OS{}, filepath.Join(s.config.Data, lastBackupFile), saved.Time.UTC().Format(time.RFC3339)); err != nil {
 		return nil, adminapi.NewError(protocols.Conflict, "the time of the backup cannot be stored: "+err.Error(), "")
 	}
 	return saved, nil

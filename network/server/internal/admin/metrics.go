@@ -73,9 +73,10 @@ func (f *family) histogram(label ...string) *prometheus.PrometheusHistogram {
 	return f.set.GetOrCreatePrometheusHistogramExt(f.series(label...), latencyBuckets)
 }
 
-// writeHeader writes the HELP and TYPE lines of a metric family in Prometheus' text format.
-func (f *family) writeHeader(w io.Writer) {
+// write writes a metric family in Prometheus' text format.
+func (f *family) write(w io.Writer) {
 	realnode.WriteMetricHeader(w, f.kind, f.name, f.help)
+	f.set.WritePrometheus(w)
 }
 
 // newMetrics returns the metrics of a node. Counters without labels are visible from the start, as 0.
@@ -141,22 +142,17 @@ func (s *Service) scrapeHandler(zooKeeperLabel string) http.Handler {
 // writeMetrics writes all metrics, in Prometheus' text format. zooKeeperLabel, if not "", is
 // added to those that have ZooKeeper's names.
 func (s *Service) writeMetrics(w io.Writer, zooKeeperLabel string) {
-	m := s.metrics
+	m, t := s.metrics, s.transfers
 	for _, f := range []*family{
 		m.requestLatency, m.persistLatency, m.fsyncLatency, m.requestErrors, m.roleChanges, m.electionsWon, m.restores, m.memberChanges,
+		t.started, t.completed, t.aborted, t.bytes,
 	} {
-		f.writeHeader(w)
-		f.set.WritePrometheus(w)
-	}
-	for _, f := range s.transfers.families() {
-		f.writeHeader(w)
-		f.set.WritePrometheus(w)
+		f.write(w)
 	}
 	if s.config.ZooKeeperMetrics != nil {
 		metric.WritePrometheus(w, s.config.ZooKeeperMetrics(), zooKeeperLabel)
 	} else {
-		m.digestMismatches.writeHeader(w)
-		m.digestMismatches.set.WritePrometheus(w)
+		m.digestMismatches.write(w)
 	}
 	s.writeSampledMetrics(w)
 	prometheus.WriteProcessMetrics(w)
@@ -172,9 +168,7 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	}
 	s.node.WriteMetrics(write, s.config.Disk.Stats())
 	write(gauge, prefix+"fsync_stalled", realnode.ZeroOrOne(s.DiskStall() != ""), "1 if the current fsync has taken so long that the node is not ready.")
-	s.reportDiskUse(func(name, help, folder string, bytes float64) {
-		write(gauge, prefix+name, bytes, help, "folder", folder)
-	})
+	s.writeDiskMetrics(write)
 	if s.config.Store != OpaqueStore || s.isSharded() {
 		write(gauge, prefix+"backup_age_seconds", s.backupAge(), "The age of the last backup that quorumlab cluster backup has verified and saved, or +Inf if the node knows of none.")
 	}

@@ -68,11 +68,6 @@ func newTransfers(node protocols.NodeID, log *slog.Logger) *transfers {
 	}
 }
 
-// families returns the metrics of snapshot transfers.
-func (t *transfers) families() []*family {
-	return []*family{t.started, t.completed, t.aborted, t.bytes}
-}
-
 // observe looks for chunks of snapshots among the messages that the node has just received or sent.
 // A broken connection ends the transfers on it.
 func (t *transfers) observe(step *tcp.Step) {

@@ -17,7 +17,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"unicode"
+
+	"golang.org/x/text/encoding/charmap"
 )
 
 const (
@@ -45,7 +46,7 @@ func Verify(response, nonce string, passwords map[string]string) (user, rspauth 
 		return "", "", err
 	}
 	if user = d["username"]; d["charset"] == "" {
-		user = fromLatin1(user)
+		user, _ = charmap.ISO8859_1.NewDecoder().String(user) // Every byte is a character.
 	}
 	password, isKnown := passwords[user]
 	// The hash is computed for unknown users, too, so that the time does not show who exists.
@@ -128,23 +129,10 @@ func hexMD5(text string) string {
 // toLatin1 converts text from UTF-8 to ISO 8859-1 if that has all its characters, as the RFC demands
 // of names and passwords before they are hashed.
 func toLatin1(text string) string {
-	var bytes []byte
-	for _, c := range text {
-		if c > unicode.MaxLatin1 {
-			return text
-		}
-		bytes = append(bytes, byte(c))
+	if converted, err := charmap.ISO8859_1.NewEncoder().String(text); err == nil {
+		return converted
 	}
-	return string(bytes)
-}
-
-// fromLatin1 converts text from ISO 8859-1 to UTF-8.
-func fromLatin1(text string) string {
-	var characters []rune
-	for _, b := range []byte(text) {
-		characters = append(characters, rune(b))
-	}
-	return string(characters)
+	return text
 }
 
 // quote returns text as a quoted string of the RFC.

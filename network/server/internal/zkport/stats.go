@@ -15,23 +15,15 @@ import (
 type requestStats struct {
 	received, sent    uint64
 	shortest, longest time.Duration
-	// all sums the latencies of all requests.
-	all latencySum
+	// totalLatency sums the latencies of the answered requests.
+	answered     uint64
+	totalLatency time.Duration
 	// lastZxid, lastLatency and lastAnswer are the zxid, the latency and the time of the latest
 	// response.
 	lastZxid    int64
 	lastLatency time.Duration
 	lastAnswer  time.Time
 }
-
-// latencySum accumulates the latencies of one kind of request.
-type latencySum struct {
-	count uint64
-	sum   time.Duration
-}
-
-// add counts one request with the given latency.
-func (l *latencySum) add(latency time.Duration) { l.count, l.sum = l.count+1, l.sum+latency }
 
 // add counts the messages in out, which are written to a client at time now, and the latencies of
 // the requests that they answer.
@@ -43,17 +35,17 @@ func (s *requestStats) add(out []outgoingMessage, now time.Time) {
 			continue
 		}
 		latency := now.Sub(out[i].request.receivedAt)
-		if s.all.count == 0 || latency < s.shortest {
+		if s.answered == 0 || latency < s.shortest {
 			s.shortest = latency
 		}
 		s.longest, s.lastZxid, s.lastLatency, s.lastAnswer = max(s.longest, latency), answer.Zxid, latency, now
-		s.all.add(latency)
+		s.answered, s.totalLatency = s.answered+1, s.totalLatency+latency
 	}
 }
 
 // average returns the mean latency in milliseconds.
 func (s *requestStats) average() float64 {
-	return float64(s.all.sum.Microseconds()/int64(max(1, s.all.count))) / 1000
+	return float64(s.totalLatency.Microseconds()/int64(max(1, s.answered))) / 1000
 }
 
 // portStats holds the statistics of all ZooKeeper client connections to one server.
