@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/pending"
+	"quorumlab/protocols/internal/wire"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/support/grayfailure"
@@ -48,7 +49,7 @@ func Protocol() protocols.Protocol {
 			SweepValues:         sweepValues(),
 			SweepTransferValues: map[string]string{"part": "100 300"},
 			Guarantees:          guarantees,
-			Messages:            messages(),
+			Messages:            messages.Values(),
 			NeverGenerated:      map[string]string{"note halted": "every node knows the addresses of all others"},
 			Blackboard:          blackboard(),
 			Mutants:             mutant.Of[mutantList](),
@@ -252,36 +253,40 @@ func readOptions(r *protocols.ParameterReader) Options {
 	return o
 }
 
+// messages lists the types of message between nodes.
+var messages = wire.Messages{
+	{"paxos.Forward", Forward{}},
+	{"paxos.Handover", Handover{}},
+	{"paxos.Prepare", Prepare{}},
+	{"paxos.Promise", Promise{}},
+	{"paxos.Reject", Reject{}},
+	{"paxos.Accept", Accept{}},
+	{"paxos.Accepted", Accepted{}},
+	{"paxos.Commit", Commit{}},
+	{"paxos.Heartbeat", Heartbeat{}},
+	{"paxos.HeartbeatReply", HeartbeatReply{}},
+	{"paxos.PreVote", PreVote{}},
+	{"paxos.PreVoteReply", PreVoteReply{}},
+	{"paxos.LearnRequest", LearnRequest{}},
+	{"paxos.Learn", Learn{}},
+	{"paxos.SnapshotRequest", SnapshotRequest{}},
+	{"paxos.SnapshotPart", SnapshotPart{}},
+	{"paxos.Probe", Probe{}},
+	{"paxos.ProbeReply", ProbeReply{}},
+	{"paxos.StillReceiving", StillReceiving{}},
+	{"paxos.ReadIndex", ReadIndex{}},
+	{"paxos.ReadIndexReply", ReadIndexReply{}},
+}
+
 // types returns the types of the messages and records, by their names on the wire.
 func types() protocols.Types {
-	return kv.Types().With(protocols.Types{
-		"paxos.Node":            (*Node)(nil),
-		"paxos.Command":         Command{},
-		"paxos.Noop":            Noop{},
-		"paxos.Readmission":     Readmission{},
-		"paxos.Vote":            Vote{},
-		"paxos.Meta":            Meta{},
-		"paxos.Snapshot":        Snapshot{},
-		"paxos.PreVote":         PreVote{},
-		"paxos.PreVoteReply":    PreVoteReply{},
-		"paxos.Prepare":         Prepare{},
-		"paxos.Promise":         Promise{},
-		"paxos.Reject":          Reject{},
-		"paxos.Accept":          Accept{},
-		"paxos.Accepted":        Accepted{},
-		"paxos.Commit":          Commit{},
-		"paxos.Forward":         Forward{},
-		"paxos.Heartbeat":       Heartbeat{},
-		"paxos.HeartbeatReply":  HeartbeatReply{},
-		"paxos.StillReceiving":  StillReceiving{},
-		"paxos.ReadIndex":       ReadIndex{},
-		"paxos.ReadIndexReply":  ReadIndexReply{},
-		"paxos.LearnRequest":    LearnRequest{},
-		"paxos.Learn":           Learn{},
-		"paxos.SnapshotRequest": SnapshotRequest{},
-		"paxos.SnapshotPart":    SnapshotPart{},
-		"paxos.Handover":        Handover{},
-		"paxos.Probe":           Probe{},
-		"paxos.ProbeReply":      ProbeReply{},
+	return kv.Types().With(messages.Types(), protocols.Types{
+		"paxos.Node":        (*Node)(nil),
+		"paxos.Command":     Command{},
+		"paxos.Noop":        Noop{},
+		"paxos.Readmission": Readmission{},
+		"paxos.Vote":        Vote{},
+		"paxos.Meta":        Meta{},
+		"paxos.Snapshot":    Snapshot{},
 	})
 }

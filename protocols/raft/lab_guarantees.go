@@ -4,8 +4,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file guides the runs that `sweep` generates: which configurations they have, what each of
-// those promises, and which messages the runs should reach.
+// This file guides the runs that `sweep` generates: which configurations they have, and what each of
+// those promises.
 
 // sweepValues returns the values of the parameters that generated runs draw from.
 func sweepValues() map[string]string {
@@ -39,28 +39,4 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 		g.NeedsClocks, g.DriftMax = true, config.ReadParameters(nil).Percent("drift")
 	}
 	return g
-}
-
-// messages returns a value of each type of message.
-func messages() []protocols.Message {
-	return []protocols.Message{
-		PreVote{},
-		PreVoteReply{},
-		RequestVote{},
-		Vote{},
-		TimeoutNow{},
-		AppendEntries{},
-		AppendReply{},
-		Arrival{},
-		InstallSnapshot{},
-		SnapshotReply{},
-		StaleTerm{},
-		Forward{},
-		StillReceiving{},
-		ReadIndex{},
-		ReadIndexReply{},
-		RepairRequest{},
-		RepairReply{},
-		RepairChunk{},
-	}
 }

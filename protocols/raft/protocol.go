@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/pending"
+	"quorumlab/protocols/internal/wire"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/support/grayfailure"
@@ -23,33 +24,15 @@ func Protocol() protocols.Protocol {
 		New:                 newNode,
 		SupportsLearners:    true,
 		SupportsReconfigure: true,
-		Types: kv.Types().With(protocols.Types{
-			"raft.Node":            (*Node)(nil),
-			"raft.Meta":            Meta{},
-			"raft.Entry":           Entry{},
-			"raft.Snapshot":        Snapshot{},
-			"raft.Noop":            Noop{},
-			"raft.Command":         Command{},
-			"raft.Configuration":   Configuration{},
-			"raft.Position":        Position{},
-			"raft.PreVote":         PreVote{},
-			"raft.PreVoteReply":    PreVoteReply{},
-			"raft.RequestVote":     RequestVote{},
-			"raft.Vote":            Vote{},
-			"raft.TimeoutNow":      TimeoutNow{},
-			"raft.StaleTerm":       StaleTerm{},
-			"raft.AppendEntries":   AppendEntries{},
-			"raft.AppendReply":     AppendReply{},
-			"raft.Arrival":         Arrival{},
-			"raft.InstallSnapshot": InstallSnapshot{},
-			"raft.SnapshotReply":   SnapshotReply{},
-			"raft.Forward":         Forward{},
-			"raft.StillReceiving":  StillReceiving{},
-			"raft.ReadIndex":       ReadIndex{},
-			"raft.ReadIndexReply":  ReadIndexReply{},
-			"raft.RepairRequest":   RepairRequest{},
-			"raft.RepairChunk":     RepairChunk{},
-			"raft.RepairReply":     RepairReply{},
+		Types: kv.Types().With(messages.Types(), protocols.Types{
+			"raft.Node":          (*Node)(nil),
+			"raft.Meta":          Meta{},
+			"raft.Entry":         Entry{},
+			"raft.Snapshot":      Snapshot{},
+			"raft.Noop":          Noop{},
+			"raft.Command":       Command{},
+			"raft.Configuration": Configuration{},
+			"raft.Position":      Position{},
 		}),
 		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies, CountsBytes: true},
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
@@ -74,7 +57,7 @@ func Protocol() protocols.Protocol {
 			SweepValues:         sweepValues(),
 			SweepTransferValues: map[string]string{"chunk": "100 300"},
 			Guarantees:          guarantees,
-			Messages:            messages(),
+			Messages:            messages.Values(),
 			Blackboard:          blackboard(),
 			Mutants:             mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
@@ -82,6 +65,28 @@ func Protocol() protocols.Protocol {
 			}},
 		},
 	}
+}
+
+// messages lists the types of message between nodes.
+var messages = wire.Messages{
+	{"raft.PreVote", PreVote{}},
+	{"raft.PreVoteReply", PreVoteReply{}},
+	{"raft.RequestVote", RequestVote{}},
+	{"raft.Vote", Vote{}},
+	{"raft.TimeoutNow", TimeoutNow{}},
+	{"raft.AppendEntries", AppendEntries{}},
+	{"raft.AppendReply", AppendReply{}},
+	{"raft.Arrival", Arrival{}},
+	{"raft.InstallSnapshot", InstallSnapshot{}},
+	{"raft.SnapshotReply", SnapshotReply{}},
+	{"raft.StaleTerm", StaleTerm{}},
+	{"raft.Forward", Forward{}},
+	{"raft.StillReceiving", StillReceiving{}},
+	{"raft.ReadIndex", ReadIndex{}},
+	{"raft.ReadIndexReply", ReadIndexReply{}},
+	{"raft.RepairRequest", RepairRequest{}},
+	{"raft.RepairReply", RepairReply{}},
+	{"raft.RepairChunk", RepairChunk{}},
 }
 
 // checkModels lists the small models that `check raft` explores.

@@ -6,8 +6,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file guides the runs that `sweep` generates: which configurations they have, what each of
-// those promises, and which messages the runs should reach.
+// This file guides the runs that `sweep` generates: which configurations they have, and what each of
+// those promises.
 
 // sweepValues returns the values of the parameters that generated runs draw from.
 func sweepValues() map[string]string {
@@ -42,41 +42,4 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 		g.Waived = []string{"linearizable"}
 	}
 	return g
-}
-
-// messages returns a value of each type of message.
-func messages() []protocols.Message {
-	return []protocols.Message{
-		Notification{},
-		FollowerInfo{},
-		ObserverInfo{},
-		LeaderInfo{},
-		AckEpoch{},
-		Close{},
-		Diff{},
-		Trunc{},
-		Snap{},
-		SnapPart{},
-		SnapNext{},
-		NewLeader{},
-		AckNewLeader{},
-		UpToDate{},
-		RepairRequest{},
-		RepairReply{},
-		Propose{},
-		Ack{},
-		Commit{},
-		CommitAndActivate{},
-		Inform{},
-		InformAndActivate{},
-		HandOver{},
-		Request{},
-		RequestRefused{},
-		Ping{},
-		Pong{},
-		Touch{},
-		StillReceiving{},
-		ReadIndex{},
-		ReadIndexReply{},
-	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/pending"
+	"quorumlab/protocols/internal/wire"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/support/grayfailure"
@@ -52,7 +53,7 @@ func Protocol() protocols.Protocol {
 			SweepValues:         sweepValues(),
 			SweepTransferValues: map[string]string{"snapChunk": "128", "counterMax": "4294967295"},
 			Guarantees:          guarantees,
-			Messages:            messages(),
+			Messages:            messages.Values(),
 			Blackboard:          blackboard(),
 			Mutants:             mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
@@ -102,44 +103,48 @@ func deepCheckModels() []protocols.CheckModel {
 	}
 }
 
+// messages lists the types of message between nodes.
+var messages = wire.Messages{
+	{"zab.Notification", Notification{}},
+	{"zab.FollowerInfo", FollowerInfo{}},
+	{"zab.ObserverInfo", ObserverInfo{}},
+	{"zab.LeaderInfo", LeaderInfo{}},
+	{"zab.AckEpoch", AckEpoch{}},
+	{"zab.Close", Close{}},
+	{"zab.Diff", Diff{}},
+	{"zab.Trunc", Trunc{}},
+	{"zab.Snap", Snap{}},
+	{"zab.SnapPart", SnapPart{}},
+	{"zab.SnapNext", SnapNext{}},
+	{"zab.NewLeader", NewLeader{}},
+	{"zab.AckNewLeader", AckNewLeader{}},
+	{"zab.UpToDate", UpToDate{}},
+	{"zab.RepairRequest", RepairRequest{}},
+	{"zab.RepairReply", RepairReply{}},
+	{"zab.Propose", Propose{}},
+	{"zab.Ack", Ack{}},
+	{"zab.Commit", Commit{}},
+	{"zab.CommitAndActivate", CommitAndActivate{}},
+	{"zab.Inform", Inform{}},
+	{"zab.InformAndActivate", InformAndActivate{}},
+	{"zab.HandOver", HandOver{}},
+	{"zab.Request", Request{}},
+	{"zab.RequestRefused", RequestRefused{}},
+	{"zab.Ping", Ping{}},
+	{"zab.Pong", Pong{}},
+	{"zab.Touch", Touch{}},
+	{"zab.StillReceiving", StillReceiving{}},
+	{"zab.ReadIndex", ReadIndex{}},
+	{"zab.ReadIndexReply", ReadIndexReply{}},
+}
+
 // stableTypes returns the types that Zab sends or stores, by their names on the wire and on disk.
 func stableTypes() protocols.Types {
-	return kv.Types().With(protocols.Types{
-		"zab.Node":              (*Node)(nil),
-		"zab.Transaction":       Transaction{},
-		"zab.Meta":              Meta{},
-		"zab.Snapshot":          Snapshot{},
-		"zab.Notification":      Notification{},
-		"zab.FollowerInfo":      FollowerInfo{},
-		"zab.ObserverInfo":      ObserverInfo{},
-		"zab.LeaderInfo":        LeaderInfo{},
-		"zab.AckEpoch":          AckEpoch{},
-		"zab.Close":             Close{},
-		"zab.Diff":              Diff{},
-		"zab.Trunc":             Trunc{},
-		"zab.Snap":              Snap{},
-		"zab.SnapPart":          SnapPart{},
-		"zab.SnapNext":          SnapNext{},
-		"zab.NewLeader":         NewLeader{},
-		"zab.AckNewLeader":      AckNewLeader{},
-		"zab.RepairRequest":     RepairRequest{},
-		"zab.RepairReply":       RepairReply{},
-		"zab.UpToDate":          UpToDate{},
-		"zab.Propose":           Propose{},
-		"zab.Ack":               Ack{},
-		"zab.Commit":            Commit{},
-		"zab.CommitAndActivate": CommitAndActivate{},
-		"zab.Inform":            Inform{},
-		"zab.InformAndActivate": InformAndActivate{},
-		"zab.HandOver":          HandOver{},
-		"zab.Request":           Request{},
-		"zab.RequestRefused":    RequestRefused{},
-		"zab.Ping":              Ping{},
-		"zab.Pong":              Pong{},
-		"zab.Touch":             Touch{},
-		"zab.StillReceiving":    StillReceiving{},
-		"zab.ReadIndex":         ReadIndex{},
-		"zab.ReadIndexReply":    ReadIndexReply{},
+	return kv.Types().With(messages.Types(), protocols.Types{
+		"zab.Node":        (*Node)(nil),
+		"zab.Transaction": Transaction{},
+		"zab.Meta":        Meta{},
+		"zab.Snapshot":    Snapshot{},
 	})
 }
 

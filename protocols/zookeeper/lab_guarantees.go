@@ -122,25 +122,3 @@ func neverGenerated(replicator protocols.Protocol) map[string]string {
 	maps.Copy(reasons, replicator.Lab.NeverGenerated)
 	return reasons
 }
-
-// messages returns a value of each type of message that the service adds to those of its consensus protocol.
-func messages() []protocols.Message {
-	return []protocols.Message{
-		ConnectRequest{},
-		ConnectResponse{},
-		Request{},
-		Response{},
-		WatchEvent{},
-		CloseConnection{},
-		Backlogged{},
-		TouchSessions{},
-		ForwardEntries{},
-		ForwardReconfig{},
-		ReconfigRejected{},
-		StaticConfig{},
-		TakeoverOffer{},
-		ReportQuota{},
-		RenewSession{},
-		SessionRenewed{},
-	}
-}

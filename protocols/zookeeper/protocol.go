@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/internal/wire"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -36,7 +37,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Parameters = parametersWith(replicator)
 	p.ServerDefaults = map[string]string{"requestBudget": fmt.Sprint(tree.DefaultBudget / budgetUnit), "treeQuota": fmt.Sprint(1 << 30)}
 	maps.Copy(p.ServerDefaults, replicator.ServerDefaults)
-	p.Types = replicator.Types.With(tree.Types()).With(serviceTypes())
+	p.Types = replicator.Types.With(tree.Types(), messages.Types(), serviceTypes())
 	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
 		for _, key := range ordered.Keys(initial) {
@@ -52,7 +53,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Lab.Guarantees = guarantees(replicator)
 	p.Lab.SweepRollouts, p.Lab.WantedVoters = sweepRollouts(replicator), wantedVoters
 	p.Lab.NeverGenerated = neverGenerated(replicator)
-	p.Lab.Messages = slices.Concat(replicator.Lab.Messages, messages())
+	p.Lab.Messages = slices.Concat(replicator.Lab.Messages, messages.Values())
 	p.Lab.Commands = tree.Commands()
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) { return newServer(config, replicator) }
@@ -106,31 +107,35 @@ func initialNodes(config protocols.Config, specs []ServerSpec) []protocols.NodeI
 	})
 }
 
-// serviceTypes returns the nodes, messages and commands of the service by their stable names.
+// messages lists the types of message that the service adds to those of its consensus protocol.
+var messages = wire.Messages{
+	{"zookeeper.ConnectRequest", ConnectRequest{}},
+	{"zookeeper.ConnectResponse", ConnectResponse{}},
+	{"zookeeper.Request", Request{}},
+	{"zookeeper.Response", Response{}},
+	{"zookeeper.WatchEvent", WatchEvent{}},
+	{"zookeeper.CloseConnection", CloseConnection{}},
+	{"zookeeper.Backlogged", Backlogged{}},
+	{"zookeeper.TouchSessions", TouchSessions{}},
+	{"zookeeper.ForwardEntries", ForwardEntries{}},
+	{"zookeeper.ForwardReconfig", ForwardReconfig{}},
+	{"zookeeper.ReconfigRejected", ReconfigRejected{}},
+	{"zookeeper.StaticConfig", StaticConfig{}},
+	{"zookeeper.TakeoverOffer", TakeoverOffer{}},
+	{"zookeeper.ReportQuota", ReportQuota{}},
+	{"zookeeper.RenewSession", RenewSession{}},
+	{"zookeeper.SessionRenewed", SessionRenewed{}},
+}
+
+// serviceTypes returns the nodes, commands and values of notes of the service by their stable names.
 func serviceTypes() protocols.Types {
 	return protocols.Types{
-		"zookeeper.Server":           (*Server)(nil),
-		"zookeeper.Client":           (*Client)(nil),
-		"zookeeper.Replica":          (*Replica)(nil),
-		"zookeeper.ConnectRequest":   ConnectRequest{},
-		"zookeeper.ConnectResponse":  ConnectResponse{},
-		"zookeeper.Request":          Request{},
-		"zookeeper.Response":         Response{},
-		"zookeeper.WatchEvent":       WatchEvent{},
-		"zookeeper.CloseConnection":  CloseConnection{},
-		"zookeeper.Backlogged":       Backlogged{},
-		"zookeeper.TouchSessions":    TouchSessions{},
-		"zookeeper.ForwardEntries":   ForwardEntries{},
-		"zookeeper.WallClock":        WallClock(0),
-		"zookeeper.ForwardReconfig":  ForwardReconfig{},
-		"zookeeper.ReconfigRejected": ReconfigRejected{},
-		"zookeeper.StaticConfig":     StaticConfig{},
-		"zookeeper.Resize":           Resize{},
-		"zookeeper.TakeoverOffer":    TakeoverOffer{},
-		"zookeeper.ReportQuota":      ReportQuota{},
-		"zookeeper.RenewSession":     RenewSession{},
-		"zookeeper.SessionRenewed":   SessionRenewed{},
-		"tree.ChangeKind":            tree.ChangeKind(0),
+		"zookeeper.Server":    (*Server)(nil),
+		"zookeeper.Client":    (*Client)(nil),
+		"zookeeper.Replica":   (*Replica)(nil),
+		"zookeeper.WallClock": WallClock(0),
+		"zookeeper.Resize":    Resize{},
+		"tree.ChangeKind":     tree.ChangeKind(0),
 	}
 }
 

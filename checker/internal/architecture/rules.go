@@ -68,6 +68,7 @@ protocols/support/pages pure:
 protocols/support/restore pure: protocols/support/pages
 protocols/internal/ordered pure ranges:
 protocols/internal/queue pure:
+protocols/internal/wire pure:
 protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
 protocols/internal/catchup pure: protocols/kv protocols/support/grayfailure
@@ -96,7 +97,7 @@ protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi
 protocols/external/... pure: protocols/codec protocols/external/... protocols/support/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... protocols/support/restore compress/gzip crypto/sha256 hash/adler32 hash/crc32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/support/grayfailure protocols/support/pages
-	protocols/support/restore protocols/internal/pending protocols/zookeeper/... net/netip
+	protocols/support/restore protocols/internal/pending protocols/internal/wire protocols/zookeeper/... net/netip
 protocols/recipes pure: protocols/commit protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
 	protocols/zookeeper/fuzzer protocols/support/restore
 protocols/catalog pure: protocols/...
