@@ -77,15 +77,12 @@ func (t *Trigger) AddWork(machine protocols.StateMachine) (extraBytes int) {
 // and as long as a snapshot. The limit on their size would allow minutes beside a large state.
 func (t *Trigger) ReplayLimit() int { return max(t.Limit/replayDivisor, defaultLimit) }
 
-func (t *Trigger) isSlowToReplay(factor uint64) bool {
-	return uint64(t.ExtraBytes) >= factor*uint64(t.ReplayLimit())
-}
+func (t *Trigger) isSlowToReplay() bool { return t.ExtraBytes >= t.ReplayLimit() }
 
 // Full reports whether the log has grown enough for a new snapshot: the commands applied since the
-// last snapshot have reached the configured size limit, multiplied by factor. A node that would
-// rather postpone its snapshot passes a factor above 1.
-func (t *Trigger) Full(factor uint64) bool {
-	return t.Bytes >= defaultLimit && (uint64(t.Bytes) >= factor*uint64(max(t.Limit, defaultLimit)) || t.isSlowToReplay(factor))
+// last snapshot have reached the configured size limit.
+func (t *Trigger) Full() bool {
+	return t.Bytes >= defaultLimit && (t.Bytes >= t.Limit || t.isSlowToReplay())
 }
 
 // Due reports whether the node should take a snapshot now. A snapshot is due if the commands
@@ -95,7 +92,7 @@ func (t *Trigger) Full(factor uint64) bool {
 // is reached. That makes a snapshot due as well, once the commands have a quarter of the size of the last
 // snapshot. So the cost of a small write does not grow with the stored data.
 func (t *Trigger) Due(enoughCommands bool) bool {
-	return enoughCommands && t.Bytes >= t.SnapshotSize/4 || t.Full(1)
+	return enoughCommands && t.Bytes >= t.SnapshotSize/4 || t.Full()
 }
 
 // DueOnDisk is like Due, for a node whose memory does not grow with its log. The size of the log
@@ -105,7 +102,7 @@ func (t *Trigger) DueOnDisk(enoughCommands bool) bool {
 	if enoughCommands {
 		return t.Due(true) && t.Bytes >= min(t.SnapshotSize, defaultLimit)
 	}
-	return t.Due(false) && (t.Bytes/amortizationFactor >= t.SnapshotSize || t.Bytes >= maxAmortizationBytes || t.isSlowToReplay(1))
+	return t.Due(false) && (t.Bytes/amortizationFactor >= t.SnapshotSize || t.Bytes >= maxAmortizationBytes || t.isSlowToReplay())
 }
 
 // Reset restarts the count of logged bytes after the node has taken the given snapshot. A large

@@ -12,7 +12,7 @@ import (
 func TestTrigger(t *testing.T) {
 	put := kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", 1<<20)}
 	fill := func(w *compaction.Trigger) (commands int) {
-		for ; !w.Full(1) && commands < 1000; commands++ {
+		for ; !w.Full() && commands < 1000; commands++ {
 			w.Add(put)
 		}
 		return commands
@@ -20,9 +20,6 @@ func TestTrigger(t *testing.T) {
 	var w compaction.Trigger
 	if n := fill(&w); n != 32 {
 		t.Errorf("the log is full after %d MiB", n)
-	}
-	if w.Full(2) {
-		t.Error("the log is full twice")
 	}
 	w.Reset(kv.Command{Value: strings.Repeat("v", 100<<20)}) // Any Sized value can stand for a snapshot.
 	large := w
