@@ -63,9 +63,7 @@ type jump struct{ from, to int64 }
 // znode is a tree.Znode with the additional state that replaying the logs needs.
 type znode struct {
 	tree.Znode
-	// session is the ID of the session that owns an ephemeral znode, and 0 for other znodes.
-	session int64
-	acl     accessList
+	acl accessList
 	// dataHash and dataChecksum are the hashes of the path and the data for our digest and for ZooKeeper's.
 	dataHash     uint64
 	dataChecksum uint32
@@ -122,13 +120,13 @@ func (z *znode) setOwner(owner int64, sessions map[int64]int32) {
 	_, isSession := sessions[owner]
 	switch {
 	case isSession:
-		z.session = owner
+		z.Session = owner
 	case owner == containerOwner:
 		z.Container = true
 	case owner&^ttlMask == ttlOwner, owner&^ttlMask == containerOwner: // ZooKeeper 3.5.3 wrote the second form.
 		z.TTL = owner & ttlMask
 	default:
-		z.session = owner
+		z.Session = owner
 	}
 }
 
@@ -140,7 +138,7 @@ func (z *znode) owner() int64 {
 	case z.TTL != 0:
 		return ttlOwner | z.TTL
 	}
-	return z.session
+	return z.Session
 }
 
 // openSession records that a session is open.
@@ -156,8 +154,8 @@ func (d *Data) openSession(id int64, timeout int32) {
 func (d *Data) add(path string, z *znode) {
 	d.nodes[path] = z
 	d.onDataChanged(path, z)
-	if z.session != 0 {
-		d.ephemerals[z.session] = append(d.ephemerals[z.session], path)
+	if z.Session != 0 {
+		d.ephemerals[z.Session] = append(d.ephemerals[z.Session], path)
 	}
 }
 
@@ -189,7 +187,7 @@ func (d *Data) checkShape(path string, z *znode) error {
 	switch {
 	case isBuiltin(path) && z.owner() != 0:
 		return fmt.Errorf("the built-in znode %q is not persistent", path)
-	case parent != nil && parent.session != 0:
+	case parent != nil && parent.Session != 0:
 		return fmt.Errorf("the znode %q is the child of an ephemeral znode", path)
 	}
 	return nil
@@ -241,7 +239,6 @@ func (d *Data) export(path string) (tree.Znode, error) {
 	z := d.nodes[path]
 	exported := z.Znode
 	exported.Path = cmp.Or(path, "/")
-	exported.Session = z.session
 	exported.ACL = z.acl.entries
 	if !z.acl.isKnown {
 		return exported, fmt.Errorf("neither the snapshot nor the logs contain the ACL of %s", path)

@@ -47,7 +47,7 @@ func TestDigestCoversTheContents(t *testing.T) {
 		"ACL":      func(_ *Data, z *znode) { z.acl = newAccessList([]tree.ACL{{Permissions: tree.Read}}) },
 		"version":  func(_ *Data, z *znode) { z.Version++ },
 		"sequence": func(_ *Data, z *znode) { z.Creates++ },
-		"owner":    func(_ *Data, z *znode) { z.session++ },
+		"owner":    func(_ *Data, z *znode) { z.Session++ },
 		"session":  func(d *Data, _ *znode) { d.openSession(99, 1000) },
 	} {
 		d := mustRead(t, all)

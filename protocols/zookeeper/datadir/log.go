@@ -243,7 +243,7 @@ func (d *Data) create(t transaction) (fits bool) {
 		Czxid: t.zxid, Mzxid: t.zxid, Pzxid: t.zxid, Ctime: t.time, Mtime: t.time, Container: t.op == tree.CreateContainer,
 	}
 	if (t.op == tree.Create || t.op == tree.CreateStat) && t.bool() {
-		z.session = t.session
+		z.Session = t.session
 	}
 	creates := t.int()
 	if t.op == tree.CreateTTL {
@@ -257,10 +257,10 @@ func (d *Data) create(t transaction) (fits bool) {
 	fits = before == nil && creates-parent.Creates <= 1
 	if before != nil {
 		before.acl = acl
-		if z.session != 0 && before.TTL != 0 && before.TTL == z.session&ttlMask {
+		if z.Session != 0 && before.TTL != 0 && before.TTL == z.Session&ttlMask {
 			// The session began during the snapshot, so setOwner has taken it for a TTL.
-			before.session, before.TTL = z.session, 0
-			d.ephemerals[z.session] = append(d.ephemerals[z.session], path)
+			before.Session, before.TTL = z.Session, 0
+			d.ephemerals[z.Session] = append(d.ephemerals[z.Session], path)
 		}
 		d.onStatChanged(path, before)
 	} else {
@@ -295,7 +295,7 @@ func (d *Data) closeSession(t transaction) {
 		}
 	}
 	for _, path := range d.ephemerals[t.session] {
-		if z := d.nodes[path]; z != nil && z.session == t.session {
+		if z := d.nodes[path]; z != nil && z.Session == t.session {
 			d.delete(path, t.zxid)
 		}
 	}

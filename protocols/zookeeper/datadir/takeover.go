@@ -34,7 +34,7 @@ func (d *Data) Takeover(now int64) (iter.Seq[restore.Part], error) {
 	head.Floor, head.Time = tree.TakeoverFloor(d.rank(), now), max(d.Time, now/1e6)
 	var nodes []tree.Znode
 	for _, path := range d.listEphemerals() {
-		session := d.nodes[path].session
+		session := d.nodes[path].Session
 		_, isOpen := d.Sessions[session]
 		isDropped := !isOpen || session < 0
 		if isDropped {
@@ -84,7 +84,7 @@ func (d *Data) listEphemerals() []string {
 
 func (d *Data) isEphemeral(path string) bool {
 	z := d.nodes[path]
-	return z != nil && z.session != 0
+	return z != nil && z.Session != 0
 }
 
 // updateDraft gives d.draft all znodes that are not ephemeral. Its cost depends only on what has changed since the last call.

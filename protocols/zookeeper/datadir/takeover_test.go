@@ -83,8 +83,8 @@ func TestSessionThatLooksLikeATTLOwnsItsZnodes(t *testing.T) {
 			"during": {"snapshot.0": snapshotOf(nil, snapshotNode("/lock", -1, session)), "log.1": logOf(create)},
 		} {
 			d := mustRead(t, files)
-			if z := d.nodes["/lock"]; z.session != session || z.TTL != 0 || len(d.ephemerals[session]) != 1 {
-				t.Errorf("session %#x began %s the snapshot: the owner is %#x, and the TTL %d", session, name, z.session, z.TTL)
+			if z := d.nodes["/lock"]; z.Session != session || z.TTL != 0 || len(d.ephemerals[session]) != 1 {
+				t.Errorf("session %#x began %s the snapshot: the owner is %#x, and the TTL %d", session, name, z.Session, z.TTL)
 			}
 		}
 	}

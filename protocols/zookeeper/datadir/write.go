@@ -94,7 +94,7 @@ func (out output) snapshot(t *tree.Tree) {
 		for _, version := range []int32{z.Version, z.Creates, z.Aversion} {
 			out.int(version)
 		}
-		out.long((&znode{Znode: z, session: z.Session}).owner())
+		out.long((&znode{Znode: z}).owner())
 		out.long(z.Pzxid)
 	}
 	out.text("/")
