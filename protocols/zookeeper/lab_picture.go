@@ -88,11 +88,7 @@ func (r Response) label(f display.Formatter) i18n.Message {
 	case result.Op == tree.GetData && result.Data == "":
 		return i18n.New("display.zookeeper.read", "Writes", describeWrites(result.Stat.Version))
 	case opNames[result.Op] == "list":
-		names := make([]string, len(result.Children))
-		for i, name := range result.Children {
-			names[i] = tree.ShortName(name)
-		}
-		return i18n.Plain("children [" + display.List(names, func(name string) string { return name }) + "]")
+		return i18n.Plain("children [" + display.List(result.Children, tree.ShortName) + "]")
 	}
 	r.Result.Path = shortPath(r.Result.Path)
 	r.Result.Data = f.Value(r.Result.Data)

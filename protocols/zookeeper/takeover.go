@@ -68,11 +68,7 @@ func (s *Server) offerData(out *protocols.Effects) {
 		return
 	}
 	put(&s.Offers, s.Self, s.Options.Offer)
-	for _, id := range s.Servers {
-		if id != s.Self {
-			out.Send(id, s.Options.Offer)
-		}
-	}
+	out.SendOthers(s.Self, s.Servers, s.Options.Offer)
 }
 
 // onTakeoverOffer records another server's offer, and answers it if this server makes none of its own.
