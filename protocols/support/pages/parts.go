@@ -3,6 +3,8 @@ package pages
 import (
 	"errors"
 	"slices"
+
+	"quorumlab/protocols"
 )
 
 // Part is one piece of a Map that Split has divided for transfer.
@@ -107,4 +109,33 @@ func Join(parts []Part) ([][]string, error) {
 		groups[i] = slices.Clip(group) // Without spare capacity, the group counts as shared.
 	}
 	return groups, nil
+}
+
+// SplitOff moves the entries of p into parts of up to maxBytes, and returns the record that wrap makes of each. The map
+// keeps its Count. An empty map has no parts.
+func SplitOff(p *Map, maxBytes int, wrap func(Part) protocols.Record) (records []protocols.Record) {
+	if p.Count == 0 {
+		return nil
+	}
+	for _, part := range p.Split(maxBytes) {
+		records = append(records, wrap(part))
+	}
+	p.Groups = nil
+	return records
+}
+
+// Rejoin is the inverse of SplitOff, for records of the type R. It returns the other records.
+func Rejoin[R any](p *Map, records []protocols.Record, unwrap func(R) Part) (others []protocols.Record, err error) {
+	var own []Part
+	for _, record := range records {
+		if wrapped, isOwn := record.(R); isOwn {
+			own = append(own, unwrap(wrapped))
+		} else {
+			others = append(others, record)
+		}
+	}
+	if len(own) > 0 {
+		p.Groups, err = Join(own)
+	}
+	return others, err
 }

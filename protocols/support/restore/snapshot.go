@@ -17,30 +17,12 @@ type chunk struct{ Staged pages.Part }
 
 // Split moves the staged entries of a snapshot's State into chunks of about the given size in bytes.
 func (s *State) Split(size int) (chunks []protocols.Record) {
-	if s.Staged.Count == 0 {
-		return nil
-	}
-	for _, part := range s.Staged.Split(size) {
-		chunks = append(chunks, chunk{part})
-	}
-	s.Staged.Groups = nil
-	return chunks
+	return pages.SplitOff(&s.Staged, size, func(part pages.Part) protocols.Record { return chunk{part} })
 }
 
 // Join is the inverse of Split. It returns the records that are not its chunks.
 func (s *State) Join(records []protocols.Record) (others []protocols.Record, err error) {
-	var own []pages.Part
-	for _, record := range records {
-		if c, isOwn := record.(chunk); isOwn {
-			own = append(own, c.Staged)
-		} else {
-			others = append(others, record)
-		}
-	}
-	if len(own) > 0 {
-		s.Staged.Groups, err = pages.Join(own)
-	}
-	return others, err
+	return pages.Rejoin(&s.Staged, records, func(c chunk) pages.Part { return c.Staged })
 }
 
 // Types returns the types of this package by their stable names, for registration with a codec.

@@ -166,6 +166,13 @@ const maxACLBytes = 64 << 10
 // size returns the approximate memory that the identity uses, in bytes.
 func (i Identity) size() int { return 32 + len(i.Scheme) + len(i.ID) }
 
+func identitiesSize(identities []Identity) (bytes int) {
+	for _, identity := range identities {
+		bytes += identity.size()
+	}
+	return bytes
+}
+
 // aclSize returns the approximate memory that an ACL uses, in bytes.
 func aclSize(acl []ACL) (bytes int) {
 	for _, a := range acl {

@@ -154,12 +154,12 @@ func (c *ReplayCache) clone() ReplayCache { return ReplayCache{c.Entries.Copy(),
 
 // split moves the entries into chunks of about the given size in bytes. An empty cache has none.
 func (c *ReplayCache) split(size int) []protocols.Record {
-	return splitMap(&c.Entries, size, func(part pages.Part) protocols.Record { return ReplayCachePart{part} })
+	return pages.SplitOff(&c.Entries, size, func(part pages.Part) protocols.Record { return ReplayCachePart{part} })
 }
 
 // join is the inverse of split. It returns the parts that do not belong to the cache.
 func (c *ReplayCache) join(parts []protocols.Record) (others []protocols.Record, err error) {
-	return joinMap(&c.Entries, parts, func(part ReplayCachePart) pages.Part { return part.Entries })
+	return pages.Rejoin(&c.Entries, parts, func(part ReplayCachePart) pages.Part { return part.Entries })
 }
 
 func (c *ReplayCache) validate() error {

@@ -246,12 +246,9 @@ const stringBytes = 16
 // Size returns the approximate size in bytes of the result's path, data, ACL, identities and names of
 // children. For a Multi it includes the results of the individual operations.
 func (r *Result) Size() int {
-	bytes := len(r.Path) + len(r.Data) + aclSize(r.ACL)
+	bytes := len(r.Path) + len(r.Data) + aclSize(r.ACL) + identitiesSize(r.Identities)
 	for _, name := range r.Children {
 		bytes += stringBytes + len(name)
-	}
-	for _, identity := range r.Identities {
-		bytes += identity.size()
 	}
 	for i := range r.Parts {
 		bytes += operationBytes + r.Parts[i].Size()

@@ -41,13 +41,7 @@ const MinPromisedID = 1 << 62
 
 // identitiesFit reports whether a client's authenticated identities, such as user names, together
 // take at most maxIdentityBytes.
-func identitiesFit(identities []Identity) bool {
-	bytes := 0
-	for _, identity := range identities {
-		bytes += identity.size()
-	}
-	return bytes <= maxIdentityBytes
-}
+func identitiesFit(identities []Identity) bool { return identitiesSize(identities) <= maxIdentityBytes }
 
 // sessionResult returns the Result of a successful CreateSession or ReopenSession.
 func sessionResult(id int64, s Session) Result {

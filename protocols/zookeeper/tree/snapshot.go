@@ -149,9 +149,10 @@ const promiseEndBytes = 20
 // SplitSnapshot splits a snapshot of the tree into chunks of about the given size in bytes, so that
 // a large tree can be sent in several messages.
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
+	payload := max(size-partHeaderBytes, minPayloadBytes)
 	if extended, ok := snapshot.(ExtendedSnapshot); ok {
-		parts := slices.Concat(t.SplitSnapshot(extended.Base, size), extended.Logins.split(size), extended.Staged.split(size))
-		parts = append(parts, extended.Restoring.Split(max(size-partHeaderBytes, minPayloadBytes))...)
+		parts := slices.Concat(t.SplitSnapshot(extended.Base, size), extended.Logins.split(payload), extended.Staged.split(payload))
+		parts = append(parts, extended.Restoring.Split(payload)...)
 		extended.Base = Snapshot{Zxid: extended.Base.Zxid}
 		return append(parts, extended)
 	}
@@ -159,7 +160,6 @@ func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Re
 	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}
 	head.Budget = full.Budget
 	head.Bytes = full.Bytes
-	payload := max(size-partHeaderBytes, minPayloadBytes)
 	var parts []protocols.Record
 	part := head
 	for _, part.Nodes = range full.Nodes.Split(payload) {
@@ -215,34 +215,6 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 		return extended, errors.Join(err, errLogins, errStaged, errRestoring)
 	}
 	return joinParts(parts)
-}
-
-// splitMap moves the entries of m into chunks of about the given size in bytes. An empty map has none.
-func splitMap(m *pages.Map, size int, wrap func(pages.Part) protocols.Record) (parts []protocols.Record) {
-	if m.Count == 0 {
-		return nil
-	}
-	for _, part := range m.Split(max(size-partHeaderBytes, minPayloadBytes)) {
-		parts = append(parts, wrap(part))
-	}
-	m.Groups = nil
-	return parts
-}
-
-// joinMap is the inverse of splitMap, for chunks of the type P. It returns the others.
-func joinMap[P any](m *pages.Map, parts []protocols.Record, unwrap func(P) pages.Part) (others []protocols.Record, err error) {
-	var own []pages.Part
-	for _, record := range parts {
-		if part, isOwn := record.(P); isOwn {
-			own = append(own, unwrap(part))
-		} else {
-			others = append(others, record)
-		}
-	}
-	if len(own) > 0 {
-		m.Groups, err = pages.Join(own)
-	}
-	return others, err
 }
 
 func joinParts(parts []protocols.Record) (Snapshot, error) {
@@ -311,10 +283,7 @@ const operationBytes = 300
 
 // Size returns the approximate memory that the operation and its parts use, in bytes.
 func (o Operation) Size() int {
-	credentials := aclSize(o.ACL) + len(o.Password)
-	for _, identity := range o.Identities {
-		credentials += identity.size()
-	}
+	credentials := aclSize(o.ACL) + len(o.Password) + identitiesSize(o.Identities)
 	bytes := max(operationBytes, credentials) + len(o.Path) + len(o.Data)
 	for _, part := range o.Parts {
 		bytes += part.Size()

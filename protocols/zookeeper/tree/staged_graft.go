@@ -193,10 +193,10 @@ func (s *StagedGraft) clone() StagedGraft {
 
 // split moves the znodes into chunks of about the given size in bytes.
 func (s *StagedGraft) split(size int) []protocols.Record {
-	return splitMap(&s.Nodes, size, func(part pages.Part) protocols.Record { return StagedGraftPart{part} })
+	return pages.SplitOff(&s.Nodes, size, func(part pages.Part) protocols.Record { return StagedGraftPart{part} })
 }
 
 // join is the inverse of split. It returns the parts that do not belong to the graft.
 func (s *StagedGraft) join(parts []protocols.Record) (others []protocols.Record, err error) {
-	return joinMap(&s.Nodes, parts, func(part StagedGraftPart) pages.Part { return part.Nodes })
+	return pages.Rejoin(&s.Nodes, parts, func(part StagedGraftPart) pages.Part { return part.Nodes })
 }
