@@ -48,15 +48,15 @@ func (s *shape) hash(p unsafe.Pointer, isOrdered bool, depth int) (sum uint64) {
 			sum += hashPair(s.key.hash(key, isOrdered, depth), s.elem.hash(elem, isOrdered, deeper(depth)))
 		}
 	}
-	return mix(sum)
+	return Mix(sum)
 }
 
 func hashBytes(b []byte) uint64 { return uint64(len(b))<<32 | uint64(crc32.Checksum(b, castagnoli)) }
 
-func hashPair(a, b uint64) uint64 { return mix(mix(a+0x9e3779b97f4a7c15) + b) }
+func hashPair(a, b uint64) uint64 { return Mix(Mix(a+0x9e3779b97f4a7c15) + b) }
 
-// mix is the finalizer of SplitMix64, a bijection that maps 0 to 0.
-func mix(x uint64) uint64 {
+// Mix is the finalizer of SplitMix64 (Steele, Lea and Flood, 2014), a bijection that maps 0 to 0.
+func Mix(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
 	return x ^ x>>31

@@ -121,7 +121,7 @@ func (s *shape) appendScalar(dst []byte, v reflect.Value) []byte {
 // needed.
 func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, isFirst bool) []byte {
 	for i := range s.fields {
-		if f, part := &s.fields[i], v.Field(i); !f.empty(part) {
+		if f, part := &s.fields[i], v.Field(i); !f.isEmpty(part) {
 			if !isFirst {
 				dst = append(dst, ',')
 			}
@@ -129,41 +129,6 @@ func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, isFirst boo
 		}
 	}
 	return append(dst, '}')
-}
-
-// empty reports whether v, whose type s describes, is zero or has no elements. The JSON output
-// leaves out struct fields with such values.
-func (s *shape) empty(v reflect.Value) bool {
-	switch s.kind {
-	case handleKind:
-	case bytesKind, sliceKind, mapKind:
-		return v.Len() == 0
-	case arrayKind, structKind:
-		for i := range parts(v) {
-			if inner, value := s.part(v, i); !inner.empty(value) {
-				return false
-			}
-		}
-	default:
-		return v.IsZero()
-	}
-	return true
-}
-
-// parts returns the number of fields of a struct, or of elements of an array.
-func parts(v reflect.Value) int {
-	if v.Kind() == reflect.Struct {
-		return v.NumField()
-	}
-	return v.Len()
-}
-
-// part returns the type description and the value of field or element i of the struct or array v.
-func (s *shape) part(v reflect.Value, i int) (*shape, reflect.Value) {
-	if s.kind == structKind {
-		return s.fields[i].shape, v.Field(i)
-	}
-	return s.elem, v.Index(i)
 }
 
 // compareKeys sorts the keys of one map type as people expect: numbers by value, strings by
@@ -179,11 +144,11 @@ func compareKeys(a, b reflect.Value) (order int) {
 	case a.Kind() == reflect.Bool:
 		return cmp.Compare(strconv.FormatBool(a.Bool()), strconv.FormatBool(b.Bool()))
 	}
-	part := reflect.Value.Index
+	part, count := reflect.Value.Index, reflect.Value.Len
 	if a.Kind() == reflect.Struct {
-		part = reflect.Value.Field
+		part, count = reflect.Value.Field, reflect.Value.NumField
 	}
-	for i := 0; i < parts(a) && order == 0; i++ {
+	for i := 0; i < count(a) && order == 0; i++ {
 		order = compareKeys(part(a, i), part(b, i))
 	}
 	return order
@@ -209,8 +174,8 @@ func (s *shape) appendKeyText(dst []byte, v reflect.Value, isNested bool) []byte
 	case isNested:
 		return append(s.appendKeyText(append(dst, '('), v, false), ')')
 	}
-	for i := range parts(v) {
-		part, value := s.part(v, i)
+	for i := range s.memberCount() {
+		part, value := s.member(v, i)
 		dst = part.appendKeyText(comma(dst, i), value, true)
 	}
 	return dst

@@ -156,6 +156,8 @@ func (s *shape) splitMembers(v reflect.Value, options splitOptions, depth int) (
 // isEmpty reports whether a value has the same encoding as the zero value.
 func (s *shape) isEmpty(v reflect.Value) bool {
 	switch s.kind {
+	case handleKind:
+		return true
 	case bytesKind, sliceKind, mapKind:
 		return v.Len() == 0
 	case structKind, arrayKind:

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external/files"
 	"quorumlab/protocols/external/streams"
 	"quorumlab/protocols/i18n"
@@ -259,9 +260,4 @@ func (*ruleWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation
 }
 
 // splitMix64 is the output function of SplitMix64 (Steele, Lea and Flood, 2014).
-func splitMix64(z uint64) uint64 {
-	z += 0x9e3779b97f4a7c15
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	return z ^ z>>31
-}
+func splitMix64(z uint64) uint64 { return codec.Mix(z + 0x9e3779b97f4a7c15) }

@@ -128,11 +128,6 @@ func (e *Env) IntN(n int) int {
 	return int(mix(mix(uint64(e.Config.Self), uint64(e.now)), e.draws) % uint64(n))
 }
 
-// createServer calls Library.NewServer.
-func (e *Env) createServer() {
-	e.library.active.Run(e.self, 0, func() { e.server = e.library.NewServer(e) })
-}
-
 // step lets the Server handle an event. n holds the rest of the node's state.
 func (e *Env) step(n *node, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	e.library.active.Run(e.self, now, func() { e.handle(n, now, event, out) })

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 )
 
 // This file reads the memory of a library by reflection, including its unexported fields.
@@ -226,12 +227,7 @@ func hashBytes[T string | []byte](data T) uint64 {
 }
 
 // mix combines a hash with a further value, using the finalizer of SplitMix64 (Steele, Lea and Flood, 2014).
-func mix(sum, value uint64) uint64 {
-	x := (sum+1)*0x9e3779b97f4a7c15 + value
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return x ^ x>>31
-}
+func mix(sum, value uint64) uint64 { return codec.Mix((sum+1)*0x9e3779b97f4a7c15 + value) }
 
 // firstDifference returns the path of the first field in which two Servers differ, such as
 // "Server.raft.timeout", or "" if they are equal.

@@ -20,7 +20,7 @@ type origin struct {
 // newEnv returns an Env with a new Server.
 func (o *origin) newEnv() *Env {
 	env := &Env{Config: o.config.ReadParameters(nil), library: o.library, self: o.config.Self}
-	env.createServer()
+	o.library.active.Run(env.self, 0, func() { env.server = o.library.NewServer(env) })
 	return env
 }
 
