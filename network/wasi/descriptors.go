@@ -26,13 +26,13 @@ const typeUnknown, typeDirectory, typeRegular, typeSocket = 0, 3, 4, 6
 type resource interface {
 	// fileType returns the type of file, such as typeRegular.
 	fileType() byte
-	// read and write return the number of bytes that they have moved.
-	read(buffer []byte) (int, errno.Code)
-	write(data []byte) (int, errno.Code)
-	// canRead and canWrite report whether read or write would not return errno.Again.
-	canRead() bool
-	canWrite() bool
-	close()
+	// Read and Write return the number of bytes that they have moved.
+	Read(buffer []byte) (int, errno.Code)
+	Write(data []byte) (int, errno.Code)
+	// CanRead and CanWrite report whether Read or Write would not return errno.Again.
+	CanRead() bool
+	CanWrite() bool
+	Close()
 }
 
 // descriptor is an open descriptor.
@@ -48,20 +48,20 @@ type baseResource struct{}
 // fileType returns typeUnknown, as for a pipe.
 func (baseResource) fileType() byte { return typeUnknown }
 
-// read fails.
-func (baseResource) read([]byte) (int, errno.Code) { return 0, errno.BadFile }
+// Read fails.
+func (baseResource) Read([]byte) (int, errno.Code) { return 0, errno.BadFile }
 
-// write fails.
-func (baseResource) write([]byte) (int, errno.Code) { return 0, errno.BadFile }
+// Write fails.
+func (baseResource) Write([]byte) (int, errno.Code) { return 0, errno.BadFile }
 
-// canRead returns true.
-func (baseResource) canRead() bool { return true }
+// CanRead returns true.
+func (baseResource) CanRead() bool { return true }
 
-// canWrite returns true.
-func (baseResource) canWrite() bool { return true }
+// CanWrite returns true.
+func (baseResource) CanWrite() bool { return true }
 
-// close does nothing.
-func (baseResource) close() {}
+// Close does nothing.
+func (baseResource) Close() {}
 
 // inputPipe is the standard input of an instance.
 type inputPipe struct {
@@ -69,12 +69,12 @@ type inputPipe struct {
 	p *instance
 }
 
-// canRead reports whether the simulator has supplied input that the program has not read.
-func (in inputPipe) canRead() bool { return len(in.p.stdin) > 0 }
+// CanRead reports whether the simulator has supplied input that the program has not read.
+func (in inputPipe) CanRead() bool { return len(in.p.stdin) > 0 }
 
-// read takes input that the simulator has supplied.
-func (in inputPipe) read(buffer []byte) (int, errno.Code) {
-	if !in.canRead() {
+// Read takes input that the simulator has supplied.
+func (in inputPipe) Read(buffer []byte) (int, errno.Code) {
+	if !in.CanRead() {
 		return 0, errno.Again
 	}
 	n := copy(buffer, in.p.stdin)
@@ -89,8 +89,8 @@ type outputPipe struct {
 	isLog bool
 }
 
-// write collects the program's output, and aborts a program that writes too much.
-func (out outputPipe) write(data []byte) (int, errno.Code) {
+// Write collects the program's output, and aborts a program that writes too much.
+func (out outputPipe) Write(data []byte) (int, errno.Code) {
 	if out.isLog {
 		out.p.log(data)
 	} else if !out.p.print(data) {
@@ -124,7 +124,7 @@ func (p *instance) addDescriptor(r resource, flags, resultAddress uint64) errno.
 	number := slices.Index(p.descriptors, nil)
 	if number < 0 {
 		if number = len(p.descriptors); number == maxDescriptors {
-			r.close()
+			r.Close()
 			return errno.TooManyFiles
 		}
 		p.descriptors = append(p.descriptors, nil)
@@ -175,7 +175,7 @@ func (p *instance) fdstatSetFlags(d *descriptor, args []uint64) errno.Code {
 // close implements fd_close(fd). The standard descriptors stay open.
 func (p *instance) close(d *descriptor, args []uint64) errno.Code {
 	if args[0] > logFile {
-		d.close()
+		d.Close()
 		p.descriptors[args[0]] = nil
 	}
 	return errno.Success
@@ -190,17 +190,17 @@ func (p *instance) block(d *descriptor, ready func() bool) {
 
 // read implements fd_read(fd, vectors, count, resultAddress).
 func (p *instance) read(d *descriptor, args []uint64) errno.Code {
-	p.block(d, d.canRead)
-	return p.transfer(args[1], args[2], args[3], d.read)
+	p.block(d, d.CanRead)
+	return p.transfer(args[1], args[2], args[3], d.Read)
 }
 
 // write implements fd_write(fd, vectors, count, resultAddress).
 func (p *instance) write(d *descriptor, args []uint64) errno.Code {
-	p.block(d, d.canWrite)
+	p.block(d, d.CanWrite)
 	if file, is := d.resource.(*diskFile); is && d.flags&flagAppend != 0 {
 		file.offset = file.Stat().Size
 	}
-	return p.syncIfFlagged(d, p.transfer(args[1], args[2], args[3], d.write))
+	return p.syncIfFlagged(d, p.transfer(args[1], args[2], args[3], d.Write))
 }
 
 // transfer calls move with each of count I/O vectors, until one is not moved completely. It stores

@@ -33,8 +33,8 @@ func typeOf(info files.Info) byte {
 // fileType returns typeRegular or typeDirectory.
 func (f *diskFile) fileType() byte { return typeOf(f.Stat()) }
 
-// read reads at the current offset, and advances it.
-func (f *diskFile) read(buffer []byte) (int, errno.Code) {
+// Read reads at the current offset, and advances it.
+func (f *diskFile) Read(buffer []byte) (int, errno.Code) {
 	switch {
 	case f.Stat().IsDirectory:
 		return 0, errno.IsDirectory
@@ -46,8 +46,8 @@ func (f *diskFile) read(buffer []byte) (int, errno.Code) {
 	return n, errno.Success
 }
 
-// write writes at the current offset, and advances it.
-func (f *diskFile) write(data []byte) (int, errno.Code) {
+// Write writes at the current offset, and advances it.
+func (f *diskFile) Write(data []byte) (int, errno.Code) {
 	if !f.isWritable {
 		return 0, errno.BadFile
 	}
@@ -58,8 +58,8 @@ func (f *diskFile) write(data []byte) (int, errno.Code) {
 	return len(data), errno.Success
 }
 
-// close closes the file.
-func (f *diskFile) close() { f.Close() }
+// Close closes the file.
+func (f *diskFile) Close() { f.File.Close() }
 
 // pendingSync is an fsync that a program has started by opening /fsync/FD.
 type pendingSync struct {
@@ -67,11 +67,11 @@ type pendingSync struct {
 	sync *files.Sync
 }
 
-// canRead reports whether the fsync has ended.
-func (s pendingSync) canRead() bool { return s.sync.Result != errno.Again }
+// CanRead reports whether the fsync has ended.
+func (s pendingSync) CanRead() bool { return s.sync.Result != errno.Again }
 
-// read returns no bytes, but the result of the fsync.
-func (s pendingSync) read([]byte) (int, errno.Code) { return 0, s.sync.Result }
+// Read returns no bytes, but the result of the fsync.
+func (s pendingSync) Read([]byte) (int, errno.Code) { return 0, s.sync.Result }
 
 // onFile returns a system call that passes f the file on the disk that its first argument names.
 // For any other open descriptor, the call returns otherwise.
@@ -105,7 +105,7 @@ func (p *instance) pread(file *diskFile, args []uint64) errno.Code {
 	if positioned.offset = int64(args[3]); positioned.offset < 0 {
 		return errno.Invalid
 	}
-	return p.transfer(args[1], args[2], args[4], positioned.read)
+	return p.transfer(args[1], args[2], args[4], positioned.Read)
 }
 
 // pwrite implements fd_pwrite(fd, vectors, count, offset, resultAddress).
@@ -114,7 +114,7 @@ func (p *instance) pwrite(file *diskFile, args []uint64) errno.Code {
 	if positioned.offset = int64(args[3]); positioned.offset < 0 {
 		return errno.Invalid
 	}
-	return p.syncIfFlagged(p.descriptor(args[0]), p.transfer(args[1], args[2], args[4], positioned.write))
+	return p.syncIfFlagged(p.descriptor(args[0]), p.transfer(args[1], args[2], args[4], positioned.Write))
 }
 
 // seek implements fd_seek(fd, offset, whence, resultAddress).

@@ -16,11 +16,11 @@ type listeningSocket struct {
 // fileType returns typeSocket.
 func (listeningSocket) fileType() byte { return typeSocket }
 
-// canRead reports whether a connection waits to be accepted.
-func (s listeningSocket) canRead() bool { return s.CanAccept() }
+// CanRead reports whether a connection waits to be accepted.
+func (s listeningSocket) CanRead() bool { return s.CanAccept() }
 
-// close frees the port.
-func (s listeningSocket) close() { s.Close() }
+// Close frees the port.
+func (s listeningSocket) Close() { s.Listener.Close() }
 
 // connectedSocket is a descriptor's view of a connection.
 type connectedSocket struct{ *streams.Conn }
@@ -28,29 +28,14 @@ type connectedSocket struct{ *streams.Conn }
 // fileType returns typeSocket.
 func (connectedSocket) fileType() byte { return typeSocket }
 
-// read takes received bytes.
-func (s connectedSocket) read(buffer []byte) (int, errno.Code) { return s.Read(buffer) }
-
-// write sends bytes.
-func (s connectedSocket) write(data []byte) (int, errno.Code) { return s.Write(data) }
-
-// canRead reports whether there are bytes, the end of the stream or an error to read.
-func (s connectedSocket) canRead() bool { return s.CanRead() }
-
-// canWrite reports whether the connection has room for a byte, or has failed.
-func (s connectedSocket) canWrite() bool { return s.CanWrite() }
-
-// close closes the connection.
-func (s connectedSocket) close() { s.Close() }
-
 // textFile is a read-only file whose content the host has made up.
 type textFile struct {
 	baseResource
 	content *strings.Reader
 }
 
-// read returns the next part of the text.
-func (f textFile) read(buffer []byte) (int, errno.Code) {
+// Read returns the next part of the text.
+func (f textFile) Read(buffer []byte) (int, errno.Code) {
 	n, _ := f.content.Read(buffer) // The only error is the end of the text.
 	return n, errno.Success
 }
@@ -88,7 +73,7 @@ func (p *instance) accept(d *descriptor, args []uint64) errno.Code {
 	if !is {
 		return errno.NotSocket
 	}
-	p.block(d, d.canRead)
+	p.block(d, d.CanRead)
 	conn, code := listener.Accept()
 	if code != errno.Success {
 		return code

@@ -327,7 +327,7 @@ func (p *instance) poll(args []uint64) errno.Code {
 		for i := range args[2] {
 			s := p.memoryAt(args[0]+i*subscriptionSize, subscriptionSize)
 			switch kind, d := s[8], p.descriptor(uint64(littleEndian.Uint32(s[16:]))); {
-			case kind == readable && d != nil && !d.canRead(), kind == writable && d != nil && !d.canWrite():
+			case kind == readable && d != nil && !d.CanRead(), kind == writable && d != nil && !d.CanWrite():
 				continue
 			case kind == clock:
 				if at := p.deadline(s, called); at > p.uptime {
