@@ -76,7 +76,7 @@ func (n *programNode) DescribeNode(_ display.DiskLog, f display.Formatter) displ
 	return display.Node{}
 }
 
-// DescribeMessage implements display.Describer. The label has the message's type and its other fields.
+// DescribeMessage implements display.MessageDescriber. The label has the message's type and its other fields.
 func (*programNode) DescribeMessage(message protocols.Message, _ display.Formatter) i18n.Message {
 	if m, ok := message.(maelstrom.Message); ok {
 		return i18n.Plain(m.Label())

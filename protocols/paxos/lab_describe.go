@@ -66,7 +66,7 @@ func slotsText(first, last uint64) string {
 }
 
 // DescribeMessage returns the short text with which diagrams of a run label a Paxos message. It
-// implements display.Describer.
+// implements display.MessageDescriber.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	listValues := func(values []protocols.Record) string {
 		return display.List(values, func(value protocols.Record) string { return valueText(value, f) })

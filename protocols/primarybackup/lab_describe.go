@@ -27,7 +27,7 @@ func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 }
 
 // DescribeMessage returns the text with which diagrams of a run label a message between nodes. It
-// implements display.Describer.
+// implements display.MessageDescriber.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Follow:

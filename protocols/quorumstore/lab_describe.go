@@ -86,7 +86,7 @@ func valuesText(versions []Version) string {
 }
 
 // DescribeMessage returns the short text with which the debugger's picture of the cluster labels a
-// message. It implements display.Describer.
+// message. It implements display.MessageDescriber.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Fetch:

@@ -53,7 +53,7 @@ func (Noop) Abbreviate() string { return display.NoOp }
 func (*Node) EntryName(index, term uint64) string { return Position{Term: term, Index: index}.String() }
 
 // DescribeMessage returns the text with which diagrams of a run label a message between nodes. It
-// implements display.Describer.
+// implements display.MessageDescriber.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case PreVote:

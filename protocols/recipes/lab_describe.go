@@ -34,12 +34,6 @@ func (b *Bank) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 	return d
 }
 
-// DescribeMessage implements display.Describer, but supplies no label. The bank can run on top of
-// any protocol, so its messages provide their own labels through their method Abbreviate.
-func (*Bank) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
-	return i18n.Message{}
-}
-
 // DescribeNode returns what the picture of the cluster shows for this message broker: the messages
 // that it still has to deliver.
 func (b *Broker) DescribeNode(display.DiskLog, display.Formatter) display.Node {
@@ -51,13 +45,6 @@ func (b *Broker) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 		postings = append(postings, message.Request.Posting)
 	}
 	return display.Node{Facts: []display.Fact{postingsFact("stored", postings)}}
-}
-
-// DescribeMessage implements display.Describer, but returns no text for diagrams. A Broker can run
-// on top of any consensus protocol, so its messages instead label themselves, through their method
-// Abbreviate.
-func (*Broker) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
-	return i18n.Message{}
 }
 
 // Abbreviate returns a short label for the request, such as "Reserve shelf-20", for diagrams of the
@@ -117,13 +104,6 @@ func (c *LockClient) DescribeNode(display.DiskLog, display.Formatter) (d display
 		addFact("token", fmt.Sprint(c.Token))
 	}
 	return d
-}
-
-// DescribeMessage returns the zero Message, which means no label. A lock client can run on top of
-// any protocol, so its messages supply their own labels for pictures, with their Abbreviate
-// methods.
-func (*LockClient) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
-	return i18n.Message{}
 }
 
 // AbbreviateValue shortens the stored value of a lease for display in a diagram. It returns the

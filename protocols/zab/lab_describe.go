@@ -54,7 +54,7 @@ func transactionText(record protocols.Record, f display.Formatter) string {
 }
 
 // DescribeMessage returns the short text with which diagrams of a run label a Zab message. It
-// implements display.Describer.
+// implements display.MessageDescriber.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Notification:

@@ -61,7 +61,7 @@ func describeWrites(version int32) i18n.Message {
 }
 
 // DescribeMessage returns the short text that labels a message between a client and a server in a
-// diagram of a run. It implements display.Describer.
+// diagram of a run. It implements display.MessageDescriber.
 func (*Server) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Request:

@@ -21,8 +21,9 @@ type Narrator struct {
 	// are shown in full, including fields of type protocols.Nonce, which are otherwise hidden.
 	MaxValueLength int
 
-	types      protocols.Types     // types lists the types of the protocol, or is nil if they are unknown.
-	describers []display.Describer // describers caches the types that describe nodes and messages.
+	types      protocols.Types            // types lists the types of the protocol, or is nil if they are unknown.
+	describers []display.Describer        // describers caches the types that describe nodes.
+	labellers  []display.MessageDescriber // labellers caches those that describe messages.
 
 	termNamers   []display.TermNamer
 	entryNamers  []display.EntryNamer       // termNamers caches the types that have a word for "term".

@@ -104,7 +104,7 @@ func recoveredNode(w *sim.World, machine *sim.Machine) (node protocols.Node) {
 
 // MessageLabel returns the short label of a message in a picture: its name and what it carries.
 func (n *Narrator) MessageLabel(message protocols.Message) i18n.Message {
-	for _, describer := range implementers(n.types, &n.describers) {
+	for _, describer := range implementers(n.types, &n.labellers) {
 		if label := describer.DescribeMessage(message, n.formatter()); !label.IsZero() {
 			return label
 		}

@@ -55,7 +55,7 @@ func labelRecord(record protocols.Record) (text, state string, id resource.ID) {
 }
 
 // DescribeMessage returns the short text that labels a Paxos Commit message in a diagram of a run.
-// It implements display.Describer.
+// It implements display.MessageDescriber.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	describeVotes := func(name string, ballot Ballot, values []Value) i18n.Message {
 		votes := display.List(values, func(v Value) string { return string(v) })

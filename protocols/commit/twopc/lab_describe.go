@@ -48,7 +48,7 @@ func labelRecord(record protocols.Record) (text, state string, id resource.ID) {
 }
 
 // DescribeMessage returns the short text that labels a message in a diagram of the cluster. It
-// implements display.Describer.
+// implements display.MessageDescriber.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Prepare:

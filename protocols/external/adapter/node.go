@@ -113,8 +113,3 @@ func (n *node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 
 // EntryName implements display.EntryNamer.
 func (*node) EntryName(index, term uint64) string { return fmt.Sprint(index, "@", term) }
-
-// DescribeMessage implements display.Describer. It leaves the label to the message.
-func (*node) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
-	return i18n.Message{}
-}

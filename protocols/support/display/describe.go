@@ -11,12 +11,16 @@ import (
 // This file holds the optional interfaces through which a protocol says how its nodes and messages
 // appear in a picture of a run. Their methods must not modify anything.
 
-// Describer is a node that can say what a picture shows of it and of its protocol's messages.
+// Describer is a node that can say what a picture shows of it.
 type Describer interface {
 	protocols.Node
 	// DescribeNode returns the node's role, term and log. The argument disk serves protocols that
 	// keep no log in memory, such as two-phase commit.
 	DescribeNode(disk DiskLog, f Formatter) Node
+}
+
+// MessageDescriber is a node that can say what a picture shows of its protocol's messages.
+type MessageDescriber interface {
 	// DescribeMessage returns a short label with the message's name and content, such as "Accept
 	// 1.1: x=A". If it returns the zero i18n.Message, the caller builds a label from the message's
 	// fields. The method must not use its receiver, because it is called on the nil pointer with
