@@ -31,9 +31,6 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	return g
 }
 
-// latencies implements protocols.Timeouts.Latencies.
-func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 2} }
-
 // messages returns a value of each type of message.
 func messages() []protocols.Message {
 	return []protocols.Message{

@@ -57,7 +57,7 @@ func Protocol() protocols.Protocol {
 			"paxoscommit.Finished":        Finished{},
 		}),
 		New:      newNode,
-		Timeouts: protocols.Timeouts{Latencies: latencies},
+		Timeouts: protocols.Timeouts{Latencies: txnmanager.Latencies},
 		Lab: protocols.Lab{
 			SettleTicks: txnmanager.SettleTicks,
 			Invariants: slices.Concat(steprule.Invariants(

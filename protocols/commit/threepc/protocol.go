@@ -47,7 +47,7 @@ func Protocol() protocols.Protocol {
 			"threepc.Report":      Report{},
 		}),
 		New:      newNode,
-		Timeouts: protocols.Timeouts{Latencies: latencies},
+		Timeouts: protocols.Timeouts{Latencies: txnmanager.Latencies},
 		// A real network can be partitioned, in which case termination=simple breaks atomicity.
 		ServerDefaults: map[string]string{"termination": terminationE3PC},
 		Lab: protocols.Lab{

@@ -37,7 +37,7 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 // is read-only, a round comes first in which the participants only execute their commands, without
 // voting.
 func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
-	protocols.Assert(!n.isForcing(t.ID, reasonCollecting), "the list of participants is durable before they are asked")
+	protocols.Assert(!n.Journal.IsForcing(t.ID, reasonCollecting), "the list of participants is durable before they are asked")
 	t.Stage = StageVoting
 	if t.ClientRequest.NeedsExecuteRound() {
 		t.Stage = StageExecuting
@@ -147,7 +147,7 @@ func (n *Node) sendDecision(t *Transaction, out *protocols.Effects) {
 			n.Send(p.Node, n.decideMessage(t), out)
 		}
 	}
-	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+	n.setTimer(txnmanager.TimerRetry, t.ID, n.Settings.Retry, out)
 }
 
 // onAck records a participant's acknowledgement of the decision. After the last one the coordinator
@@ -174,7 +174,7 @@ func (n *Node) forget(id resource.ID, out *protocols.Effects) {
 		protocols.Assert(!t.awaitsAcks(), "a decision is forgotten only if it is presumed or acknowledged")
 	}
 	n.Transactions.Remove(id)
-	out.CancelTimer(txnmanager.TimerOf(timerRetry, id))
+	out.CancelTimer(txnmanager.TimerOf(txnmanager.TimerRetry, id))
 	out.CancelTimer(txnmanager.TimerOf(timerVote, id))
 }
 
@@ -199,7 +199,7 @@ func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
 	for i := range t.Participants {
 		n.sendRequest(t, t.Participants[i].Node, watermark, out)
 	}
-	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+	n.setTimer(txnmanager.TimerRetry, t.ID, n.Settings.Retry, out)
 }
 
 // sendRequest sends one participant Execute or Prepare, depending on how far t has got.

@@ -18,7 +18,7 @@ func (n *Node) sendPerform(t *Transaction, out *protocols.Effects) {
 	watermark := n.watermark()
 	n.Send(node, txnmanager.Perform{Request: request, Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
 	if node != n.Self { // A message to the node itself cannot be lost.
-		n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+		n.setTimer(txnmanager.TimerRetry, t.ID, n.Settings.Retry, out)
 	}
 }
 
@@ -42,10 +42,10 @@ func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *proto
 		n.Send(from, txnmanager.Performed{Transaction: id, Answer: answer}, out)
 	case outcome.Vote == resource.No:
 		n.OnePhase[id] = resource.RefuseOnePhase(&m.Request, outcome.Refusal)
-		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
+		n.Journal.Force(n.OnePhase[id], id, txnmanager.ReasonOnePhase, out)
 	default:
 		n.OnePhase[id] = n.Store.PrepareOnePhase(id)
-		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
+		n.Journal.Force(n.OnePhase[id], id, txnmanager.ReasonOnePhase, out)
 	}
 }
 

@@ -2,7 +2,6 @@ package twopc
 
 import (
 	"cmp"
-	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
@@ -86,7 +85,7 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	isPrepared := n.Store.Branches[id].Prepared
 	decision, finished := n.Store.IsFinished(id)
 	switch {
-	case !m.Decision.IsFinal() || n.isForcing(id, reasonOnePhase):
+	case !m.Decision.IsFinal() || n.Journal.IsForcing(id, txnmanager.ReasonOnePhase):
 		return // No correct peer sends this.
 	case n.IsGuessing(id):
 		return // The coordinator will repeat the decision, or this node will inquire.
@@ -100,7 +99,7 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	record := resource.Resolved{Transaction: id, Decision: m.Decision}
 	switch {
 	case n.Settings.mustLog(m.Decision) || n.Store.HasGuessed(id):
-		n.Journal.Force(record, id, reasonResolved, out)
+		n.Journal.Force(record, id, txnmanager.ReasonResolved, out)
 	case isPrepared:
 		n.Journal.Append(record)
 	}
@@ -183,12 +182,4 @@ func (n *Node) Resume(r resource.Request, out *protocols.Effects) {
 func (n *Node) cancelWait(id resource.ID) {
 	n.Store.CancelWait(id)
 	delete(n.LockWaiters, id)
-}
-
-// isForcing reports whether a log record about transaction id is still waiting for its fsync.
-// reason is the tag with which that kind of record is written, such as reasonPrepared.
-func (n *Node) isForcing(id resource.ID, reason string) bool {
-	return slices.ContainsFunc(n.Journal.Forcing, func(a resource.PendingForce) bool {
-		return a.Transaction == id && a.Reason == reason
-	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // Links may lose and duplicate messages. So the coordinator repeats a request until it is answered, and a
@@ -27,7 +28,7 @@ func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Ef
 				n.sendRequest(t, p.Node, n.watermark(), out)
 			}
 		}
-		n.setTimer(timerRetry, id, n.Settings.Retry, out)
+		n.setTimer(txnmanager.TimerRetry, id, n.Settings.Retry, out)
 	}
 }
 
@@ -46,7 +47,7 @@ func (n *Node) resendDecision(t *Transaction, out *protocols.Effects) {
 			}
 		}
 	}
-	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+	n.setTimer(txnmanager.TimerRetry, t.ID, n.Settings.Retry, out)
 }
 
 // resendDueDecisions sends a participant the decisions that resendDecision has held back.
@@ -102,7 +103,7 @@ func (n *Node) repeatVote(from protocols.NodeID, m Prepare, out *protocols.Effec
 // coordinator has lost its end record in a crash.
 func (n *Node) repeatAck(m Decide, known resource.Decision, out *protocols.Effects) {
 	agrees := known == m.Decision || known == resource.Undecided
-	if agrees && n.Settings.mustLog(m.Decision) && !n.isForcing(m.Transaction, reasonResolved) {
+	if agrees && n.Settings.mustLog(m.Decision) && !n.Journal.IsForcing(m.Transaction, txnmanager.ReasonResolved) {
 		n.ack(m.Transaction, known, out)
 	}
 }

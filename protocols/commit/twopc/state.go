@@ -136,8 +136,6 @@ type Doubt struct {
 const (
 	// timerVote makes a coordinator abort because votes are missing.
 	timerVote = "vote"
-	// timerRetry makes a coordinator repeat its unanswered messages.
-	timerRetry = "retry"
 	// timerDoubt makes a participant in doubt ask for the decision.
 	timerDoubt = "doubt"
 	// timerHeuristic makes a participant in doubt decide unilaterally.
@@ -184,7 +182,7 @@ func (n *Node) OnTimer(timer protocols.Timer, now time.Duration, out *protocols.
 	switch timer.Name {
 	case timerVote:
 		n.onVoteTimeout(id, out)
-	case timerRetry:
+	case txnmanager.TimerRetry:
 		n.onRetryTimer(id, now, out)
 	case timerDoubt:
 		n.onDoubtTimeout(id, out)
@@ -205,11 +203,6 @@ const (
 	reasonDecision = "decision"
 	// reasonPrepared tags the disk write of a participant's prepared record.
 	reasonPrepared = "prepared"
-	// reasonResolved tags the disk write of a participant's commit or abort record.
-	reasonResolved = "resolved"
-	// reasonOnePhase tags the disk write that commits or aborts a transaction with a single
-	// participant.
-	reasonOnePhase = "one-phase"
 )
 
 // OnForced continues transaction id after one of its log records has been fsynced. reason is a tag
@@ -224,9 +217,9 @@ func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 		}
 	case reasonPrepared:
 		n.onPreparedForced(id, out)
-	case reasonResolved:
+	case txnmanager.ReasonResolved:
 		n.onResolvedForced(id, out)
-	case reasonOnePhase:
+	case txnmanager.ReasonOnePhase:
 		n.onOnePhaseForced(id, out)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // The termination protocol lets a participant in doubt learn the decision. The participant asks the
@@ -67,7 +68,7 @@ func (n *Node) answerPeerInquiry(from protocols.NodeID, id resource.ID, out *pro
 	if !slices.Contains(n.Inquirers[id], from) {
 		n.Inquirers[id] = append(n.Inquirers[id], from)
 	}
-	if !n.isForcing(id, reasonResolved) {
-		n.Journal.Force(resource.Resolved{Transaction: id, Decision: resource.Abort}, id, reasonResolved, out)
+	if !n.Journal.IsForcing(id, txnmanager.ReasonResolved) {
+		n.Journal.Force(resource.Resolved{Transaction: id, Decision: resource.Abort}, id, txnmanager.ReasonResolved, out)
 	}
 }

@@ -70,11 +70,3 @@ func (s *Store) SortedHeuristics() (heuristics []Heuristic) {
 	}
 	return heuristics
 }
-
-// restoreHeuristics loads the guesses of a snapshot.
-func (s *Store) restoreHeuristics(snapshot *Snapshot) {
-	for _, h := range snapshot.Heuristics {
-		s.Heuristics[h.Transaction] = h
-	}
-	s.restoreOldHeuristics(snapshot)
-}

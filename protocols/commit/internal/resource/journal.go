@@ -97,6 +97,14 @@ func (j *Journal) flush(out *protocols.Effects, extraWrites ...protocols.Write) 
 	j.Unforced = slices.Delete(j.Unforced, 0, len(j.Unforced))
 }
 
+// IsForcing reports whether a record about transaction id is still waiting for its fsync. If reasons are given, only
+// a record with one of those tags counts.
+func (j *Journal) IsForcing(id ID, reasons ...string) bool {
+	return slices.ContainsFunc(j.Forcing, func(f PendingForce) bool {
+		return f.Transaction == id && (len(reasons) == 0 || slices.Contains(reasons, f.Reason))
+	})
+}
+
 // Persisted is called when the disk write with sequence number mark has completed. It returns the
 // records that were waiting for an fsync and are now durable, oldest first, and stops tracking
 // them.

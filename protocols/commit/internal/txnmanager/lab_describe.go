@@ -106,15 +106,10 @@ func DescribeCoordinator(d *display.Node, decision resource.Decision, activity, 
 
 // TransactionState returns the display.Node.Transaction of a participant, or "" if its state is a protocol's own.
 func TransactionState(state State) string {
-	switch state {
-	case Working:
+	if state == Working {
 		return display.NotVoted
-	case Committed:
-		return display.Committed
-	case Aborted:
-		return display.Aborted
 	}
-	return ""
+	return DecidedState(state.Decision())
 }
 
 // DecidedState returns the display.Node.Transaction of a node that knows a decision, or "" if there is none yet.

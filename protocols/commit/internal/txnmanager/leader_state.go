@@ -95,6 +95,9 @@ func ReadTiming(r *protocols.ParameterReader) Timing {
 	return Timing{Tick: r.Tick, TimeoutTicks: int(r.Number("timeout", 2))}
 }
 
+// Latencies implements protocols.Timeouts.Latencies for a protocol that calls ReadTiming.
+func Latencies(map[string]string) map[string]int { return map[string]int{"timeout": 2} }
+
 // SettleTicks returns the number of ticks within which every transaction is expected to be decided,
 // once no more crashes or network faults occur. It allows for several backup coordinators that time
 // out, preempt each other and try again.

@@ -39,13 +39,13 @@ type Voter[P any] interface {
 	Refuse(task Task, id resource.ID, answer Answer, out *protocols.Effects)
 }
 
-// These tags accompany the log records that this package writes with an fsync. The protocol gets
+// These tags accompany the log records that all three protocols write with an fsync. The protocol gets
 // the tag back when the record is durable, and so knows how to continue.
 const (
 	// ReasonResolved tags the disk write of a participant's commit or abort record.
 	ReasonResolved = "resolved"
 	// ReasonOnePhase tags the disk write that commits or aborts a transaction with a single
-	// participant. When the write completes, the protocol must call Participant.FinishOnePhase.
+	// participant. When the write completes, a user of Participant must call FinishOnePhase.
 	ReasonOnePhase = "one-phase"
 )
 

@@ -226,8 +226,7 @@ func (s *Site) resultOf(p Protocol, r *Resolution) protocols.Resolution {
 // Guess force-writes a heuristic decision on a transaction in doubt, which keeps its locks until that is durable.
 // It does nothing while another record of the transaction is being written, because that may be the outcome.
 func (s *Site) Guess(id resource.ID, guess resource.Decision, out *protocols.Effects) {
-	isForcing := slices.ContainsFunc(s.Journal.Forcing, func(f resource.PendingForce) bool { return f.Transaction == id })
-	if isForcing || !s.isInDoubt(id) {
+	if s.Journal.IsForcing(id) || !s.isInDoubt(id) {
 		return
 	}
 	reason := reasonGuessAbort
@@ -240,9 +239,7 @@ func (s *Site) Guess(id resource.ID, guess resource.Decision, out *protocols.Eff
 // IsGuessing reports whether a guess on the transaction is being written. The outcome must not be applied before
 // the guess then, because recovery applies them in the order of the log.
 func (s *Site) IsGuessing(id resource.ID) bool {
-	return slices.ContainsFunc(s.Journal.Forcing, func(f resource.PendingForce) bool {
-		return f.Transaction == id && (f.Reason == reasonGuessCommit || f.Reason == reasonGuessAbort)
-	})
+	return s.Journal.IsForcing(id, reasonGuessCommit, reasonGuessAbort)
 }
 
 // onGuessForced applies a guess that has become durable.
