@@ -80,11 +80,9 @@ func (n *Node) startTerm(out *protocols.Effects) {
 	n.setRole(RoleRecovering, out)
 	n.LastInherited = n.lastEntry().Index
 	n.Backups = nil
-	for _, node := range n.Settings.Nodes {
-		if node != n.Settings.Self {
-			n.Backups = append(n.Backups, Backup{Node: node})
-			n.watchBackup(node, out)
-		}
+	for _, node := range n.Settings.peers() {
+		n.Backups = append(n.Backups, Backup{Node: node})
+		n.watchBackup(node, out)
 	}
 	n.sendHeartbeats(out)
 	n.handleDeferred(out)

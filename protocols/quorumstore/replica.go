@@ -1,6 +1,7 @@
 package quorumstore
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -169,12 +170,8 @@ func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	if every := n.Settings.SnapshotEvery; every == 0 || !n.Compaction.Due(n.DiskApplied-n.DiskFirst >= every) {
 		return
 	}
-	for _, key := range ordered.Keys(n.Cells) {
-		if isExpired(n.Cells[key].Versions, now, n.Settings.TombstoneAge) {
-			n.DroppedTime = max(n.DroppedTime, maxTimestamp(n.Cells[key].Versions))
-			delete(n.Cells, key)
-		}
-	}
+	n.DroppedTime = n.expiredTime(now)
+	maps.DeleteFunc(n.Cells, func(_ string, c Cell) bool { return isExpired(c.Versions, now, n.Settings.TombstoneAge) })
 	n.saveSnapshot(out, nil)
 }
 

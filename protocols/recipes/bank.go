@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/support/display"
 )
@@ -353,11 +354,8 @@ func (b *Bank) reservations(transfer uint64) []Posting {
 }
 
 // Balance returns the sum of all balances at this bank.
-func (b *Bank) Balance() (sum int64) {
-	for _, account := range slices.Sorted(maps.Keys(b.Balances)) {
-		sum += b.Balances[account]
-	}
-	return sum
+func (b *Bank) Balance() int64 {
+	return ordered.Sum(b.Balances, func(balance int64) int64 { return balance })
 }
 
 // Pending returns the net amount of the given money transfer that is reserved at this bank, but not
