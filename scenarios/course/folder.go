@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 )
@@ -185,4 +186,24 @@ func splitLesson(item string) (name string, sets []string) {
 		return "", nil
 	}
 	return words[0], words[1:]
+}
+
+// Mistake is an error in a course's question or challenge that can be told in the reader's language.
+type Mistake struct {
+	// Text names the file or the challenge, in English.
+	Text string
+	// Message says where the mistake is, and what it is.
+	Message i18n.Message
+}
+
+func (e *Mistake) Error() string          { return e.Text }
+func (e *Mistake) Describe() i18n.Message { return e.Message }
+
+// Describe returns an error as a message, in the reader's language if the error can describe itself.
+func Describe(err error) i18n.Message {
+	var mistake interface{ Describe() i18n.Message }
+	if errors.As(err, &mistake) {
+		return mistake.Describe()
+	}
+	return i18n.Plain(err.Error())
 }

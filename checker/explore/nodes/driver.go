@@ -41,7 +41,7 @@ type Packet struct {
 	ID uint32
 }
 
-// partialExpander generates only the successors that its function adds.
+// partialExpander generates only the successors that its function adds, or all if that is nil.
 type partialExpander struct {
 	*expander
 	add func()
@@ -49,6 +49,10 @@ type partialExpander struct {
 
 // Expand implements explore.Expander.
 func (p *partialExpander) Expand(state []uint32, b *explore.Batch) {
+	if p.add == nil {
+		p.expander.Expand(state, b)
+		return
+	}
 	p.load(state, b)
 	p.add()
 }
@@ -72,6 +76,9 @@ func (m *Model) NewDriver() (*Driver, error) {
 
 // Initial returns the state in which a search starts.
 func (d *Driver) Initial() []uint32 { return d.stepper.Initial()[0] }
+
+// Steps returns all steps that are possible in a state.
+func (d *Driver) Steps(state []uint32) []Step { return d.steps(state, nil) }
 
 // steps returns the steps from state that add generates.
 func (d *Driver) steps(state []uint32, add func()) []Step {

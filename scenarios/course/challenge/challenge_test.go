@@ -117,7 +117,7 @@ func TestSize(t *testing.T) {
 			Visit: func(state []uint32) {
 				listed := slices.DeleteFunc(g.model.options(state), func(o option) bool { return !o.isAllowed || o.kind == Drop })
 				longest = max(longest, len(listed))
-				if g.model.expander.Matches(state)>>explore.PropertyIndex(g.model.nodes, "no-failure")&1 != 0 {
+				if g.model.driver.Violates(state, "no-failure") {
 					panics++
 				}
 			},

@@ -54,9 +54,9 @@ func NewGame(lab *scenarios.Lab, c *Challenge) (*Game, error) { return newGame(l
 // path=value.
 func newGame(lab *scenarios.Lab, c *Challenge, mutant string, overrides []string) (*Game, error) {
 	g, err := newGameWith(lab, c, mutant, overrides, []string{c.Violate})
-	if err == nil && g.model.reach != nil && g.model.reach.predicate.Properties != nil {
+	if err == nil && g.model.reach != nil && g.model.reach.Properties != nil {
 		// Only the start has let the goal be parsed, and so revealed which invariants it needs.
-		return newGameWith(lab, c, mutant, overrides, g.model.reach.predicate.Properties)
+		return newGameWith(lab, c, mutant, overrides, g.model.reach.Properties)
 	}
 	return g, err
 }
@@ -67,7 +67,7 @@ func newGameWith(lab *scenarios.Lab, c *Challenge, mutant string, overrides, inv
 	if err != nil {
 		return nil, err
 	}
-	g := &Game{Challenge: c, lab: lab, model: m, path: explore.Path{States: m.stepper.Initial()}, hopeless: map[string]bool{}}
+	g := &Game{Challenge: c, lab: lab, model: m, path: explore.Path{States: [][]uint32{m.driver.Initial()}}, hopeless: map[string]bool{}}
 	m.settle(g.state(), &g.path)
 	for _, id := range c.Opening {
 		if err := g.playOneOf(m.options(g.state()), id); err != nil {

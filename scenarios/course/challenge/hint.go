@@ -1,6 +1,7 @@
 package challenge
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"slices"
@@ -65,10 +66,8 @@ func (g *Game) solve(ctx context.Context, start []uint32) (solution []option, is
 		Workers: 1, StopAtViolation: true, MaxStates: maxSearchStates,
 		Visit: func(state []uint32) { visited = append(visited, stateKey(state)) },
 	})
-	for _, failure := range []error{err, ctx.Err(), g.model.err} {
-		if failure != nil {
-			return nil, false, failure
-		}
+	if err = cmp.Or(err, ctx.Err(), g.model.err); err != nil {
+		return nil, false, err
 	}
 	if path := result.Findings[0].Path; path != nil {
 		for i, label := range path.Steps {
@@ -87,10 +86,7 @@ func (g *Game) solve(ctx context.Context, start []uint32) (solution []option, is
 
 // stateKey encodes a state vector of the model checker as a string, for use as a map key.
 func stateKey(state []uint32) string {
-	key := make([]byte, 0, 4*len(state))
-	for _, word := range state {
-		key = binary.LittleEndian.AppendUint32(key, word)
-	}
+	key, _ := binary.Append(nil, binary.LittleEndian, state) // Words can always be encoded.
 	return string(key)
 }
 

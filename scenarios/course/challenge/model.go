@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/predicate"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -55,13 +56,10 @@ type model struct {
 	settings map[string]string // the settings with which nodes was built
 	setup    *sim.Setup
 	links    protocols.LinkKind
-	stepper  *explore.Stepper
-	expander explore.Expander
+	driver   *nodes.Driver
 	protocol protocols.Protocol
 	// reach is the student's goal, or nil if that is to violate a property.
-	reach *reachGoal
-	// goal is the index of that property among those of nodes.
-	goal  int
+	reach *predicate.Predicate
 	steps map[explore.Label]*step // caches the results of classify
 	// err is set if the automatic steps after a move were still going on at the limit
 	// maxAutomaticSteps.
@@ -120,12 +118,12 @@ func newModel(lab *scenarios.Lab, c *Challenge, mutant string, overrides, invari
 	if err != nil {
 		return nil, err
 	}
-	m := &model{
-		challenge: c, nodes: built.(*nodes.Model), settings: settings, stepper: explore.NewStepper(built), expander: built.Expander(),
-		goal: explore.PropertyIndex(built, c.Violate), steps: map[explore.Label]*step{}, links: run.Links.Kind,
-	}
-	if m.goal < 0 && c.Violate != "" {
+	m := &model{challenge: c, nodes: built.(*nodes.Model), settings: settings, steps: map[explore.Label]*step{}, links: run.Links.Kind}
+	if explore.PropertyIndex(built, c.Violate) < 0 && c.Violate != "" {
 		return nil, fmt.Errorf("the challenge %s is to violate %q, which the model checker does not check for %s", c.Name, c.Violate, run.Protocol)
+	}
+	if m.driver, err = m.nodes.NewDriver(); err != nil {
+		return nil, err
 	}
 	world, err := m.nodes.StartWorld()
 	if err != nil {
@@ -236,10 +234,10 @@ func (r *Rules) withholds(messageType, from, to string) bool {
 // protocol.
 func (m *model) isSolved(state []uint32) bool {
 	if m.reach != nil {
-		holds, _ := m.reach.holds(state)
+		holds, _ := m.reaches(state)
 		return holds
 	}
-	return m.expander.Matches(state)>>m.goal&1 != 0
+	return m.driver.Violates(state, m.challenge.Violate)
 }
 
 // options returns the moves, such as delivering a message or crashing a node, that are possible in
@@ -248,10 +246,9 @@ func (m *model) isSolved(state []uint32) bool {
 // moves (Challenge.Opening) may use them. If several moves would have the same ID, the second gets
 // the suffix ".2", and so on.
 func (m *model) options(state []uint32) (options []option) {
-	states, labels := m.stepper.Successors(state)
-	for i, label := range labels {
-		if s := m.classify(label); s.kind != "" && !s.isAutomatic {
-			options = append(options, option{s, s.id, states[i]})
+	for _, next := range m.driver.Steps(state) {
+		if s := m.classify(next.Label); s.kind != "" && !s.isAutomatic {
+			options = append(options, option{s, s.id, next.State})
 		}
 	}
 	slices.SortFunc(options, func(a, b option) int {
@@ -282,10 +279,9 @@ const maxAutomaticSteps = 1000
 func (m *model) settle(state []uint32, path *explore.Path) []uint32 {
 	for range maxAutomaticSteps {
 		var first *step
-		states, labels := m.stepper.Successors(state)
-		for i, label := range labels {
-			if s := m.classify(label); s.isAutomatic && (first == nil || s.key < first.key) {
-				first, state = s, states[i]
+		for _, next := range m.driver.Steps(state) {
+			if s := m.classify(next.Label); s.isAutomatic && (first == nil || s.key < first.key) {
+				first, state = s, next.State
 			}
 		}
 		if first == nil {

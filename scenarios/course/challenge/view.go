@@ -98,7 +98,7 @@ func (g *Game) View(ctx context.Context) (*View, error) {
 		v.Moves = append(v.Moves, move)
 	}
 	if v.IsSolved = g.IsSolved(); v.IsSolved && m.reach != nil {
-		_, v.Violation = m.reach.holds(g.state())
+		_, v.Violation = m.reaches(g.state())
 	} else if v.IsSolved {
 		v.Violation = g.numberByMoves(m.nodes.DescribeViolation(&g.path, c.Violate))
 	}

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"embed"
-	"errors"
 	"io/fs"
 	"slices"
 
@@ -97,15 +96,6 @@ func Check(ctx context.Context, lab *scenarios.Lab, c *course.Course) (findings 
 	return findings, ctx.Err()
 }
 
-// describe returns an error as a message, in the reader's language if the error can describe itself.
-func describe(err error) i18n.Message {
-	var mistake interface{ Describe() i18n.Message }
-	if errors.As(err, &mistake) {
-		return mistake.Describe()
-	}
-	return i18n.Plain(err.Error())
-}
-
 // checkLesson executes each run of a lesson.
 func checkLesson(ctx context.Context, lab *scenarios.Lab, c *course.Course, lesson *course.Lesson) Finding {
 	f := Finding{Kind: Lesson, Name: cmp.Or(lesson.File, lesson.Name)}
@@ -125,7 +115,7 @@ func checkLesson(ctx context.Context, lab *scenarios.Lab, c *course.Course, less
 		}
 		result, err := lab.Execute(ctx, lesson.Scenario, &run, scenarios.RunOptions{Seed: lessonSeed, SkipHash: true})
 		if err != nil {
-			f.Problems = append(f.Problems, describe(err))
+			f.Problems = append(f.Problems, course.Describe(err))
 			continue
 		}
 		for _, v := range result.Verdicts {
@@ -146,7 +136,7 @@ func checkQuestion(ctx context.Context, example *question.Example) Finding {
 	f := Finding{Kind: Question, Name: example.Name}
 	answer, err := example.Question.Ask(ctx)
 	if err != nil {
-		f.Problems = append(f.Problems, describe(err))
+		f.Problems = append(f.Problems, course.Describe(err))
 		return f
 	}
 	f.Problems = example.Question.FalseClaims(answer)
@@ -177,7 +167,7 @@ func checkChallenge(ctx context.Context, lab *scenarios.Lab, c *challenge.Challe
 		}
 	}
 	if err != nil {
-		f.Problems = append(f.Problems, describe(err))
+		f.Problems = append(f.Problems, course.Describe(err))
 	}
 	return f
 }

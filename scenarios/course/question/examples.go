@@ -2,7 +2,6 @@ package question
 
 import (
 	"embed"
-	"errors"
 	"fmt"
 
 	"quorumlab/protocols/i18n"
@@ -39,30 +38,10 @@ func Examples(lab *scenarios.Lab, c *course.Course) (examples []Example, err err
 			text, example.Title = string(data), i18n.New("question.example."+item)
 		}
 		if example.Question, err = Parse(lab, text); err != nil {
-			return nil, &FileError{item, err}
+			return nil, &course.Mistake{Text: item + ": " + err.Error(), Message: i18n.New("question.in-file", "File", item, "Reason", course.Describe(err))}
 		}
 		example.Title = i18n.First(example.Title, i18n.Plain(example.Question.Title), i18n.Plain(item))
 		examples = append(examples, example)
 	}
 	return examples, nil
-}
-
-// FileError is the error for an invalid question in a course.
-type FileError struct {
-	// File is the path of the question within the course's folder.
-	File string
-	// Err is the error of Parse.
-	Err error
-}
-
-// Error names the file and the error.
-func (e *FileError) Error() string { return e.File + ": " + e.Err.Error() }
-
-// Describe says where the mistake is, and what it is.
-func (e *FileError) Describe() i18n.Message {
-	reason := i18n.Plain(e.Err.Error())
-	if invalid, ok := errors.AsType[*Error](e.Err); ok {
-		reason = invalid.Describe()
-	}
-	return i18n.New("question.in-file", "File", e.File, "Reason", reason)
 }
