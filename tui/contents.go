@@ -70,7 +70,7 @@ func newLibraryMenu(m *Model) *menu {
 		}
 		all.items = append(all.items, menuItem{
 			text:   fmt.Sprintf("%-30s %s", e.Name, title),
-			choose: func() tea.Cmd { return RunTasks(m.controller.OpenFromLibrary(e.Name)) },
+			choose: func() tea.Cmd { return RunTasks(m.controller.OpenFromLibrary(e.Name, m.options.Lang)) },
 		})
 	}
 	all.handleExtraKey = func(key string) (cmd tea.Cmd, handled bool) {

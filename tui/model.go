@@ -77,7 +77,7 @@ func NewModel(ctx context.Context, options Options) *Model {
 	m.controller = stepper.NewController(ctx, stepper.Config{
 		Source: options.Source, Lessons: options.Lessons, CompletedLessons: options.CompletedLessons, SaveProgress: options.SaveProgress,
 		SkipsReactions: true, ChosenLevel: options.Level,
-		Translate: library.TranslatorTo(options.Lang), Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
+		Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
 	})
 	return m
 }

@@ -129,7 +129,7 @@ func (p *sidePicker) Footer(m *Model) string {
 		return m.theme.strong.Render(m.render(i18n.New("terminal.sides.question"))) + " " + m.nodeKeys() + "  " +
 			m.keyHint("tab", i18n.New("terminal.hint.shapes")) + "  " + m.keyHint("esc", i18n.New("terminal.hint.cancel"))
 	}
-	return m.theme.strong.Render(m.tree().NameSides(p.sides)) + "   " + m.keyHint("enter", i18n.New("keys.footer.partition")) + "  " +
+	return m.theme.strong.Render(stepper.NameSides(m.tree().NodeNames(), p.sides)) + "   " + m.keyHint("enter", i18n.New("keys.footer.partition")) + "  " +
 		m.nodeKeys() + " " + m.render(i18n.New("terminal.hint.move-node")) + "  " + m.keyHint("esc", i18n.New("terminal.hint.cancel"))
 }
 

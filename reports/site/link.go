@@ -172,9 +172,7 @@ func (s *Session) openScenario(link *Link) (*stepper.Controller, error) {
 		return nil, err
 	}
 	source.MaxSteps = maxLinkedSteps
-	c := stepper.NewController(context.Background(), stepper.Config{
-		Source: source, Lessons: s.lessons, Translate: library.TranslatorTo(cmp.Or(s.views.lang, library.English)), Render: s.views.render, ChosenLevel: link.Level,
-	})
+	c := stepper.NewController(context.Background(), stepper.Config{Source: source, Lessons: s.lessons, Render: s.views.render, ChosenLevel: link.Level})
 	if stepper.RunTasks(c.Open(run, 0)); c.Err != nil && link.Branch != "" && !errors.Is(c.Err, stepper.ErrTooLong) {
 		return nil, refusal{i18n.New("page.link.misfit")}
 	} else if c.Err != nil {

@@ -51,11 +51,6 @@ func Translate(s *spec.Scenario, lang string) (*spec.Scenario, error) {
 	return t.Translate(s), nil
 }
 
-// TranslatorTo returns Translate for one language.
-func TranslatorTo(lang string) func(*spec.Scenario) (*spec.Scenario, error) {
-	return func(s *spec.Scenario) (*spec.Scenario, error) { return Translate(s, lang) }
-}
-
 // TranslateTitle returns the title of the named scenario in the language with the code lang, without
 // loading the scenario. It returns englishTitle if there is no translation, and an error if the
 // language is unknown.

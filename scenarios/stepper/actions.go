@@ -82,7 +82,7 @@ func (t *Tree) describeFaults(before, after FaultState) i18n.Message {
 	add := func(id string, nodes []protocols.NodeID, except ...[]protocols.NodeID) {
 		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n protocols.NodeID) bool { return slices.Contains(slices.Concat(except...), n) })
 		if len(nodes) > 0 {
-			parts = append(parts, i18n.New(id, "Nodes", i18n.List(t.namesOf(nodes)...)))
+			parts = append(parts, i18n.New(id, "Nodes", i18n.List(namesOf(t.NodeNames(), nodes)...)))
 		}
 	}
 	add("playground.fault.crash", after.Down, before.Down)
@@ -95,7 +95,7 @@ func (t *Tree) describeFaults(before, after FaultState) i18n.Message {
 		parts = append(parts, i18n.New("playground.fault.heal"))
 	default:
 		if slices.Max(sides) > 0 {
-			parts = append(parts, i18n.New("playground.partition", "Sides", t.NameSides(sides)))
+			parts = append(parts, i18n.New("playground.partition", "Sides", NameSides(t.NodeNames(), sides)))
 		}
 		parts = append(parts, t.describeCuts(cutsWithinSides(sides, after.Cut)))
 	}

@@ -136,12 +136,7 @@ func (c *Controller) previousMoment() (previous time.Duration) {
 	if c.Tree.IsPlayground() {
 		previous = min(moments[0], c.Tree.Now())
 	}
-	for _, moment := range moments {
-		if moment < c.Tree.Now() {
-			previous = moment
-		}
-	}
-	return previous
+	return max(previous, lastBelow(moments, c.Tree.Now()))
 }
 
 // showsResultsAtOnce reports whether the user sees the result of an intervention, and not the messages that lead to it.

@@ -242,7 +242,7 @@ func firstAbove(sorted []int, n, fallback int) int {
 }
 
 // lastBelow returns the largest element of a sorted slice that is less than n, or else 0.
-func lastBelow(sorted []int, n int) int {
+func lastBelow[T int | time.Duration](sorted []T, n T) T {
 	if i, _ := slices.BinarySearch(sorted, n); i > 0 {
 		return sorted[i-1]
 	}

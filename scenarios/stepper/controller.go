@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
 )
@@ -25,8 +26,6 @@ type Config struct {
 	CompletedLessons []string
 	// SaveProgress, if not nil, is called with all completed lessons whenever there is a new one.
 	SaveProgress func(completed []string) error
-	// Translate, if not nil, gives a built-in scenario the commentary of the user's language.
-	Translate func(*spec.Scenario) (*spec.Scenario, error)
 	// Render translates a message into the user's language. When the user searches for steps, the
 	// query is matched against the translated text.
 	Render func(i18n.Message) string
@@ -188,16 +187,16 @@ func (c *Controller) OpenScenario(scenario *spec.Scenario) []Task {
 }
 
 // OpenFromLibrary returns the background tasks that load the named built-in scenario, translate it
-// into the user's language, and open it at its start.
-func (c *Controller) OpenFromLibrary(name string) []Task {
-	lab, translate := c.Source.Lab, c.Translate
+// into the language lang, and open it at its start.
+func (c *Controller) OpenFromLibrary(name, lang string) []Task {
+	lab := c.Source.Lab
 	c.Close()
 	load := func(context.Context) (*spec.Scenario, error) {
 		scenario, err := lab.LoadBuiltin(name)
-		if err != nil || translate == nil {
-			return scenario, err
+		if err != nil {
+			return nil, err
 		}
-		return translate(scenario)
+		return library.Translate(scenario, lang)
 	}
 	return StartTask(c, i18n.New("stepper.activity.executing", "Name", name), load, func(scenario *spec.Scenario, err error) []Task {
 		if c.setError(err) {

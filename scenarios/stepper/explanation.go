@@ -260,14 +260,14 @@ func (t *Tree) explainRefusal(a *action) i18n.Message {
 	quorums := t.quorums()
 	switch reached := len(holders) - len(missing); {
 	case len(missing) == 0 && len(faults.Down) > 0:
-		return i18n.New("playground.cause.down", "Nodes", i18n.And(t.namesOf(faults.Down)...), "Count", len(faults.Down))
+		return i18n.New("playground.cause.down", "Nodes", i18n.And(namesOf(t.NodeNames(), faults.Down)...), "Count", len(faults.Down))
 	case len(missing) == 0:
 		return i18n.Message{}
 	case t.World().Setup().Protocol.Sharded:
 		return i18n.New("playground.cause.owner", "Node", op.Node, "Owner", t.NodeNames()[missing[0]-1])
 	case reached < max(quorums.Read, quorums.Write):
 		return i18n.New("playground.cause.few", "Node", op.Node, "Reached", reached, "Total", len(holders), "Key", op.Key)
-	case !slices.ContainsFunc(leadersOf(b.worldAt(a.step)), func(name string) bool { return !slices.Contains(t.namesOf(missing), name) }) && t.World().Setup().Protocol.HasLeader():
+	case !slices.ContainsFunc(leadersOf(b.worldAt(a.step)), func(name string) bool { return !slices.Contains(namesOf(t.NodeNames(), missing), name) }) && t.World().Setup().Protocol.HasLeader():
 		return i18n.New("playground.cause.no-leader", "Node", op.Node)
 	}
 	return i18n.Message{}

@@ -166,7 +166,7 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 		for i := range n / 2 {
 			sides[n-1-i] = 1
 		}
-		label := i18n.Plain(t.NameSides(sides))
+		label := i18n.Plain(NameSides(t.NodeNames(), sides))
 		presets = append(presets, MenuEntry{Label: label, Command: Command{Name: Partition, Sides: sides}})
 	}
 	add(i18n.New("stepper.partition.majority", "Node", name(node)), 3, network.Majority)

@@ -192,7 +192,7 @@ until: 4s
 func TestSidesNodeByNode(t *testing.T) {
 	c := openPlayground(t, stepper.DefaultPlayground())
 	mustDo(t, c, atNode(stepper.MoveNode, 5), stepper.Command{Name: stepper.MoveNode, Node: 2, Peer: 5}, atNode(stepper.MoveNode, 3))
-	if got := c.Tree.NameSides(c.Tree.Sides()); got != "n1 n4 | n2 n5 | n3" || len(c.Values().Actions) != 1 {
+	if got := stepper.NameSides(c.Tree.NodeNames(), c.Tree.Sides()); got != "n1 n4 | n2 n5 | n3" || len(c.Values().Actions) != 1 {
 		t.Errorf("the sides are %s after %d actions", got, len(c.Values().Actions))
 	}
 }

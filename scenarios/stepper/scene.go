@@ -200,7 +200,7 @@ func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 	if t.at.Step > 0 && slices.ContainsFunc(nodes, func(n SceneNode) bool { return n.HasLog }) {
 		earlier := []*sim.World{t.PreviousWorld()}
 		if key := lastBelow(t.at.Branch.KeySteps(), t.at.Step); key > 0 {
-			earlier = append(earlier, t.worlds.keyWorldAt(Position{t.at.Branch, key}))
+			earlier = append(earlier, t.worlds.keyWorld.get(Position{t.at.Branch, key}, func() *sim.World { return t.at.Branch.worldAt(key) }))
 		}
 		for _, before := range earlier {
 			for i := range nodes {

@@ -24,7 +24,7 @@ func (t *Tree) describeInSentence() i18n.Message {
 	case fault.Kind == sim.HealLinks && len(t.World().Network.Partitions) == 0:
 		return i18n.New("stepper.sentence.healed")
 	case fault.Kind == sim.CutLinks && len(t.NodeNames()) <= maxPlaygroundNodes && t.isSplit(fault.Pairs):
-		return i18n.New("stepper.sentence.partition", "Sides", t.NameSides(numberSides(len(t.NodeNames()), fault.Pairs)))
+		return i18n.New("stepper.sentence.partition", "Sides", NameSides(t.NodeNames(), numberSides(len(t.NodeNames()), fault.Pairs)))
 	case fault.Kind == sim.CutLinks && len(fault.Pairs) <= maxListedLinks:
 		return i18n.New("stepper.sentence.cut", "Links", i18n.And(t.linkNames(fault.Pairs)...))
 	case fault.Kind == sim.CutLinks:

@@ -12,11 +12,6 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// sidesOf returns the groups of nodes that are connected in spite of the cut links, if only in one direction or through others.
-func (t *Tree) sidesOf(cut []network.Pair) [][]protocols.NodeID {
-	return groupBySide(numberSides(len(t.NodeNames()), cut))
-}
-
 // Sides returns Command.Sides for the cuts at the step being viewed.
 func (t *Tree) Sides() []int {
 	return numberSides(len(t.NodeNames()), t.Branch().FaultsAt(t.Step()).Cut)
@@ -48,7 +43,7 @@ func numberSides(nodes int, cut []network.Pair) []int {
 }
 
 // groupBySide returns the nodes that have the same number in sides, in the order of each group's first node.
-func groupBySide(sides []int) (groups [][]protocols.NodeID) {
+func groupBySide[T comparable](sides []T) (groups [][]protocols.NodeID) {
 	for i, side := range sides {
 		at := slices.IndexFunc(groups, func(group []protocols.NodeID) bool { return sides[group[0]-1] == side })
 		if at < 0 {
@@ -75,17 +70,17 @@ func (t *Tree) isSplit(cut []network.Pair) bool {
 }
 
 // NameSides returns a text such as "n1 n2 | n3" for a value of Command.Sides.
-func (t *Tree) NameSides(sides []int) string {
+func NameSides[T comparable](names []string, sides []T) string {
 	var texts []string
 	for _, side := range groupBySide(sides) {
-		texts = append(texts, strings.Join(t.namesOf(side), " "))
+		texts = append(texts, strings.Join(namesOf(names, side), " "))
 	}
 	return strings.Join(texts, " | ")
 }
 
-func (t *Tree) namesOf(nodes []protocols.NodeID) (names []string) {
+func namesOf(all []string, nodes []protocols.NodeID) (names []string) {
 	for _, node := range nodes {
-		names = append(names, t.NodeNames()[node-1])
+		names = append(names, all[node-1])
 	}
 	return names
 }

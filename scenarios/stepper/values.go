@@ -222,7 +222,7 @@ func (t *Tree) describeCluster(key string) Cluster {
 	isAboutLeaders := w.Setup().Protocol.HasLeader() && w.Setup().Servers() > 1 && (!b.Run.HasNarration() || b.lastElectionStep > b.openingStep)
 	cut := b.FaultsAt(t.Step()).Cut
 	c.Cuts = t.describeCuts(cutsWithinSides(t.Sides(), cut))
-	for _, nodes := range t.sidesOf(cut) {
+	for _, nodes := range groupBySide(t.Sides()) {
 		side := Side{}
 		for _, id := range nodes {
 			side.Nodes = append(side.Nodes, t.describeValueNode(id, key))

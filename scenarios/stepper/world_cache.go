@@ -64,13 +64,6 @@ func (c *worldCache) worldAt(b *Branch, step int) *sim.World {
 	return b.advance(c.checkpoint, c.checkpointAt.Step, step)
 }
 
-// keyWorldAt returns the cluster's state at position p, and caches it. p is meant to be the last
-// key step before the step being viewed; a key step is one with commentary, a fault or a violation.
-// The caller must not modify the result.
-func (c *worldCache) keyWorldAt(p Position) *sim.World {
-	return c.keyWorld.get(p, func() *sim.World { return p.Branch.worldAt(p.Step) })
-}
-
 // maxQuickHashBytes is the size of the largest encoded cluster state that the debugger can hash
 // without noticeably delaying a redraw of the screen.
 const maxQuickHashBytes = 64 << 10

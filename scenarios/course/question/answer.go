@@ -226,7 +226,7 @@ func (c *cluster) startsAfterWrite(settled *position) (starts []*position) {
 				continue
 			}
 			p := settled.child(firstStep).take(c.driver.Invoke(settled.state, i))
-			for id := range c.ids {
+			for _, id := range c.ids {
 				p.sides[id] = uint8(unreached >> (id - 1) & 1)
 			}
 			if p = c.settle(p); c.driver.History(p.state)[0].Outcome == history.OK {
@@ -289,7 +289,7 @@ func (c *cluster) compareWithStart(state []uint32) (matches, mayMatchLater bool)
 // startAt returns the start that follows from p when the question's partition and crashes have happened.
 func (c *cluster) startAt(p *position) *position {
 	start := &position{state: p.state, parent: p, sides: c.sides, isStart: true}
-	for id := range c.ids {
+	for _, id := range c.ids {
 		if c.context.Start[id-1].IsDown {
 			start.take(c.driver.Crash(start.state, id))
 		}

@@ -97,15 +97,6 @@ func newCluster(q *Question) (*cluster, error) {
 	return c, err
 }
 
-// ids yields the IDs of all nodes.
-func (q *Question) ids(yield func(protocols.NodeID) bool) {
-	for i := range q.context.Names {
-		if !yield(protocols.NodeID(i + 1)) {
-			return
-		}
-	}
-}
-
 // describe returns what a picture shows of a node.
 func (c *cluster) describe(state []uint32, id protocols.NodeID) *describedNode {
 	key := c.driver.NodeKey(state, id)
@@ -140,7 +131,7 @@ func (c *cluster) outline(s *protocols.Sketch, role string) uint64 {
 
 // view returns what a predicate sees of a state. The result is valid until the next call.
 func (c *cluster) view(state []uint32) *predicate.State {
-	for id := range c.ids {
+	for _, id := range c.ids {
 		if c.seenState == nil || c.driver.NodeKey(state, id) != c.driver.NodeKey(c.seenState, id) {
 			c.seen.Nodes[id-1] = &c.describe(state, id).sketch
 		}
@@ -245,7 +236,7 @@ func (c *cluster) continueQuietly(p *position, yield func(*position)) {
 	if c.board.PromptTimers == nil {
 		return
 	}
-	for id := range c.ids {
+	for _, id := range c.ids {
 		for _, step := range c.driver.Fire(p.state, id) {
 			if c.isPrompt(step.Label) {
 				yield(p.child(noEvent).take(step))
@@ -270,7 +261,7 @@ func (c *cluster) events(p *position, goal *predicate.Predicate, yield func(*pos
 	packet, class, isBusy := c.nextPacket(p)
 	switch {
 	case c.hasStreams() && (!isBusy || class != advisory || c.isFresh(p)):
-		for id := range c.ids {
+		for _, id := range c.ids {
 			if c.driver.IsUp(p.state, id) {
 				yield(c.crash(p, id))
 			}
@@ -286,7 +277,7 @@ func (c *cluster) events(p *position, goal *predicate.Predicate, yield func(*pos
 	if isBusy {
 		return
 	}
-	for id := range c.ids {
+	for _, id := range c.ids {
 		c.eventsAt(p, id, goal, yield)
 	}
 	c.requests(p, yield)
@@ -304,7 +295,7 @@ func (c *cluster) crash(p *position, id protocols.NodeID) *position {
 
 // countCrashed returns how many nodes are down that were up at the start.
 func (c *cluster) countCrashed(p *position) (count int) {
-	for id := range c.ids {
+	for _, id := range c.ids {
 		if !c.driver.IsUp(p.state, id) && !c.context.Start[id-1].IsDown {
 			count++
 		}

@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker/predicate"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/stepper"
 )
 
 // The model knows nothing of a partition. The search loses each datagram that would cross it, and holds back each
@@ -58,7 +59,7 @@ func (q *Question) readPartition(lines map[string]line) error {
 
 // sideOf returns the names of the nodes that are on the same side of a partition as the given one.
 func (q *Question) sideOf(sides partition, node protocols.NodeID) (names []string) {
-	for id := range q.ids {
+	for _, id := range q.ids {
 		if !sides.separates(id, node) {
 			names = append(names, q.context.Names[id-1])
 		}
@@ -68,13 +69,7 @@ func (q *Question) sideOf(sides partition, node protocols.NodeID) (names []strin
 
 // describePartition returns a partition as a question would write it.
 func (q *Question) describePartition(sides partition) string {
-	var texts []string
-	for id := range q.ids {
-		if text := strings.Join(q.sideOf(sides, id), " "); !slices.Contains(texts, text) {
-			texts = append(texts, text)
-		}
-	}
-	return strings.Join(texts, " | ")
+	return stepper.NameSides(q.context.Names, sides[1:len(q.ids)+1])
 }
 
 // findReachable returns the predicate.Context.Reachable of the question.
@@ -82,8 +77,8 @@ func (q *Question) findReachable() [][]int {
 	mayRun := func(id protocols.NodeID) bool { return !q.given[id-1].IsDown || q.needs(protocols.RestartEvents) }
 	mayHeal := q.needs(protocols.HealEvents) && (q.Goals[0].Requests == nil || slices.Contains(q.allowed, protocols.HealEvents))
 	reachable := make([][]int, len(q.given))
-	for id := range q.ids {
-		for peer := range q.ids {
+	for _, id := range q.ids {
+		for _, peer := range q.ids {
 			if mayRun(id) && mayRun(peer) && (mayHeal || !q.sides.separates(id, peer)) {
 				reachable[id-1] = append(reachable[id-1], int(peer)-1)
 			}
@@ -104,7 +99,7 @@ func (c *cluster) partitionEvents(p *position, goal *predicate.Predicate, yield 
 		next.sides = partition{}
 		yield(next)
 	}
-	for id := range c.ids {
+	for _, id := range c.ids {
 		if p.sides.isWhole() && c.mayIsolate(goal) {
 			next := p.child(partitionEvent)
 			next.sides[id] = 1
@@ -123,8 +118,8 @@ func (c *cluster) partitionEvents(p *position, goal *predicate.Predicate, yield 
 // other sides broken. ok is false if they have none.
 func (c *cluster) noticePartition(p *position, node protocols.NodeID) (next *position, ok bool) {
 	next = p.child(noticeEvent)
-	for id := range c.ids {
-		for peer := range c.ids {
+	for _, id := range c.ids {
+		for _, peer := range c.ids {
 			if p.sides.separates(id, node) || !p.sides.separates(id, peer) || !c.driver.IsUp(p.state, id) {
 				continue
 			}

@@ -34,6 +34,8 @@ type Question struct {
 	lab *scenarios.Lab
 	// context holds the nodes' names and their complete states at the start.
 	context predicate.Context
+	// ids lists the nodes.
+	ids []protocols.NodeID
 	// given holds the nodes' states at the start as they were written.
 	given []protocols.Sketch
 	// allowed lists the events that the question allows, beyond those that its goal and its rule need.
@@ -289,6 +291,7 @@ func (q *Question) readNodes(lines map[string]line) (err error) {
 	}
 	for i := range count {
 		q.context.Names = append(q.context.Names, "n"+strconv.Itoa(i+1))
+		q.ids = append(q.ids, protocols.NodeID(i+1))
 	}
 	q.given = make([]protocols.Sketch, count)
 	for i, name := range q.context.Names {
@@ -316,12 +319,8 @@ func (q *Question) suggestedSize(lines map[string]line) int {
 }
 
 // sortedKeys returns the keys of the lines in the order of the text.
-func sortedKeys(lines map[string]line) (keys []string) {
-	for key := range lines {
-		keys = append(keys, key)
-	}
-	slices.SortFunc(keys, func(a, b string) int { return cmp.Or(cmp.Compare(lines[a].order, lines[b].order), cmp.Compare(a, b)) })
-	return keys
+func sortedKeys(lines map[string]line) []string {
+	return slices.SortedFunc(maps.Keys(lines), func(a, b string) int { return cmp.Or(cmp.Compare(lines[a].order, lines[b].order), cmp.Compare(a, b)) })
 }
 
 // readGoal reads the key `goal`. Without it, the question asks what the changed rule breaks or, if no rule is

@@ -188,7 +188,7 @@ func mix(key, word uint64) uint64 {
 // the hash does not depend on which node has which.
 func (s *search) outlineOf(p *position) (outline uint64) {
 	s.packets = s.driver.AppendPackets(s.packets[:0], p.state)
-	for id := range s.ids {
+	for _, id := range s.ids {
 		key := s.describe(p.state, id).outline
 		if s.goal.Picture != nil || s.hasStart() || !p.sides.isWhole() {
 			key = mix(key, uint64(p.sides[id])<<8|uint64(id))

@@ -58,8 +58,8 @@ func (q *Question) configure(lines map[string]line) error {
 		}
 	}
 	var nodes []protocols.Node
-	for i := range c.Names {
-		node, err := q.Protocol.New(q.nodeConfig(protocols.NodeID(i + 1)))
+	for _, id := range q.ids {
+		node, err := q.Protocol.New(q.nodeConfig(id))
 		if invalid, ok := errors.AsType[*protocols.ParameterError](err); ok {
 			if !slices.Contains(c.Board.Settings, invalid.Name) && len(invalid.With) > 0 {
 				return refuse(invalid.With[0]) // The question can change only that one.
@@ -85,11 +85,7 @@ func (q *Question) configure(lines map[string]line) error {
 
 // nodeConfig returns the configuration of a node with the question's settings.
 func (q *Question) nodeConfig(id protocols.NodeID) protocols.Config {
-	config := protocols.Config{Self: id, Tick: tick, Parameters: maps.Clone(q.settings), Machine: kv.Factory(q.Protocol, nil)()}
-	for i := range q.context.Names {
-		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
-	}
-	return config
+	return protocols.Config{Self: id, Nodes: slices.Clone(q.ids), Tick: tick, Parameters: maps.Clone(q.settings), Machine: kv.Factory(q.Protocol, nil)()}
 }
 
 // findKey returns the first of the keys x, x1, x2 and so on that all the given nodes replicate.

@@ -44,7 +44,7 @@ func (q *Question) chooseStart(lines map[string]line) error {
 // defaultLeader returns the leader of a cluster in service. If there is a choice, it is a leader that the goal
 // names, and on the smallest side of the partition, from where most can happen: a majority can still elect its own.
 func (q *Question) defaultLeader() protocols.NodeID {
-	running := slices.DeleteFunc(slices.Collect(q.ids), func(id protocols.NodeID) bool { return q.given[id-1].IsDown })
+	running := slices.DeleteFunc(slices.Clone(q.ids), func(id protocols.NodeID) bool { return q.given[id-1].IsDown })
 	if named := q.Goals[0].Leaders; named != nil {
 		running = slices.DeleteFunc(running, func(id protocols.NodeID) bool { return !slices.Contains(named, id) })
 	}
@@ -69,7 +69,7 @@ func (q *Question) leaderBeyondReader(running []protocols.NodeID) protocols.Node
 		return 0
 	}
 	reader := cmp.Or(c.NodeNamed(goal.Requests[read].Node), running[len(running)-1])
-	candidates := slices.AppendSeq(slices.Clone(running), q.ids)
+	candidates := slices.Concat(running, q.ids)
 	isBeyond := func(id protocols.NodeID) bool { return !slices.Contains(c.Reachable[reader-1], int(id)-1) }
 	return candidates[slices.IndexFunc(candidates, isBeyond)] // The reader reaches fewer nodes than an election needs.
 }
