@@ -88,7 +88,7 @@ func (m *Model) scrubberLine() string {
 		cells[i] = '━'
 	}
 	for _, landmark := range t.Landmarks() {
-		cells[columnOf(landmark.Step)] = landmark.Glyph
+		cells[columnOf(landmark.Step)] = []rune(landmark.Glyph)[0]
 	}
 	return m.theme.faint.Render(string(cells[:current])) + m.theme.selected.Render("┃") + m.theme.faint.Render(string(cells[current+1:]))
 }

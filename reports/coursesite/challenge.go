@@ -33,46 +33,18 @@ const (
 // reader's language. A challenge is a puzzle in which a student makes moves, such as delivering a
 // message, to violate a safety property.
 type Challenge struct {
+	*challenge.View
 	// Address is the fragment of the page's URL that holds the moves so far. It is also the solution that
 	// a student hands in.
 	Address string
 	// Goal says what the student must achieve.
-	Goal string
+	Goal i18n.Message
 	// Introduction explains the bug and the starting position.
 	Introduction string
-	// Score compares the number of moves played with that of a shortest solution.
-	Score string
-	// Limits says how many faults and timeouts are left, or is "".
-	Limits string
-	// Moves lists the moves that the student can play next.
-	Moves []Move
-	// Played describes each move so far, followed by its consequences.
-	Played [][]string
-	// Hint is the advice that the student has just asked for, or "".
-	Hint string
-	// IsSolved is true if the moves so far have violated the property.
-	IsSolved bool
-	// Violation describes how the property was violated, or is "".
-	Violation string
+	// Hint is the advice that the student has just asked for, or the zero Hint.
+	Hint challenge.Hint
 	// Explanation says why the solution works. It is "" until the challenge is solved.
 	Explanation string
-}
-
-// Move is an action that the web page offers as a button to a student who plays a challenge, a
-// puzzle about breaking a protocol. An example is dropping a message.
-type Move struct {
-	// ID identifies the move. To play it, the page sends the request PlayMove with this ID in the
-	// field Text.
-	ID string
-	// Kind says what the move does.
-	Kind challenge.MoveKind
-	// Label describes the move.
-	Label string
-	// Message is the ID, in the page's picture, of the message that the move delivers or drops. It
-	// is "" for other moves.
-	Message string
-	// IsHinted is true if the student has asked for a hint, and the hint suggests this move.
-	IsHinted bool
 }
 
 // challengeEntry is one item in the home page's list of challenges, the puzzles in which a student
@@ -186,22 +158,12 @@ func (s *play) challengeView(hint challenge.Hint) (*site.View, error) {
 		return nil, err
 	}
 	lang, saved, text := s.lang, s.game.Submission(), s.game.Challenge.Text(s.game.Language)
-	c := &Challenge{
-		Address: saved.Link(), Goal: render.In(lang, i18n.New("challenge.goal", "Goal", text.Goal)), Introduction: text.Introduction,
-		Score: render.In(lang, position.Score), Limits: render.In(lang, position.Limits), Hint: render.In(lang, hint.Text),
-		IsSolved: position.IsSolved, Violation: render.In(lang, position.Violation),
-	}
+	c := &Challenge{View: position, Address: saved.Link(), Goal: i18n.New("challenge.goal", "Goal", text.Goal), Introduction: text.Introduction, Hint: hint}
 	if lang != "" {
 		c.Address += "&lang=" + lang
 	}
 	if c.IsSolved {
 		c.Explanation = text.Explanation
-	}
-	for _, move := range position.Moves {
-		c.Moves = append(c.Moves, Move{move.ID, move.Kind, render.In(lang, move.Text), move.Message, move.ID == hint.Move})
-	}
-	for _, move := range position.Played {
-		c.Played = append(c.Played, append([]string{render.In(lang, move.Text)}, renderAll(lang, move.Consequences)...))
 	}
 	return &site.View{Link: site.Link{Challenge: saved.Challenge, Student: saved.Student, Lang: lang}, Title: text.Title, Picture: site.PictureOf(position.Tree, position.Scene, lang), Challenge: c}, nil
 }

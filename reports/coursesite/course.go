@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"maps"
 
-	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
@@ -14,7 +13,6 @@ import (
 	"quorumlab/scenarios/course/question"
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim/render"
 )
 
 // pages implements site.Course.
@@ -80,12 +78,4 @@ func (p *pages) Contents(lang string) (c site.Contents, err error) {
 	boards, examples, err := listQuestions(p.lab, p.course, lang)
 	c.Blackboards, c.BoardTitles, c.Questions = boards, translateBoards(boards, lang), examples
 	return c, err
-}
-
-// renderAll returns the text of each message in a language.
-func renderAll(lang string, messages []i18n.Message) (texts []string) {
-	for _, message := range messages {
-		texts = append(texts, render.In(lang, message))
-	}
-	return texts
 }

@@ -20,25 +20,20 @@ import (
 // Answer is what the page shows below a question, in the reader's language.
 type Answer struct {
 	// Setting names the protocol and the changed rule, and gives the state of each node at the start.
-	Setting []string
+	Setting []i18n.Message
 	// Results holds the answer for each goal. Link.Run counts them from 1.
 	Results []Result
 }
 
 // Result is the answer for one goal of a question.
 type Result struct {
-	// Verdict is the short answer.
-	Verdict question.Verdict
+	question.Result
 	// Headline repeats the goal with the verdict.
-	Headline string
-	// Reason says how the goal is reached, or which rule forbids it. It may be "".
-	Reason string
-	// Bounds says which runs were tried, if none reaches the goal.
-	Bounds []string
-	// Summary says how long the run is that reaches the goal. It is "" if there is none.
-	Summary string
+	Headline i18n.Message
+	// Summary says how long the run is that reaches the goal. It is empty if there is none.
+	Summary i18n.Message
 	// Story holds each event of that run, followed by the states that it changes.
-	Story [][]string
+	Story [][]i18n.Message
 	// Numbers holds the question.Episode.Number of each element of Story.
 	Numbers []int
 }
@@ -105,22 +100,22 @@ func (p *pages) search(text string) (*question.Answer, error) {
 	return p.answer, err
 }
 
-func (p *pages) Ask(text, lang string) (any, error) {
+func (p *pages) Ask(text string) (any, error) {
 	found, err := p.search(text)
 	if err != nil {
 		return nil, err
 	}
-	answer := &Answer{Setting: renderAll(lang, found.Setting)}
+	answer := &Answer{Setting: found.Setting}
 	for i, r := range found.Results {
-		result := Result{Verdict: r.Verdict, Headline: render.In(lang, r.Headline()), Reason: render.In(lang, r.Reason), Bounds: renderAll(lang, r.Bounds)}
+		result := Result{Result: r, Headline: r.Headline()}
 		if found.RepeatsBounds(i) {
-			result.Bounds = []string{render.In(lang, i18n.New("question.same-bounds"))}
+			result.Bounds = []i18n.Message{i18n.New("question.same-bounds")}
 		}
 		if r.Run != nil {
-			result.Summary = render.In(lang, r.Run.Summary())
+			result.Summary = r.Run.Summary()
 			for _, e := range r.Run.Story {
 				result.Numbers = append(result.Numbers, e.Number)
-				result.Story = append(result.Story, renderAll(lang, append([]i18n.Message{i18n.Sentences(e.Event, e.Sentence())}, e.Changes...)))
+				result.Story = append(result.Story, append([]i18n.Message{i18n.Sentences(e.Event, e.Sentence())}, e.Changes...))
 			}
 		}
 		answer.Results = append(answer.Results, result)

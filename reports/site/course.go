@@ -18,7 +18,7 @@ type Course interface {
 	Lessons(lang string) ([]*spec.Scenario, error)
 	Contents(lang string) (Contents, error)
 	// Ask returns the response to the request Ask.
-	Ask(text, lang string) (any, error)
+	Ask(text string) (any, error)
 	// AnswerSource returns the run that a link selects from the answer to its question.
 	AnswerSource(link *Link, lang string) (*stepper.Source, error)
 	// OpenChallenge starts the challenge that a link names, and replays the moves in the link.
@@ -49,7 +49,7 @@ func (NoCourse) Carried() any                                        { return ni
 func (NoCourse) Adopt(json.RawMessage) error                         { return nil }
 func (NoCourse) Lessons(string) ([]*spec.Scenario, error)            { return nil, nil }
 func (NoCourse) Contents(string) (Contents, error)                   { return Contents{Chapters: []any{}}, nil }
-func (NoCourse) Ask(string, string) (any, error)                     { return nil, errNoCourse }
+func (NoCourse) Ask(string) (any, error)                             { return nil, errNoCourse }
 func (NoCourse) AnswerSource(*Link, string) (*stepper.Source, error) { return nil, errNoCourse }
 func (NoCourse) OpenChallenge(*Link, string) (Game, error)           { return nil, errNoCourse }
 

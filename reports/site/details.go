@@ -40,18 +40,9 @@ type Details struct {
 // InboxItem is a pending event, such as a message in flight or a timer, as the web page shows it.
 // The user's requests to deliver or drop it refer to it by its index in Details.Inbox.
 type InboxItem struct {
-	// Kind says what kind of event is pending.
-	Kind stepper.ItemKind
-	// Node is the node at which the event would happen, or 0.
-	Node protocols.NodeID
-	// From is the sender of a message, or 0.
-	From protocols.NodeID
+	stepper.InboxItem
 	// Glyph is the symbol for Kind.
 	Glyph string
-	// Label names the event in a few words.
-	Label string
-	// Detail gives the full content of the event, or is "".
-	Detail string
 	// Wait says how soon the event happens by itself, or is "".
 	Wait string
 	// Commands lists the commands that are possible with the event.
@@ -171,10 +162,7 @@ func (b *viewBuilder) fields() (fields [][]string) {
 func (b *viewBuilder) inbox() (inbox []InboxItem) {
 	t, items := b.controller.Tree, b.controller.Inbox()
 	for _, item := range items[:min(len(items), maxInboxItems)] {
-		converted := InboxItem{
-			Kind: item.Kind, Glyph: item.Kind.Glyph(), Node: item.Node, From: item.From,
-			Label: b.render(item.Label), Detail: b.render(item.Detail), Wait: b.render(item.DescribeWait(t.Branch().Time(t.Step()))),
-		}
+		converted := InboxItem{InboxItem: item, Glyph: item.Kind.Glyph(), Wait: b.render(item.DescribeWait(t.Branch().Time(t.Step())))}
 		for _, command := range stepper.ItemCommands() {
 			if _, refusal := item.Intervention(command); refusal.IsZero() {
 				converted.Commands = append(converted.Commands, command)

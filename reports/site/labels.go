@@ -10,26 +10,17 @@ import (
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/library/glossary"
 	"quorumlab/scenarios/stepper"
-	"quorumlab/sim/render"
 )
 
 // Labels holds the fixed texts of the debugger's web page, such as button labels and the glossary,
 // in the reader's language.
 type Labels struct {
 	// Text maps the ID of each message that the page's script and HTML use to its text.
-	Text map[string]string
+	Text map[string]i18n.Message
 	// Terms is the glossary.
-	Terms []Term
+	Terms []glossary.Term
 	// Legend explains the glyphs of the space-time diagram.
-	Legend []Symbol
-}
-
-// Term is an entry of the glossary that the web version of the debugger shows.
-type Term struct {
-	// Names lists the synonyms of the term.
-	Names []string `json:"names"`
-	// Meaning is the definition of the term, in the reader's language.
-	Meaning string `json:"meaning"`
+	Legend []stepper.Symbol
 }
 
 // labelPrefix begins the ID of every translatable text that the web page's scripts and HTML use.
@@ -50,16 +41,13 @@ func labelIDs() (ids []string) {
 // newLabels returns the fixed texts of the debugger's web page, such as button labels, in the given
 // language; "" means English.
 func newLabels(lab *scenarios.Lab, lang string) Labels {
-	labels := Labels{Text: map[string]string{}}
-	terms, _ := glossary.Terms(lab, cmp.Or(lang, library.English)) // Every language has an embedded glossary.
-	for _, term := range terms {
-		labels.Terms = append(labels.Terms, Term{term.Names, render.In(lang, term.Meaning)})
-	}
+	labels := Labels{Text: map[string]i18n.Message{}}
+	labels.Terms, _ = glossary.Terms(lab, cmp.Or(lang, library.English)) // Every language has an embedded glossary.
 	for _, id := range labelIDs() {
-		labels.Text[id] = render.In(lang, i18n.New(id))
+		labels.Text[id] = i18n.New(id)
 	}
 	for _, kind := range stepper.StepKinds() {
-		labels.Legend = append(labels.Legend, Symbol{Glyph: string(kind.Glyph()), Text: render.In(lang, kind.Describe())})
+		labels.Legend = append(labels.Legend, stepper.Symbol{Glyph: string(kind.Glyph()), Text: kind.Describe()})
 	}
 	return labels
 }

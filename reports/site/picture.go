@@ -119,16 +119,11 @@ type Cell struct {
 
 // Client is one client in the web page's picture.
 type Client struct {
+	stepper.SceneClient
 	// Key identifies the client in the picture.
 	Key string
-	// Name is the name of the client.
-	Name string
 	// Home is the key of the node at which the client is located, or "".
 	Home string
-	// Waiting is true while the client waits for a response.
-	Waiting bool
-	// State gives the client's latest request and its outcome, or is "".
-	State string
 }
 
 // Message is a message between nodes, or a client's request or response, as the web page draws it
@@ -191,10 +186,7 @@ func (b *viewBuilder) picture(scene *stepper.Scene, withArrivals bool) Picture {
 		if t.IsSimulated() && c.IsIdle {
 			continue
 		}
-		p.Clients = append(p.Clients, Client{
-			Key: endpointKey(stepper.Endpoint{Client: c.ID}), Name: c.Name, Home: endpointKey(stepper.Endpoint{Node: c.Home}),
-			Waiting: c.Waiting, State: b.render(c.State),
-		})
+		p.Clients = append(p.Clients, Client{c, endpointKey(stepper.Endpoint{Client: c.ID}), endpointKey(stepper.Endpoint{Node: c.Home})})
 	}
 	for i := range scene.Messages {
 		m := &scene.Messages[i]
@@ -206,7 +198,7 @@ func (b *viewBuilder) picture(scene *stepper.Scene, withArrivals bool) Picture {
 	}
 	if len(scene.Nodes) == 0 {
 		for _, row := range b.controller.Summary() {
-			p.Variables = append(p.Variables, [2]string{b.render(row.Name), strings.Join(b.renderAll(row.Values), ", ")})
+			p.Variables = append(p.Variables, [2]string{b.render(row.Name), b.render(row.Values[0])})
 		}
 	}
 	return p

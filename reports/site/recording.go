@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
@@ -18,8 +19,8 @@ import (
 // recording is a run that plays without the simulator: in an exported page, or as a lesson of the site. It holds every
 // screen (view) precomputed, and the view to which each navigation command leads.
 type recording struct {
-	// Labels holds the fixed texts of an exported page. It is nil for a lesson, as are Rows.
-	Labels *Labels `json:",omitempty"`
+	// Labels holds the Labels of an exported page. It is nil for a lesson, as are Rows.
+	Labels json.RawMessage `json:",omitempty"`
 	// At is the step at which the page opens.
 	At int
 	// Rows holds all rows of the space-time diagram.
@@ -53,10 +54,10 @@ func (e *excerpt) record() *recording {
 	views := viewBuilder{controller: c, lang: e.Lang, detail: withFullState, isExport: true}
 	r := views.record(slices.Values(e.commandsToVisit()), func(view *View) {
 		if view.Link.Step == e.At && !e.Reason.IsZero() {
-			view.Violations = []string{e.render(e.Reason)}
+			view.Violations = []i18n.Message{e.Reason}
 		}
 	})
-	r.Labels, r.At, r.Rows = new(newLabels(e.tree.Lab, e.Lang)), e.At, views.rows(e.From, e.To)
+	r.Labels, r.At, r.Rows = marshalIn(e.Lang, newLabels(e.tree.Lab, e.Lang)), e.At, views.rows(e.From, e.To)
 	return r
 }
 
@@ -74,7 +75,7 @@ func (e *excerpt) recordMoments() *recording {
 			command = stepper.Command{Name: stepper.Next}
 		}
 	}, func(view *View) { view.IsStop = true })
-	r.Labels = new(newLabels(e.tree.Lab, e.Lang))
+	r.Labels = marshalIn(e.Lang, newLabels(e.tree.Lab, e.Lang))
 	return r
 }
 

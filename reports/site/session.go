@@ -126,7 +126,7 @@ func (s *Session) respond(request *Request) (response any, err error) {
 	case request.Name == OpenFile:
 		err = s.openLink(&Link{File: pack([]byte(request.Text)), Seed: 1, Lang: request.Link.Lang})
 	case request.Name == Ask:
-		return s.Course.Ask(request.Text, s.views.lang)
+		return s.Course.Ask(request.Text)
 	case request.Name == Classify:
 		return s.classify(request.Text)
 	case s.game != nil:

@@ -74,7 +74,7 @@ func TestLesson(t *testing.T) {
 		t.Fatalf("at the start one sees %+v", v)
 	}
 	v = mustSend(t, s, request(stepper.Command{Name: stepper.NextViolation}))
-	if len(v.Violations) != 1 || !strings.Contains(v.Violations[0], "V0") || len(v.Picture.Cut) != 2 {
+	if len(v.Violations) != 1 || !strings.Contains(v.Violations[0].Text, "V0") || len(v.Picture.Cut) != 2 {
 		t.Fatalf("at the violation one sees %+v", v)
 	}
 	violation := v.Link.Step
@@ -121,7 +121,7 @@ func TestLinksThatAreCut(t *testing.T) {
 	for number, item := range v.Details.Inbox {
 		if item.Kind == stepper.ItemMessage && len(item.Commands) > 0 && item.Commands[0] == stepper.Deliver {
 			next := mustSend(t, s, request(stepper.Command{Name: "deliver", Number: number}))
-			if next.Link.Step != v.Link.Step+1 || !strings.Contains(next.LastStep, item.Detail) {
+			if next.Link.Step != v.Link.Step+1 || !strings.Contains(next.LastStep, item.Detail.Text) {
 				t.Errorf("delivering the message %s is described as %q", item.Label, next.LastStep)
 			}
 			return

@@ -38,7 +38,7 @@ type View struct {
 	// Time is the simulated time of the step being viewed.
 	Time string
 	// Landmarks lists the symbols that mark notable steps on the progress bar.
-	Landmarks []Symbol
+	Landmarks []stepper.Symbol
 	// Stops lists the steps at which the commands Next and Previous stop, in ascending order.
 	Stops []int
 	// IsStop is true if the command Next stops at this step.
@@ -57,7 +57,7 @@ type View struct {
 	// LastStep describes in full the step being viewed, which is the last one executed.
 	LastStep string
 	// Violations describes the properties that the last step violated.
-	Violations []string
+	Violations []i18n.Message
 	// Narration is the scenario's commentary on the step being viewed.
 	Narration stepper.Narration
 	// Summary says, at the end of a run, what it has shown; see stepper.Branch.Summary.
@@ -100,16 +100,6 @@ type CodeLink struct {
 	URL string
 }
 
-// Symbol is a glyph with its meaning, on the run's progress bar or in the diagram's legend.
-type Symbol struct {
-	// Step is the step that the symbol marks on the progress bar, or 0 in the legend.
-	Step int
-	// Glyph is the symbol itself.
-	Glyph string
-	// Text says what the glyph means.
-	Text string
-}
-
 // viewBuilder converts the state of the interactive debugger into the data that the web page shows.
 type viewBuilder struct {
 	controller *stepper.Controller
@@ -144,14 +134,6 @@ func marshalIn(lang string, value any) jsontext.Value {
 // render returns the text of a message in the reader's language.
 func (b *viewBuilder) render(message i18n.Message) string { return render.In(b.lang, message) }
 
-// renderAll returns the text of each message in the reader's language.
-func (b *viewBuilder) renderAll(messages []i18n.Message) (texts []string) {
-	for _, message := range messages {
-		texts = append(texts, b.render(message))
-	}
-	return texts
-}
-
 // view returns what the debugger's web page shows for the step of the run that the user is viewing.
 func (b *viewBuilder) view() *View {
 	c, t := b.controller, b.controller.Tree
@@ -163,11 +145,11 @@ func (b *viewBuilder) view() *View {
 	}
 	v := &View{
 		Link: b.link(), Title: b.render(t.Title()), RunTitle: branch.Run.Title, Source: b.render(t.Describe()),
-		Branches: c.BranchMenu(), Notice: b.render(c.Notice),
+		Branches: c.BranchMenu(), Notice: b.render(c.Notice), Landmarks: t.Landmarks(),
 		StepCount: t.StepCount(), Time: stepper.FormatTime(branch.Time(step)), Stops: branch.KeySteps(),
 		ShowsRoutine: b.playback.showsRoutine, CanPreventFault: c.CanPreventFault(),
 		Event: b.render(b.event()), LastStep: b.render(t.DescribeLastStep()),
-		Violations: b.renderAll(violations), Narration: c.Narration(),
+		Violations: violations, Narration: c.Narration(),
 		Summary: b.render(summary), Suggestions: suggestions, IsFinished: t.IsFinished(),
 		Work: packInterventions(t.Work()), NextLeavesLesson: c.NextLeavesLesson(),
 	}
@@ -203,9 +185,6 @@ func (b *viewBuilder) view() *View {
 	}
 	for i := len(t.Runs()); i < len(v.Branches); i++ {
 		v.Branches[i].Label = i18n.Plain("↳ " + b.render(v.Branches[i].Label))
-	}
-	for _, landmark := range t.Landmarks() {
-		v.Landmarks = append(v.Landmarks, Symbol{landmark.Step, string(landmark.Glyph), b.render(landmark.Meaning)})
 	}
 	return v
 }

@@ -50,7 +50,7 @@ func (k ItemKind) Describe() i18n.Message { return i18n.New("stepper.item." + st
 // or a timer. The user can make it happen now, drop it, duplicate it or delay it.
 type InboxItem struct {
 	// Index is the item's index in the result of Tree.Inbox, by which a Command refers to it.
-	Index int
+	Index int `json:"-"`
 	// Kind says what kind of event is pending.
 	Kind ItemKind
 	// Node is the node at which the event would happen, or 0.
@@ -63,9 +63,9 @@ type InboxItem struct {
 	Detail i18n.Message
 	// NextStep is the step at which the event happens if the user does not intervene, or 0 if it
 	// does not happen within the next maxLookahead steps.
-	NextStep int
+	NextStep int `json:"-"`
 	// At is the virtual time of NextStep, or 0.
-	At time.Duration
+	At time.Duration `json:"-"`
 
 	choice sim.Choice // choice makes the event happen.
 	entry  int        // entry is the number, from 1, of a scheduled fault in the scenario's timeline.

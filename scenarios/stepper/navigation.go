@@ -147,42 +147,41 @@ func (t *Tree) popPosition(fromStack, toStack *[]place) bool {
 	return true
 }
 
-// Landmark is a symbol that marks a notable step, such as a fault or a violation, on the progress
-// bar of a run.
-type Landmark struct {
-	// Step is the step that the symbol stands at.
+// Symbol is a glyph with its meaning, on the progress bar of a run or in the legend of a diagram.
+type Symbol struct {
+	// Step is the step that the symbol marks on the progress bar, or 0 in a legend.
 	Step int
-	// Glyph is the symbol.
-	Glyph rune
-	// Meaning says what the symbol stands for, such as "fault".
-	Meaning i18n.Message
+	// Glyph is one character.
+	Glyph string
+	// Text says what the symbol stands for, such as "fault".
+	Text i18n.Message
 }
 
 // Landmarks returns the symbols for the progress bar of the current run. They mark its faults, the
 // lesson's questions, the user's bookmarks, the user's last manual change and the violations, in
 // that order. Where two fall on the same spot of a screen, the later one should be shown.
-func (t *Tree) Landmarks() (landmarks []Landmark) {
+func (t *Tree) Landmarks() (landmarks []Symbol) {
 	b := t.at.Branch
 	for _, faults := range b.faultStates {
 		if faults.Step > len(t.NodeNames()) { // The earlier steps are the first starts of the nodes.
-			landmarks = append(landmarks, Landmark{faults.Step, StepFault.Glyph(), i18n.New("stepper.landmark.fault")})
+			landmarks = append(landmarks, Symbol{faults.Step, string(StepFault.Glyph()), i18n.New("stepper.landmark.fault")})
 		}
 	}
 	for _, stop := range b.Stops() {
 		if stop.IsQuestion() {
-			landmarks = append(landmarks, Landmark{stop.Step, '?', i18n.New("stepper.landmark.question")})
+			landmarks = append(landmarks, Symbol{stop.Step, "?", i18n.New("stepper.landmark.question")})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Marks)) {
 		if p := t.Marks[name]; p.Branch == b {
-			landmarks = append(landmarks, Landmark{p.Step, []rune(name)[0], i18n.New("stepper.landmark.mark")})
+			landmarks = append(landmarks, Symbol{p.Step, string([]rune(name)[0]), i18n.New("stepper.landmark.mark")})
 		}
 	}
 	if b.Parent != nil {
-		landmarks = append(landmarks, Landmark{b.Fork, '↳', i18n.New("stepper.landmark.fork")})
+		landmarks = append(landmarks, Symbol{b.Fork, "↳", i18n.New("stepper.landmark.fork")})
 	}
 	for _, v := range b.Violations() {
-		landmarks = append(landmarks, Landmark{v.ViolatedAt, '✗', i18n.New("stepper.landmark.violation")})
+		landmarks = append(landmarks, Symbol{v.ViolatedAt, "✗", i18n.New("stepper.landmark.violation")})
 	}
 	return landmarks
 }

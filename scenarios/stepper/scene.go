@@ -66,13 +66,13 @@ type SceneNode struct {
 // run.
 type SceneClient struct {
 	// ID identifies the client.
-	ID protocols.ClientID
+	ID protocols.ClientID `json:"-"`
 	// Name is the name that the scenario gives to the client.
 	Name string
 	// Home is the node beside which the client runs, or else the first one that it contacts, or 0.
 	Home protocols.NodeID
 	// IsIdle is true if the client does nothing in the whole run.
-	IsIdle bool
+	IsIdle bool `json:"-"`
 	// Waiting is true while the client waits for the outcome of an operation.
 	Waiting bool
 	// State shows the client's latest operation and its outcome. It is empty before the first one.

@@ -68,11 +68,11 @@ const playMove = (move) => move && sendOnce({ do: "move", text: move.ID });
 function moveLine(move, index) {
   const mark = (isOn) => () => byId("messages").querySelector(`[data-id="${move.Message}"]`)?.toggleAttribute("data-marked", isOn);
   const moveButton = (m, ...content) => element("button", {
-    type: "button", "data-move": m.ID, class: classes(m.IsHinted && "hinted"), title: m.Label, onclick: () => playMove(m),
+    type: "button", "data-move": m.ID, class: classes(m.ID === view.Challenge.Hint.Move && "hinted"), title: m.Text, onclick: () => playMove(m),
     onpointerenter: mark(true), onpointerleave: mark(false), onfocus: mark(true), onblur: mark(false),
   }, ...content);
   const drop = move.Kind === "deliver" && findMove("drop", move.Message);
-  return element("li", {}, moveButton(move, element("b", {}, String(index + 1)), element("span", {}, move.Label)), drop && moveButton(drop, label("page.challenge.drop")));
+  return element("li", {}, moveButton(move, element("b", {}, String(index + 1)), element("span", {}, move.Text)), drop && moveButton(drop, label("page.challenge.drop")));
 }
 
 function downloadSolution() {
@@ -113,8 +113,8 @@ function drawChallenge() {
       element("p", { id: "score", tabindex: -1, class: classes(c.IsSolved && "solved") }, (c.IsSolved ? "✓ " : "") + c.Score, !c.IsSolved && element("span", { class: "soft" }, c.Limits)),
       ...c.IsSolved ? solvedParts(c) : [c.Moves.length ? element("ul", { id: "moves" }, ...listedMoves().map(moveLine)) : paragraph("", label("page.challenge.no-moves"))],
       c.Played.length > 0 && element("ol", { id: "played", reversed: "", "aria-label": label("page.challenge.played") },
-        ...c.Played.map(([move, ...events]) => element("li", {}, move, ...events.map((text) => element("div", { class: "soft" }, text)))).reverse())),
-    element("p", { id: "advice", role: "status" }, c.Hint),
+        ...c.Played.map((move) => element("li", {}, move.Text, ...move.Consequences.map((text) => element("div", { class: "soft" }, text)))).reverse())),
+    element("p", { id: "advice", role: "status" }, c.Hint.Text),
     element("div", { class: "offers" }, tool("hint", label("page.challenge.hint"), "hint", c.IsSolved),
       tool("undo", label("page.challenge.undo"), "undo", !c.Played.length), tool("start-over", label("page.challenge.restart"), "start-over", !c.Played.length)));
   Object.assign(panel, { ariaBusy: false }).dataset.moves = c.Played.length;

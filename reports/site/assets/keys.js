@@ -66,8 +66,8 @@ function openGlossary() {
   const words = " " + text.toLowerCase().replace(/[^\w-]+/g, " ") + " ";
   const isOnPage = (name) => /^[\w -]+$/.test(name) ? words.includes(` ${name.toLowerCase()} `) : text.includes(name);
   const search = (query) => fillList("terms", labels.Terms
-    .filter((t) => t.names.some((name) => query ? name.toLowerCase().includes(query) : isOnPage(name)))
-    .map((t) => [element("b", {}, t.names.join(", ")), ": " + t.meaning]));
+    .filter((t) => t.Names.some((name) => query ? name.toLowerCase().includes(query) : isOnPage(name)))
+    .map((t) => [element("b", {}, t.Names.join(", ")), ": " + t.Meaning]));
   const field = element("input", { type: "text", placeholder: label("page.find-term"), "aria-label": label("page.find-term"), oninput: (e) => search(e.target.value.toLowerCase()) });
   openDialog(label("page.terms"), field, element("ul", { id: "terms" }));
   search("");

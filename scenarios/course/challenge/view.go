@@ -21,9 +21,9 @@ import (
 type View struct {
 	// Tree holds the game so far as a run that the interactive debugger can show, positioned at its
 	// last step.
-	Tree *stepper.Tree
+	Tree *stepper.Tree `json:"-"`
 	// Scene is the picture of the cluster after the latest move.
-	Scene *stepper.Scene
+	Scene *stepper.Scene `json:"-"`
 	// Moves lists the moves that the student can play next.
 	Moves []Move
 	// Played lists the student's moves so far.

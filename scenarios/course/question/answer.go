@@ -56,7 +56,7 @@ type Result struct {
 	// Bounds says which runs were tried, and on which settings and faults a "no" depends.
 	Bounds []i18n.Message
 	// Run is a run that reaches the goal, or nil.
-	Run *Run
+	Run *Run `json:"-"`
 }
 
 // Headline returns the verdict in a sentence that repeats the goal.
