@@ -65,9 +65,6 @@ func (m *Model) findingLines(width int, followsText bool) (lines []string) {
 func (m *Model) questionLines(n *stepper.Narration, width int) []string {
 	lines := ApplyStyle(m.theme.strong, WrapStyled("? "+n.Text, width))
 	for i, choice := range n.Choices {
-		if choice == "" { // The question has only an answer to reveal.
-			continue
-		}
 		number, style := fmt.Sprintf("  %d  ", i+1), m.theme.key
 		switch i + 1 {
 		case n.Correct:

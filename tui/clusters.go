@@ -9,6 +9,7 @@ import (
 	"charm.land/lipgloss/v2"
 
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
@@ -232,7 +233,7 @@ func (m *Model) requestLabels(nodes []placedNode, cell, width int) []spans {
 		if n.Request.IsZero() {
 			continue
 		}
-		text := Clip(m.render(n.Request), max(cell-4, minRequestWidth))
+		text := display.Clip(m.render(n.Request), max(cell-4, minRequestWidth))
 		request := "▲ " + text
 		column := n.column + Columns(request)/2
 		if Columns(request) < cell {

@@ -12,12 +12,6 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// An Entry is a line that a course adds to the table of contents.
-type Entry struct {
-	Heading, Text string
-	Choose        func() tea.Cmd
-}
-
 // showContents shows the table of contents with the entries of Options.Contents.
 func (m *Model) showContents() {
 	if m.options.Contents == nil {
@@ -30,9 +24,9 @@ func (m *Model) showContents() {
 // ShowContents shows a menu of the playground and the entries. cursor is an index into entries, or -1 for the playground.
 func (m *Model) ShowContents(entries []Entry, cursor int) {
 	contents := &menu{title: i18n.New("terminal.contents.title"), cursor: 1 + cursor, extraHint: i18n.New("terminal.hint.contents")}
-	contents.items = []menuItem{{
-		text: "  " + m.render(i18n.New("terminal.contents.playground")), heading: m.render(i18n.New("page.playground.title")),
-		choose: func() tea.Cmd {
+	contents.items = []Entry{{
+		Text: "  " + m.render(i18n.New("terminal.contents.playground")), Heading: m.render(i18n.New("page.playground.title")),
+		Choose: func() tea.Cmd {
 			tasks := m.controller.OpenPlayground(stepper.DefaultPlayground())
 			if tasks == nil { // The notice says why.
 				m.overlay = contents
@@ -40,19 +34,12 @@ func (m *Model) ShowContents(entries []Entry, cursor int) {
 			return RunTasks(tasks)
 		},
 	}}
-	for _, entry := range entries {
-		contents.items = append(contents.items, menuItem{text: entry.Text, heading: entry.Heading, choose: entry.Choose})
-	}
-	contents.handleExtraKey = func(key string) (cmd tea.Cmd, handled bool) {
-		switch key {
-		case "/":
-			m.overlay = newLibraryMenu(m)
-			return nil, true
-		case "q", "esc": // There is no screen behind the contents to return to.
-			return tea.Quit, true
-		}
-		return nil, false
-	}
+	contents.items = append(contents.items, entries...)
+	quit := func() tea.Cmd { return tea.Quit } // There is no screen behind the contents to return to.
+	contents.extraKeys = map[string]func() tea.Cmd{"q": quit, "esc": quit, "/": func() tea.Cmd {
+		m.overlay = newLibraryMenu(m)
+		return nil
+	}}
 	m.overlay, m.shownContents = contents, true
 }
 
@@ -68,17 +55,15 @@ func newLibraryMenu(m *Model) *menu {
 		if err != nil {
 			m.controller.Notice = i18n.Plain(err.Error())
 		}
-		all.items = append(all.items, menuItem{
-			text:   fmt.Sprintf("%-30s %s", e.Name, title),
-			choose: func() tea.Cmd { return RunTasks(m.controller.OpenFromLibrary(e.Name, m.options.Lang)) },
+		all.items = append(all.items, Entry{
+			Text:   fmt.Sprintf("%-30s %s", e.Name, title),
+			Choose: func() tea.Cmd { return RunTasks(m.controller.OpenFromLibrary(e.Name, m.options.Lang)) },
 		})
 	}
-	all.handleExtraKey = func(key string) (cmd tea.Cmd, handled bool) {
-		if key == "esc" {
-			m.showContents()
-		}
-		return nil, key == "esc"
-	}
+	all.extraKeys = map[string]func() tea.Cmd{"esc": func() tea.Cmd {
+		m.showContents()
+		return nil
+	}}
 	return all
 }
 
@@ -89,18 +74,18 @@ func newTermsMenu(m *Model) *menu {
 	if err != nil {
 		m.controller.Notice = i18n.Plain(err.Error())
 	}
-	var onScreen, symbols, others []menuItem
+	var onScreen, symbols, others []Entry
 	screen := plainLowerCase(strings.Join(m.Screen(), "\n"))
 	for _, term := range terms {
 		text := m.theme.key.Render(strings.Join(term.Names, ", ")) + ": " + m.render(term.Meaning)
 		if term.OccursIn(screen) {
-			onScreen = append(onScreen, menuItem{text: text, heading: m.render(i18n.New("terminal.terms.on-screen"))})
+			onScreen = append(onScreen, Entry{Text: text, Heading: m.render(i18n.New("terminal.terms.on-screen"))})
 		} else {
-			others = append(others, menuItem{text: text, heading: m.render(i18n.New("terminal.terms.remaining"))})
+			others = append(others, Entry{Text: text, Heading: m.render(i18n.New("terminal.terms.remaining"))})
 		}
 	}
 	for _, kind := range stepper.StepKinds() {
-		symbols = append(symbols, menuItem{text: string(kind.Glyph()) + " " + m.render(kind.Describe()), heading: m.render(i18n.New("terminal.terms.symbols"))})
+		symbols = append(symbols, Entry{Text: string(kind.Glyph()) + " " + m.render(kind.Describe()), Heading: m.render(i18n.New("terminal.terms.symbols"))})
 	}
 	return &menu{title: i18n.New("terminal.terms.title"), searchable: true, items: slices.Concat(onScreen, symbols, others)}
 }

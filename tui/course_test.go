@@ -158,8 +158,8 @@ func TestTerms(t *testing.T) {
 	s := show(t, "2pc-coordinator-crash", 1, 80, 24).to(40)
 	var here string
 	for _, c := range newTermsMenu(s.Model).items {
-		if c.heading == s.render(i18n.New("terminal.terms.on-screen")) {
-			here += "\n" + plainLowerCase(c.text)
+		if c.Heading == s.render(i18n.New("terminal.terms.on-screen")) {
+			here += "\n" + plainLowerCase(c.Text)
 		}
 	}
 	for _, want := range []string{"in doubt:", "lock, locks:", "coordinator, coordinates:", "waits for:"} {

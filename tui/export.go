@@ -30,8 +30,8 @@ func newExportMenu(m *Model) *menu {
 	}
 	formats, lang := &menu{title: i18n.New("terminal.export.title")}, m.options.Lang
 	add := func(title i18n.Message, extension string, write branchWriter) {
-		formats.items = append(formats.items, menuItem{text: m.render(title), choose: func() tea.Cmd {
-			label, suggestion := m.render(i18n.New("terminal.prompt.file")), unusedFileName(strings.ReplaceAll(name, " ", "-"), extension)
+		formats.items = append(formats.items, Entry{Text: m.render(title), Choose: func() tea.Cmd {
+			label, suggestion := m.render(i18n.New("terminal.prompt.file")), UnusedFileName(strings.ReplaceAll(name, " ", "-"), extension)
 			m.overlay = newPrompt(label, suggestion, func(file string) tea.Cmd {
 				return m.export(file, write, extension)
 			})
@@ -62,11 +62,11 @@ func newExportMenu(m *Model) *menu {
 	return formats
 }
 
-// unusedFileName returns name with the extension, and with a number if that file exists.
-func unusedFileName(name, extension string) string {
+// UnusedFileName returns name with the extension, and with a number if that file exists.
+func UnusedFileName(name, extension string) string {
 	file := name + extension
 	for number := 2; ; number++ {
-		if _, err := os.Stat(file); err != nil {
+		if _, err := os.Lstat(file); err != nil {
 			return file
 		}
 		file = fmt.Sprint(name, "-", number, extension)

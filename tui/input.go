@@ -67,9 +67,9 @@ func (m *Model) confirmDiscard(action func() tea.Cmd) tea.Cmd {
 	if !m.controller.HasUnsavedWork() {
 		return action()
 	}
-	m.overlay = &menu{title: i18n.New("page.unsaved"), items: []menuItem{
-		{text: m.render(i18n.New("page.unsaved.save")), choose: m.saveWork},
-		{text: m.render(i18n.New("page.unsaved.discard")), choose: action},
+	m.overlay = &menu{title: i18n.New("page.unsaved"), items: []Entry{
+		{Text: m.render(i18n.New("page.unsaved.save")), Choose: m.saveWork},
+		{Text: m.render(i18n.New("page.unsaved.discard")), Choose: action},
 	}}
 	return nil
 }

@@ -17,16 +17,13 @@ import (
 func newBranchMenu(m *Model) *menu {
 	branches := m.newEntryMenu(i18n.New("terminal.menu.branches"), m.controller.BranchMenu())
 	branches.extraHint = i18n.New("terminal.hint.rename")
-	branches.handleExtraKey = func(key string) (tea.Cmd, bool) {
-		if key != "r" {
-			return nil, false
-		}
+	branches.extraKeys = map[string]func() tea.Cmd{"r": func() tea.Cmd {
 		b := m.tree().Branch()
 		m.overlay = newPrompt(m.render(i18n.New("terminal.prompt.rename", "Branch", b.Title())), b.Name, func(name string) tea.Cmd {
 			return m.do(stepper.Command{Name: stepper.RenameBranch, Text: name})
 		})
-		return nil, true
-	}
+		return nil
+	}}
 	return branches
 }
 
@@ -37,10 +34,10 @@ func newHelpMenu(m *Model) *menu {
 	headings := []i18n.Message{i18n.New("keys.group.move"), i18n.New("keys.group.intervene"), i18n.New("keys.group.view")}
 	for i, group := range [][]binding{movementKeys(), interventionKeys(), viewKeys()} {
 		for _, b := range group {
-			help.items = append(help.items, menuItem{
-				text:    m.theme.key.Render(Fit(b.formatKeys(), 7)) + " " + m.render(b.help()),
-				heading: m.render(headings[i]),
-				choose:  func() tea.Cmd { return m.runBinding(strings.Fields(b.keys)[0]) },
+			help.items = append(help.items, Entry{
+				Text:    m.theme.key.Render(Fit(b.formatKeys(), 7)) + " " + m.render(b.help()),
+				Heading: m.render(headings[i]),
+				Choose:  func() tea.Cmd { return m.runBinding(strings.Fields(b.keys)[0]) },
 			})
 		}
 	}

@@ -69,16 +69,14 @@ var playbackSpeeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
 // scenario open yet.
 func NewModel(ctx context.Context, options Options) *Model {
 	options.Lang = cmp.Or(options.Lang, library.English)
+	options.Render = func(message i18n.Message) string { return render.In(options.Lang, message) }
+	options.SkipsReactions = true
 	m := &Model{
 		ctx: ctx, options: options, theme: newTheme(true), width: 80, height: 24, speedIndex: 2,
 		focus: panelDiagram, lowerPanel: panelDiagram, scroll: map[panel]int{},
 		glossary: sync.OnceValues(func() ([]glossary.Term, error) { return glossary.Terms(options.Source.Lab, options.Lang) }),
 	}
-	m.controller = stepper.NewController(ctx, stepper.Config{
-		Source: options.Source, Lessons: options.Lessons, CompletedLessons: options.CompletedLessons, SaveProgress: options.SaveProgress,
-		SkipsReactions: true, ChosenLevel: options.Level,
-		Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
-	})
+	m.controller = stepper.NewController(ctx, options.Config)
 	return m
 }
 

@@ -49,43 +49,41 @@ func (m *Model) SceneLines(scene *stepper.Scene, width int) (lines []string, leg
 	return slices.Concat(m.nodeLines(scene, width, true), m.clientLines(scene, width)), m.pictureLegend(scene)
 }
 
-// menuItem is one line of a menu.
-type menuItem struct {
-	text    string
-	heading string         // heading is shown above each run of items that share it.
+// An Entry is one line of a menu, such as the table of contents.
+type Entry struct {
+	Text    string
+	Heading string         // Heading is shown above each run of items that share it.
 	refusal i18n.Message   // refusal, if not empty, says why the item cannot be chosen.
-	choose  func() tea.Cmd // choose is nil if choosing the item only closes the menu.
+	Choose  func() tea.Cmd // Choose is nil if choosing the item only closes the menu.
 }
 
 // menu is an overlay with a list of items, of which the user chooses one.
 type menu struct {
 	title  i18n.Message
-	items  []menuItem
+	items  []Entry
 	cursor int // cursor is an index into visibleItems.
 	// If searchable is true, letters are added to query instead of acting as keys.
 	searchable bool
 	query      string
-	// handleExtraKey, if not nil, sees each key first, and reports whether it has handled the key.
-	handleExtraKey func(key string) (cmd tea.Cmd, handled bool)
-	extraHint      i18n.Message // extraHint describes the extra keys in the footer.
+	// extraKeys holds the actions of keys that take precedence over the usual ones.
+	extraKeys map[string]func() tea.Cmd
+	extraHint i18n.Message // extraHint describes the extra keys in the footer.
 }
 
 // visibleItems returns the menu's items that contain all words of the search query that the user
 // has typed.
-func (u *menu) visibleItems() []menuItem {
+func (u *menu) visibleItems() []Entry {
 	words := strings.Fields(strings.ToLower(u.query))
-	return slices.DeleteFunc(slices.Clone(u.items), func(item menuItem) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(plainLowerCase(item.text), word) })
+	return slices.DeleteFunc(slices.Clone(u.items), func(item Entry) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(plainLowerCase(item.Text), word) })
 	})
 }
 
 // HandleKey moves the cursor, edits the search query, chooses an item or closes the menu.
 func (u *menu) HandleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	key, query := msg.String(), []rune(u.query)
-	if u.handleExtraKey != nil {
-		if cmd, handled := u.handleExtraKey(key); handled {
-			return cmd
-		}
+	if handle := u.extraKeys[key]; handle != nil {
+		return handle()
 	}
 	items := u.visibleItems()
 	switch {
@@ -114,16 +112,16 @@ func (u *menu) HandleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 
 // chooseItem closes the menu and performs the item's action. If that action is impossible, the menu
 // stays open.
-func (m *Model) chooseItem(item menuItem) tea.Cmd {
+func (m *Model) chooseItem(item Entry) tea.Cmd {
 	if !item.refusal.IsZero() {
 		m.controller.Refuse(item.refusal)
 		return nil
 	}
 	m.overlay = nil
-	if item.choose == nil {
+	if item.Choose == nil {
 		return nil
 	}
-	return item.choose()
+	return item.Choose()
 }
 
 // Lines draws the menu's title and as many of its items as fit into the given size.
@@ -138,8 +136,8 @@ func (u *menu) Lines(m *Model, width, height int) []string {
 		if i > u.cursor+height { // The remaining items are below the screen.
 			break
 		}
-		if item.heading != heading {
-			heading = item.heading
+		if item.Heading != heading {
+			heading = item.Heading
 			lines = append(lines, m.theme.strong.Render(heading))
 		}
 		if i == u.cursor {
@@ -161,15 +159,15 @@ func (u *menu) Lines(m *Model, width, height int) []string {
 // itemText returns the text of the i-th visible menu item, with the digit key that chooses it and,
 // if it cannot be chosen, the reason. In a searchable menu the text may exceed the given width, and
 // is wrapped by the caller.
-func (u *menu) itemText(m *Model, item menuItem, i, width int) string {
-	text := item.text
+func (u *menu) itemText(m *Model, item Entry, i, width int) string {
+	text := item.Text
 	if !item.refusal.IsZero() {
 		text += " – " + m.render(item.refusal)
 	}
 	switch {
 	case u.searchable:
 		return text
-	case item.heading != "":
+	case item.Heading != "":
 		return Fit(text, width)
 	case i < 9:
 		return Fit(strconv.Itoa(i+1)+" "+text, width)

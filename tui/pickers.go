@@ -100,7 +100,7 @@ type sidePicker struct{ sides []int }
 // askForSides opens a sidePicker, or the menu of shapes if the nodes have no keys.
 func (m *Model) askForSides() {
 	if m.overlay = (&sidePicker{m.tree().Started().Sides()}); m.nodeKeys() == "" {
-		m.overlay = newShapeMenu(m)
+		m.overlay = newShapeMenu(m, max(m.tree().Leader(), 1))
 	}
 }
 
@@ -109,7 +109,7 @@ func (p *sidePicker) HandleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	case key == "esc" || key == "q":
 		m.overlay = nil
 	case key == "tab":
-		m.overlay = newShapeMenu(m)
+		m.overlay = newShapeMenu(m, max(m.tree().Leader(), 1))
 	case key == "enter" && !slices.Equal(p.sides, m.tree().Started().Sides()):
 		m.overlay = nil
 		return m.do(stepper.Command{Name: stepper.Partition, Sides: p.sides})
@@ -134,19 +134,13 @@ func (p *sidePicker) Footer(m *Model) string {
 }
 
 // newShapeMenu returns the menu of common partitions around one node, such as a bridge.
-func newShapeMenu(m *Model) *menu {
-	var around func(centre protocols.NodeID) *menu
-	around = func(centre protocols.NodeID) *menu {
-		t := m.tree().Started()
-		shapes := m.newEntryMenu(i18n.New("terminal.menu.partition", "Node", t.NodeNames()[centre-1]), t.PartitionPresets(centre))
-		shapes.extraHint = i18n.New("terminal.hint.other-node")
-		shapes.handleExtraKey = func(key string) (tea.Cmd, bool) {
-			if key == "o" {
-				m.overlay = around(centre%protocols.NodeID(len(t.NodeNames())) + 1)
-			}
-			return nil, key == "o"
-		}
-		return shapes
-	}
-	return around(max(m.tree().Leader(), 1))
+func newShapeMenu(m *Model, centre protocols.NodeID) *menu {
+	t := m.tree().Started()
+	shapes := m.newEntryMenu(i18n.New("terminal.menu.partition", "Node", t.NodeNames()[centre-1]), t.PartitionPresets(centre))
+	shapes.extraHint = i18n.New("terminal.hint.other-node")
+	shapes.extraKeys = map[string]func() tea.Cmd{"o": func() tea.Cmd {
+		m.overlay = newShapeMenu(m, centre%protocols.NodeID(len(t.NodeNames()))+1)
+		return nil
+	}}
+	return shapes
 }

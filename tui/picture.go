@@ -37,7 +37,7 @@ type logGrid struct {
 // x=A from term 2. A Zab entry shows its zxid instead of a term, since the zxid includes the epoch.
 // If removed is true, the entry is marked as deleted from the log.
 func cellText(cell display.Cell, removed bool) string {
-	glyph, text := " ", Clip(cell.Text, maxCellText)
+	glyph, text := " ", display.Clip(cell.Text, maxCellText)
 	switch {
 	case removed:
 		glyph = glyphRemoved

@@ -15,14 +15,14 @@ import (
 func (m *Model) newEntryMenu(title i18n.Message, entries []stepper.MenuEntry) *menu {
 	u := &menu{title: title}
 	for i, entry := range entries {
-		u.items = append(u.items, menuItem{
-			text:    strings.TrimSpace(m.render(entry.Label) + "  " + m.render(entry.Detail)),
+		u.items = append(u.items, Entry{
+			Text:    strings.TrimSpace(m.render(entry.Label) + "  " + m.render(entry.Detail)),
 			refusal: entry.Refusal,
-			choose:  func() tea.Cmd { return m.do(entry.Command) },
+			Choose:  func() tea.Cmd { return m.do(entry.Command) },
 		})
 		if entry.IsCurrent {
 			u.cursor = i
-			u.items[i].choose = func() tea.Cmd { return nil }
+			u.items[i].Choose = func() tea.Cmd { return nil }
 		}
 	}
 	return u
@@ -33,7 +33,7 @@ func newRequestMenu(m *Model) *menu {
 	entries := m.tree().RequestMenu()
 	requests := m.newEntryMenu(i18n.New("terminal.menu.request"), entries)
 	for i, entry := range entries {
-		requests.items[i].choose = func() tea.Cmd {
+		requests.items[i].Choose = func() tea.Cmd {
 			m.askForRequest(entry)
 			return nil
 		}
@@ -57,14 +57,14 @@ func (m *Model) openSettingsMenu() {
 		values := m.newEntryMenu(setting.Label, setting.Choices)
 		for i, item := range values.items {
 			if setting.Name == "size" && i != values.cursor {
-				values.items[i].choose = func() tea.Cmd { return m.confirmDiscard(item.choose) }
+				values.items[i].Choose = func() tea.Cmd { return m.confirmDiscard(item.Choose) }
 			}
 		}
 		label := setting.Label
 		if setting.Cluster > 0 {
 			label = i18n.New([]string{"terminal.setting.left", "terminal.setting.right"}[setting.Cluster-1], "Label", label)
 		}
-		settings.items = append(settings.items, menuItem{text: m.render(nameAndText(label, values.items[values.cursor].text)), choose: func() tea.Cmd {
+		settings.items = append(settings.items, Entry{Text: m.render(nameAndText(label, values.items[values.cursor].Text)), Choose: func() tea.Cmd {
 			m.overlay = values
 			return nil
 		}})
@@ -73,7 +73,7 @@ func (m *Model) openSettingsMenu() {
 	case 0:
 		m.controller.Refuse(i18n.New("stepper.refusal.no-playground"))
 	case 1:
-		settings.items[0].choose()
+		settings.items[0].Choose()
 	default:
 		m.overlay = settings
 	}

@@ -8,19 +8,16 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
 
 // Options says which scenario or trace the interactive debugger shows, and on which terminal.
 type Options struct {
-	// Source is the scenario or trace to open. If Source.Scenario is nil, the debugger starts at
-	// the table of contents.
-	Source *stepper.Source
+	// Config is that of the controller, except for Render and SkipsReactions, which NewModel sets. If Source.Scenario is nil,
+	// the debugger starts at the table of contents. Leaving a run shows that table or, if there are no Lessons, quits the program.
+	stepper.Config
 	// Tree, if not nil, is shown at its position. Source must then be its source, and Run and Step are not used.
 	Tree *stepper.Tree
-	// Level is the level of detail to show first, or "" for that of the run.
-	Level spec.Level
 	// Run is the index of the run to show first.
 	Run int
 	// Step is the number of the step to show first, or stepper.AtViolation for the first violation
@@ -30,14 +27,8 @@ type Options struct {
 	Lang string
 	// Start, if not nil, opens an Overlay in place of a run.
 	Start func(*Model) tea.Cmd
-	// Lessons holds those of a course. Leaving a run shows the table of contents or, if there are no lessons, quits the program.
-	Lessons []*spec.Scenario
 	// Contents, if not nil, returns the arguments of Model.ShowContents.
 	Contents func(*Model) (entries []Entry, cursor int)
-	// CompletedLessons names the lessons that the user finished earlier.
-	CompletedLessons []string
-	// SaveProgress, if not nil, stores the names of all completed lessons.
-	SaveProgress func(completed []string) error
 	// Verify, if not nil, replays the trace that Source was read from and compares its hash. It
 	// runs in the background.
 	Verify func(context.Context) error

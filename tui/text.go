@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -30,7 +31,7 @@ func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string, verbose
 	}
 	fmt.Fprintln(out, render.In(lang, i18n.New("terminal.text.title", "Run", b.Title(), "Title", title, "Source", t.Describe(), "Mutant", t.Mutant)))
 	printLine := func(number string, at time.Duration, text i18n.Message, glyph string) {
-		line := strings.ReplaceAll(Clip(render.In(lang, text), maxTextLength), "\n", " ")
+		line := strings.ReplaceAll(display.Clip(render.In(lang, text), maxTextLength), "\n", " ")
 		fmt.Fprintf(out, "%7s %10s  %s\n", number, stepper.FormatTime(at), strings.TrimPrefix(glyph+" "+line, " "))
 	}
 	stops, violations, printed := b.Stops(), b.Violations(), 0

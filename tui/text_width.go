@@ -145,11 +145,3 @@ func splitAtBreaks(word string) []string {
 func isChinese(r rune) bool {
 	return unicode.Is(unicode.Han, r) || r >= '\u3000' && r <= '\u303f' || r >= '\uff00' && r <= '\uffef'
 }
-
-// Clip shortens a text to the given number of characters, and appends an ellipsis if it had more.
-func Clip(text string, limit int) string {
-	if runes := []rune(text); len(runes) > limit {
-		return string(runes[:limit]) + "…"
-	}
-	return text
-}

@@ -2,9 +2,6 @@ package coursescreen
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
-	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -201,15 +198,7 @@ func (s *challengeScreen) searchHint(m *tui.Model) tea.Cmd {
 // encodes the moves made so far to a new file in the current folder. It returns a notice for the
 // student that names the file or the error.
 func (s *challengeScreen) save() i18n.Message {
-	name := s.saved.Challenge + ".txt"
-	for n := 2; ; n++ {
-		if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) {
-			break
-		} else if err != nil {
-			return i18n.Plain(err.Error())
-		}
-		name = fmt.Sprintf("%s-%d.txt", s.saved.Challenge, n)
-	}
+	name := tui.UnusedFileName(s.saved.Challenge, ".txt")
 	if err := os.WriteFile(name, []byte(s.saved.Link()+"\n"), 0o666); err != nil {
 		return i18n.Plain(err.Error())
 	}

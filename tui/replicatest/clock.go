@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"strings"
 )
 
 // findClockRead returns the place in the source at which the method Apply of a type reads the clock, itself or through the
@@ -84,14 +85,7 @@ func receiverName(method *types.Func) string {
 	if receiver == nil {
 		return ""
 	}
-	typ := receiver.Type()
-	if pointer, ok := typ.(*types.Pointer); ok {
-		typ = pointer.Elem()
-	}
-	if named, ok := typ.(*types.Named); ok {
-		return named.Obj().Name()
-	}
-	return ""
+	return strings.TrimPrefix(types.TypeString(receiver.Type(), func(*types.Package) string { return "" }), "*")
 }
 
 func isClock(info *types.Info, selector *ast.SelectorExpr) bool {

@@ -66,3 +66,11 @@ func PeerName(id protocols.NodeID) string {
 	}
 	return fmt.Sprintf("node %d", id)
 }
+
+// Clip shortens a text to the given number of characters, and appends an ellipsis if it had more.
+func Clip(text string, limit int) string {
+	if runes := []rune(text); len(runes) > limit {
+		return string(runes[:limit]) + "…"
+	}
+	return text
+}

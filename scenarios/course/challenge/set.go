@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/support/hint"
 	"quorumlab/protocols/support/lazyregexp"
 	"quorumlab/scenarios"
@@ -90,7 +91,7 @@ func unknownChallenge(name string, known []string) error {
 	if known == nil {
 		return fmt.Errorf("there is no challenge %s, since the course has none", quote(name))
 	}
-	return fmt.Errorf("there is no challenge %s; %s", quote(name), hint.For(clip(name), known))
+	return fmt.Errorf("there is no challenge %s; %s", quote(name), hint.For(display.Clip(name, maxQuotedRunes), known))
 }
 
 // ErrNoStudent is the error for a personal challenge that is opened without a student's ID.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
+	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/support/lazyregexp"
 )
 
@@ -139,15 +139,6 @@ func parseLink(parameters string) (Submission, error) {
 // has handed in.
 const maxQuotedRunes = 60
 
-// clip cuts a text that a student has handed in after maxQuotedRunes characters, and appends "…" if
-// it was longer.
-func clip(text string) string {
-	if utf8.RuneCountInString(text) > maxQuotedRunes {
-		return string([]rune(text)[:maxQuotedRunes]) + "…"
-	}
-	return text
-}
-
 // quote makes a text that a student has handed in safe to show in an error message. It shortens the
 // text, puts it in quotes, and escapes control characters.
-func quote(text string) string { return strconv.Quote(clip(text)) }
+func quote(text string) string { return strconv.Quote(display.Clip(text, maxQuotedRunes)) }

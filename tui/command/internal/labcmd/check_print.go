@@ -14,9 +14,9 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/support/display"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
 )
@@ -357,13 +357,13 @@ func (c *checkPrinter) printFinding(report *checkReport, index int) {
 // is 0.
 func (l *lab) printSteps(steps []explore.DescribedStep, loop int) {
 	for i, step := range steps {
-		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, tui.Clip(l.Text(step.Description), maxStepColumns))
+		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, display.Clip(l.Text(step.Description), maxStepColumns))
 		for _, change := range step.Changes {
 			if change.After.IsZero() && change.Before.Equal(step.Description) {
 				continue // It goes without saying that a delivered message leaves the network.
 			}
 			for _, line := range changeLines(l.Text(change.Before), l.Text(change.After)) {
-				fmt.Fprintf(l.Out, "           %s\n", tui.Clip(line, maxStepColumns))
+				fmt.Fprintf(l.Out, "           %s\n", display.Clip(line, maxStepColumns))
 			}
 		}
 	}

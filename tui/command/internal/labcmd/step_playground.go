@@ -77,7 +77,7 @@ func (l *lab) followLink(ctx context.Context, target string, flags *stepFlags, o
 	}
 	source := *c.Tree.Source
 	if onScreen {
-		return l.showScreen(ctx, target, flags, tui.Options{Source: &source, Tree: c.Tree, Level: c.ChosenLevel})
+		return l.showScreen(ctx, target, flags, tui.Options{Source: &source, Tree: c.Tree, ChosenLevel: c.ChosenLevel})
 	}
 	source.Interventions = map[string][]trace.Intervention{c.Tree.Branch().Run.Name: c.Tree.Branch().Interventions}
 	return l.printRunSteps(ctx, &source, []int{c.Tree.RunIndex()}, 0)
