@@ -109,9 +109,12 @@ func MinArgs(n int, description string) cobra.PositionalArgs {
 
 // OneArg returns a validator that requires exactly one command-line argument. description names
 // that argument in the error message, as in "a trace".
-func OneArg(description string) cobra.PositionalArgs {
+func OneArg(description string) cobra.PositionalArgs { return RangeArgs(1, 1, description) }
+
+// RangeArgs is like OneArg, for minCount to maxCount arguments.
+func RangeArgs(minCount, maxCount int, description string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
-		if len(args) != 1 {
+		if len(args) < minCount || len(args) > maxCount {
 			return UsageError(HelpHint(cmd), "%s needs %s, found %d arguments", cmd.CommandPath(), description, len(args))
 		}
 		return nil

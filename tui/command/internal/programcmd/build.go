@@ -28,12 +28,7 @@ func newBuild(l *lab) *cobra.Command {
 			"preempt in `swarm.faults`. A shrunk failure names the lines at which goroutines had to pause.\n" +
 			"Only quorumlab can run the result. The first build also compiles Go's standard library.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab build -o node.wasm . && quorumlab test -w lin-kv --bin node.wasm --test-count 20",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return nil
-			}
-			return cli.OneArg("a folder")(cmd, args)
-		},
+		Args:    cli.RangeArgs(0, 1, "a folder"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			folder := cmp.Or(strings.Join(args, ""), ".")
 			l.ShowProgress(i18n.New("assignment.building"))

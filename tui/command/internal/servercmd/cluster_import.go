@@ -15,12 +15,7 @@ func newClusterImport(a *App) *cobra.Command {
 	var logs string
 	cmd := &cobra.Command{
 		Use: "import FOLDER FILE", Short: "Convert the data of a ZooKeeper server into a backup, for restore",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 2 {
-				return cli.UsageError(cli.HelpHint(cmd), "%s needs the dataDir of a server and the file to write, found %d arguments", cmd.CommandPath(), len(args))
-			}
-			return nil
-		},
+		Args: cli.RangeArgs(2, 2, "the dataDir of a server and the file to write"),
 		Long: "Import reads the dataDir of a server of ZooKeeper 3.5 to 3.9, and writes a backup that `cluster\n" +
 			"restore` accepts. It contains everything that clients can see: data, ACLs, versions, times, zxids,\n" +
 			"containers, times to live and quotas, and sequential nodes continue their numbers. Sessions, their\n" +

@@ -22,12 +22,7 @@ func newClusterMembers(a *App) *cobra.Command {
 			"can be asked of any node directly, by a request PUT /members at its admin address with the body\n" +
 			"{\"members\": [1, 2, 3]}. A zoo.cfg must have reconfigEnabled=true. Without NODES it lists the members.",
 		Example: "  quorumlab cluster members 1,2",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return nil
-			}
-			return cli.OneArg("the nodes that should vote, such as 1,2,3")(cmd, args)
-		},
+		Args:    cli.RangeArgs(0, 1, "the nodes that should vote, such as 1,2,3"),
 	}, func(ctx context.Context, c Cluster, args []string) error {
 		_, isLocal := c.(LocalCluster)
 		if len(args) == 0 && !isLocal {

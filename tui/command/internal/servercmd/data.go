@@ -182,8 +182,8 @@ func (f *dataFlags) replayFolder(ctx context.Context, name string, onChange func
 // sourceAndPath returns a validator for the given number of sources, which the path of a znode may follow.
 func sourceAndPath(sources int, description string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
-		if len(args) != sources && len(args) != sources+1 {
-			return cli.UsageError(cli.HelpHint(cmd), "%s needs %s, found %d arguments", cmd.CommandPath(), description, len(args))
+		if err := cli.RangeArgs(sources, sources+1, description)(cmd, args); err != nil {
+			return err
 		}
 		if path := pathIn(args, sources); !tree.ValidPath(path) {
 			return cli.UsageError("for example /app/config", "%q is not the path of a znode", path)

@@ -26,16 +26,6 @@ const choiceHelp = "Name the folder of every server that is left, and the last b
 	"the log with the highest epoch and then the highest revision is taken. The other folders and the backup supply what it\n" +
 	"has lost. Each key or znode that may still be wrong is named, as far as anything shows it."
 
-// sourcesAndTarget returns a validator for at least one source and the name of what is written.
-func sourcesAndTarget(target string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if len(args) < 2 {
-			return cli.UsageError(cli.HelpHint(cmd), "%s needs folders or backups, and the %s to write, found %d arguments", cmd.CommandPath(), target, len(args))
-		}
-		return nil
-	}
-}
-
 // readBest returns the most complete state that the sources have. If there are several, it lists them.
 func (f *dataFlags) readBest(ctx context.Context, sources []string, guess func(transaction uint64) string) (offline.State, error) {
 	folders := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return !isFolder(source) && !hasPoint(source) })
@@ -106,7 +96,8 @@ func newDataBackup(f *dataFlags) *cobra.Command {
 	var allowsUncommitted bool
 	guessed := guesses{}
 	cmd := &cobra.Command{
-		Use: "backup SOURCE... FILE", Short: "Write a backup of what folders hold, without a majority", Args: sourcesAndTarget("file"),
+		Use: "backup SOURCE... FILE", Short: "Write a backup of what folders hold, without a majority",
+		Args: cli.RangeArgs(2, math.MaxInt, "folders or backups, and the file to write"),
 		Long: "Backup writes a new FILE, or to the standard output for -. `cluster restore` puts all of it into a new\n" +
 			"cluster, or with --subtree a part of it into one that is in use. A backup has no sessions, and ending\n" +
 			"them may add 1 to its zxid. Of a damaged folder it has all that is readable. If anything is known to\n" +
@@ -217,7 +208,7 @@ func newDataExport(f *dataFlags) *cobra.Command {
 			"All sessions and their ephemeral znodes are lost, and so are the writes that SOURCE lacks. If a majority of\n" +
 			"the ensemble runs, `cluster export` loses neither.\n\n" + choiceHelp + "\n\n" + sourceHelp,
 		Example: "  quorumlab data export monday.jsonl for-zookeeper",
-		Args:    sourcesAndTarget("folder"),
+		Args:    cli.RangeArgs(2, math.MaxInt, "folders or backups, and the folder to write"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			state, err := f.readBest(cmd.Context(), args[:len(args)-1], func(uint64) string { return "" })
 			if err != nil {
