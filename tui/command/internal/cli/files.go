@@ -202,3 +202,11 @@ func WriteFiles(folder string, files map[string][]byte) error {
 	}
 	return nil
 }
+
+// CopyFrom returns a function that fills a file from r, for CreateFile and the like.
+func CopyFrom(r io.Reader) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.Copy(w, r)
+		return err
+	}
+}

@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -36,10 +37,7 @@ func newRecipeWrite(a *app) *cobra.Command {
 				return err
 			}
 			err = zkrecipe.WriteFenced(args[0], token, func() error {
-				return cli.ReplaceFile(args[0], func(w io.Writer) error {
-					_, err := w.Write(content)
-					return err
-				})
+				return cli.ReplaceFile(args[0], cli.CopyFrom(bytes.NewReader(content)))
 			})
 			if _, isStale := errors.AsType[*zkrecipe.StaleTokenError](err); isStale {
 				return servercmd.Failure(err)

@@ -127,10 +127,7 @@ func (l *lab) writeHistoryPage(ctx context.Context, file *fileSummary, result *h
 	} else if err != nil {
 		return err
 	}
-	return cli.CreateFile(name, func(w io.Writer) error {
-		_, err := page.WriteTo(w)
-		return err
-	})
+	return cli.CreateFile(name, cli.CopyFrom(&page))
 }
 
 // printReachedLimit says which of the limits was reached, unless limit is "".

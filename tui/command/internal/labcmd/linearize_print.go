@@ -187,16 +187,15 @@ func (l *lab) printLevels(result *historyfile.FileResult) {
 		}
 		return i18n.New("command.linearize.with-anomaly", "Level", level.Title, "Anomaly", level.Anomaly)
 	}
+	printList := func(id string, levels []history.LevelResult) {
+		if levels != nil {
+			l.PrintWrapped("    ", "      ", i18n.New(id, "Levels", i18n.And(cli.Map(levels, title)...), "Count", len(levels)))
+		}
+	}
 	holding, violated, undecided := result.Frontier()
-	if holding != nil {
-		labcli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.strongest", "Levels", i18n.And(cli.Map(holding, title)...), "Count", len(holding))))
-	}
-	if violated != nil {
-		labcli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.weakest", "Levels", i18n.And(cli.Map(violated, title)...), "Count", len(violated))))
-	}
-	if undecided != nil {
-		labcli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.undecided-levels", "Levels", i18n.And(cli.Map(undecided, title)...), "Count", len(undecided))))
-	}
+	printList("command.linearize.strongest", holding)
+	printList("command.linearize.weakest", violated)
+	printList("command.linearize.undecided-levels", undecided)
 	for _, level := range result.Levels {
 		if text := title(level); l.Verbose {
 			if result.IsDecisive(&level) {

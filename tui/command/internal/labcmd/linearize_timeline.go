@@ -3,7 +3,6 @@ package labcmd
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -86,8 +85,5 @@ func (l *lab) writePictures(ctx context.Context, file *fileSummary, result *hist
 		l.Hint("%s: no picture is written, because the history is too long or undecided; --html shows a violation", file.File)
 		return nil
 	}
-	return cli.CreateFile(flags.picture, func(w io.Writer) error {
-		_, err := io.WriteString(w, t.SVG(l.Text))
-		return err
-	})
+	return cli.CreateFile(flags.picture, cli.CopyFrom(strings.NewReader(t.SVG(l.Text))))
 }

@@ -23,6 +23,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"quorumlab/tui/command/internal/cli"
 )
 
 // The names of the schedulers.
@@ -218,23 +220,12 @@ func (j *Job) Write(w io.Writer) error {
 		}
 	}
 	functions := template.FuncMap{
-		"shell": quoteForShell,
+		"shell": cli.QuoteArgument,
 		"yaml":  strconv.Quote,
 		// Kubernetes expands $(NAME) in a container's arguments, and Slurm %j in the name of a log.
 		"escape": func(special, text string) string { return strings.ReplaceAll(text, special, special+special) },
 	}
 	return template.Must(template.New("").Funcs(functions).ParseFS(templates, "templates/*")).ExecuteTemplate(w, j.Scheduler+".tmpl", data)
-}
-
-// plainWord matches a word that a shell reads unchanged without quotes.
-var plainWord = regexp.MustCompile(`^[-\w./:=,@%+]+$`)
-
-// quoteForShell quotes a word for a POSIX shell, unless it needs no quotes.
-func quoteForShell(word string) string {
-	if plainWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // Submit passes j to the scheduler's own client, sbatch or kubectl, whose output goes to stdout and

@@ -198,10 +198,7 @@ func (a *App) keepCopy(name string) error {
 		_, err = os.Lstat(kept)
 	}
 	if _, err := cli.ReadFile(name, func(r io.Reader) (any, error) {
-		return nil, cli.ReplacePrivateFile(kept, func(w io.Writer) error {
-			_, err := io.Copy(w, r)
-			return err
-		})
+		return nil, cli.ReplacePrivateFile(kept, cli.CopyFrom(r))
 	}); err != nil {
 		return err
 	}
