@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -29,7 +30,13 @@ type kvBench struct {
 
 // kvReport is the JSON that `bench kv --json` prints.
 type kvReport struct {
-	cli.Machine
+	Schema int `json:"schema"`
+	// Go is the version of Go that built this program.
+	Go string `json:"go"`
+	// System is the operating system and the architecture, as in "linux/amd64".
+	System string `json:"system"`
+	// Cores is the number of cores that the program may use.
+	Cores   int `json:"cores"`
 	Servers int `json:"servers"`
 	Clients int `json:"clients"`
 	// Ahead is how many requests of each client are in flight at once.
@@ -76,7 +83,10 @@ type kvRun struct {
 // newBenchKV returns the command `bench kv`, which measures the throughput and latency of a real
 // cluster.
 func newBenchKV(a *app) *cobra.Command {
-	b := kvBench{cluster: a.server.NewClient()}
+	b := kvBench{
+		cluster: a.server.NewClient(),
+		report:  kvReport{Schema: 1, Go: runtime.Version(), System: runtime.GOOS + "/" + runtime.GOARCH, Cores: runtime.GOMAXPROCS(0)},
+	}
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Measure a real cluster: durable writes per second, and latency",
@@ -186,7 +196,7 @@ func (b *kvBench) record(ctx context.Context, servers []string, result *load.Res
 		}
 		return servercmd.Failure(fmt.Errorf("no request was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", b.load.Duration))
 	}
-	b.report.Machine, b.report.Servers, b.report.Runs = cli.ThisMachine(), len(servers), []kvRun{b.summarize(result)}
+	b.report.Servers, b.report.Runs = len(servers), []kvRun{b.summarize(result)}
 	return nil
 }
 

@@ -42,7 +42,7 @@ func (a *app) sendsRequest(cmd *cobra.Command, parse func(args []string) (superv
 		request, err = parse(args)
 		return err
 	}
-	return a.thenPrintStatus(cmd, func(ctx context.Context, c control.Cluster, _ []string) error { return c.Send(ctx, request) })
+	return a.server.ThenPrintStatus(cmd, onLocal(func(ctx context.Context, c control.Cluster, _ []string) error { return c.Send(ctx, request) }))
 }
 
 // newClusterPartition returns the command `cluster partition`, which splits the nodes into groups

@@ -80,11 +80,6 @@ func onLocal[A any](action func(context.Context, control.Cluster, A) error) func
 	}
 }
 
-// thenPrintStatus is servercmd.App.ThenPrintStatus for a local cluster.
-func (a *app) thenPrintStatus(cmd *cobra.Command, action func(context.Context, control.Cluster, []string) error) *cobra.Command {
-	return a.server.ThenPrintStatus(cmd, onLocal(action))
-}
-
 // newNodeCommand is servercmd.App.NewNodeCommand for a local cluster.
 func (a *app) newNodeCommand(name, shortHelp, longHelp string, action func(context.Context, control.Cluster, protocols.NodeID) error) *cobra.Command {
 	return a.server.NewNodeCommand(name, shortHelp, longHelp, onLocal(action))

@@ -13,7 +13,7 @@ import (
 // newClusterAdd returns the command `cluster add`, which starts another node and makes it a voting
 // member of the cluster.
 func newClusterAdd(a *app) *cobra.Command {
-	return a.thenPrintStatus(&cobra.Command{
+	return a.server.ThenPrintStatus(&cobra.Command{
 		Use:   "add",
 		Short: "Start another node, and give it a vote",
 		Long: "Add starts another node, tells the others where it is, and gives it a vote once it has caught up.\n" +
@@ -24,9 +24,9 @@ func newClusterAdd(a *app) *cobra.Command {
 			"send it SIGHUP; and PUT /members at one of them.",
 		Example: "  quorumlab cluster add",
 		Args:    cli.NoArgs,
-	}, func(ctx context.Context, c control.Cluster, _ []string) error {
+	}, onLocal(func(ctx context.Context, c control.Cluster, _ []string) error {
 		return c.AddNode(ctx, a.warn)
-	})
+	}))
 }
 
 // newClusterRemove returns the command `cluster remove`, which removes a node from the cluster's

@@ -16,15 +16,10 @@ type app struct {
 	server *servercmd.App
 }
 
-func newApp(e *labcli.Env) *app {
-	a := &app{Env: e}
-	a.server = &servercmd.App{Console: &e.Console, Protocol: a.configuredProtocol, OpenLocal: a.openCluster}
-	return a
-}
-
 // Commands returns the commands that run and use real clusters: serve, cluster, data, kv and recipe.
 func Commands(e *labcli.Env) []*cobra.Command {
-	a := newApp(e)
+	a := &app{Env: e}
+	a.server = &servercmd.App{Console: &e.Console, Protocol: a.configuredProtocol, OpenLocal: a.openCluster}
 	client := a.server.NewClient()
 	kv := servercmd.NewKV(client)
 	kv.AddCommand(cli.NeedsUnix(newKVLock(a, client)))
