@@ -59,7 +59,7 @@ func (run *RealRun) Write(ctx context.Context, lang string, create CreateFunc) e
 		sections = append(append(sections, plots), run.partitionSections(ops)...)
 	}
 	sections = append(sections, section{Level: 2, Title: i18n.New("report.heading.details"), Parts: append([]section{run.faultSection()}, run.logSections()...)})
-	return create(RunPage, func(w io.Writer) error { return r.writeHTML(w, sections) })
+	return create(RunPage, func(w io.Writer) error { return r.writeTemplate(w, sections[0].Title, "sections", sections) })
 }
 
 // verdictSection lists the verdicts, the unexpected ones first, and all that was not checked or not played.

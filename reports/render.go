@@ -40,11 +40,6 @@ func (r *Report) writePage(w io.Writer, sections []section) error {
 	return r.writeTemplate(w, title, "report", map[string]any{"Report": r, "Table": r.Table(), "Sections": sections})
 }
 
-// writeHTML writes a page that has only the given sections. The first gives its title.
-func (r *Report) writeHTML(w io.Writer, sections []section) error {
-	return r.writeTemplate(w, sections[0].Title, "sections", sections)
-}
-
 func (r *Report) writeTemplate(w io.Writer, title i18n.Message, name string, data any) error {
 	t := template.Must(template.New("").Funcs(template.FuncMap{
 		"translate":   r.translate,
