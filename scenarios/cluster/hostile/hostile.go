@@ -92,7 +92,17 @@ func New(ctx context.Context, servers []string, seed uint64) (*Client, error) {
 
 // misdeeds returns what the client does in turn. Each gives up at the first error of its connection.
 func (c *Client) misdeeds() []func(context.Context) {
-	return []func(context.Context){c.trespass, c.sendGarbage, c.guessSession, c.storeImitation, c.sendExpensiveRequest}
+	return []func(context.Context){c.inSession(c.trespass), c.sendGarbage, c.inSession(c.guessSession), c.inSession(c.storeImitation), c.inSession(c.sendExpensiveRequest)}
+}
+
+// inSession gives a misdeed a new session each time.
+func (c *Client) inSession(misdeed func(context.Context, *session)) func(context.Context) {
+	return func(ctx context.Context) {
+		if s, err := c.openSession(ctx); err == nil {
+			defer s.close()
+			misdeed(ctx, s)
+		}
+	}
 }
 
 // Run attacks until ctx ends. Servers may be down or cut off meanwhile.
@@ -125,12 +135,7 @@ func login(scheme, credentials string) tree.Operation {
 }
 
 // trespass claims a login, and tries an operation on the protected znode.
-func (c *Client) trespass(ctx context.Context) {
-	s, err := c.openSession(ctx)
-	if err != nil {
-		return
-	}
-	defer s.close()
+func (c *Client) trespass(_ context.Context, s *session) {
 	claim := pick(c.random, []tree.Operation{
 		login("digest", "owner:guess"), login("digest", "owner"), login("digest", "super:"), login("ip", "127.0.0.1"),
 		login("super", ""), login("sasl", "super"), login("x509", "CN=owner"), login("auth", ""), login("world", "anyone"),
@@ -171,12 +176,7 @@ func (c *Client) trespass(ctx context.Context) {
 
 // guessSession asks for a live session whose ID it knows, with the password of another session or with a
 // made-up one.
-func (c *Client) guessSession(ctx context.Context) {
-	own, err := c.openSession(ctx)
-	if err != nil {
-		return
-	}
-	defer own.close()
+func (c *Client) guessSession(ctx context.Context, own *session) {
 	victim, err := c.openSession(ctx)
 	if err != nil {
 		return
@@ -213,12 +213,7 @@ func (c *Client) sendGarbage(ctx context.Context) {
 }
 
 // storeImitation puts an imitation of the log wherever a request has room for one.
-func (c *Client) storeImitation(ctx context.Context) {
-	s, err := c.openSession(ctx)
-	if err != nil {
-		return
-	}
-	defer s.close()
+func (c *Client) storeImitation(_ context.Context, s *session) {
 	for _, operation := range []tree.Operation{
 		{Op: tree.Create, Path: "/imitation", ACL: tree.OpenACL()},
 		{Op: tree.SetData, Path: "/imitation", Data: c.imitation, Version: -1},
@@ -232,12 +227,7 @@ func (c *Client) storeImitation(ctx context.Context) {
 }
 
 // sendExpensiveRequest carries out the next of the known attacks, which take turns in a random order.
-func (c *Client) sendExpensiveRequest(ctx context.Context) {
-	s, err := c.openSession(ctx)
-	if err != nil {
-		return
-	}
-	defer s.close()
+func (c *Client) sendExpensiveRequest(_ context.Context, s *session) {
 	if len(c.attacks) == 0 {
 		c.attacks = fuzzer.Attacks(attackBytes)
 		c.random.Shuffle(len(c.attacks), func(i, j int) { c.attacks[i], c.attacks[j] = c.attacks[j], c.attacks[i] })

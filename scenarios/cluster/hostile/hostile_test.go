@@ -105,7 +105,7 @@ func TestServerThatIgnoresACLsIsFoundOut(t *testing.T) {
 	t.Parallel()
 	c := startServer(t, "skipACL: true")
 	for range 40 {
-		c.trespass(t.Context())
+		c.inSession(c.trespass)(t.Context())
 	}
 	if v := c.Verdict(); v.Status != verdict.Violated {
 		t.Errorf("the verdict is %+v", v)

@@ -21,9 +21,14 @@ import (
 // cluster. The error that wraps it says why.
 var ErrImpossible = errors.New("impossible on real nodes")
 
-// CheckPossible returns an error that matches ErrImpossible if no real cluster can have the fault.
-func CheckPossible(f sim.Fault) error {
-	switch {
+// CheckPossible returns an error that matches ErrImpossible if no real cluster can have the fault, or if foreign nodes
+// would have to inject it into themselves.
+func (s *Supervisor) CheckPossible(f sim.Fault) error {
+	switch isForeign := s.options.Foreign != nil; {
+	case isForeign && insideNode[f.Kind] != nil && f.Kind != sim.RestartNode:
+		return fmt.Errorf("%w: the clock, the disk and the speed of another server cannot be changed", ErrImpossible)
+	case isForeign && f.Kind == sim.LoseDisk && f.By > 0:
+		return fmt.Errorf("%w: no copies of another server's disk are kept", ErrImpossible)
 	case f.Kind == sim.CorruptRecord, f.Kind == sim.CorruptMeta, f.Kind == sim.CorruptSnapshot:
 		return fmt.Errorf("%w: the supervisor cannot corrupt a chosen record", ErrImpossible)
 	case f.Kind == sim.EditConfig:

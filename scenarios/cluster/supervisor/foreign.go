@@ -9,7 +9,6 @@ import (
 
 	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
-	"quorumlab/sim"
 )
 
 // Foreign describes nodes that are not quorumlab's own. They need Options.Namespaces.
@@ -18,18 +17,6 @@ type Foreign struct {
 	Port int
 	// Prepare writes a node's configuration into its folder, and returns the shell command that runs it there in the foreground.
 	Prepare func(id protocols.NodeID) (command string, err error)
-}
-
-// CheckPossible is like the function of that name, but also refuses the faults that foreign nodes would have to inject into themselves.
-func (s *Supervisor) CheckPossible(f sim.Fault) error {
-	switch {
-	case s.options.Foreign == nil, f.Kind == sim.RestartNode:
-	case insideNode[f.Kind] != nil:
-		return fmt.Errorf("%w: the clock, the disk and the speed of another server cannot be changed", ErrImpossible)
-	case f.Kind == sim.LoseDisk && f.By > 0:
-		return fmt.Errorf("%w: no copies of another server's disk are kept", ErrImpossible)
-	}
-	return CheckPossible(f)
 }
 
 // foreignCommand prepares the folder of a foreign node, and returns the command that runs the node.
