@@ -37,6 +37,8 @@ type section struct {
 	ID string
 }
 
+func (s section) isEmptyTable() bool { return s.Columns != nil && s.Rows == nil }
+
 // item is an entry of a bulleted list.
 type item struct {
 	// Term is what the entry is about, and is printed in bold before Text. It may be empty.
@@ -65,7 +67,7 @@ func (r *Report) sections(plots []plot) (all []section) {
 		return parts
 	}
 	add := func(name string, parts ...section) {
-		parts = slices.DeleteFunc(parts, func(s section) bool { return s.Columns != nil && s.Rows == nil })
+		parts = slices.DeleteFunc(parts, section.isEmptyTable)
 		if len(parts) > 0 {
 			all = append(all, section{Title: i18n.New("report.heading." + name), Class: name, Parts: parts, IsFolded: true})
 		}

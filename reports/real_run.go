@@ -50,15 +50,16 @@ func (run *RealRun) Write(ctx context.Context, lang string, create CreateFunc) e
 	}
 	note := i18n.New("report.run.note", "Nodes", len(result.Run.Servers()), "Duration", result.Duration.Round(time.Second), "Operations", len(result.History), "Faults", len(result.Faults))
 	sections := []section{{Level: 1, Title: i18n.New("report.run.title", "Name", run.Name), Note: note}, verdicts}
-	sections = slices.Concat(sections, run.workSections(), run.errorSections())
+	sections = append(append(sections, run.workSections()...), run.errorTable())
 	if ops := run.sentOperations(); len(ops) > 0 {
 		plots := section{Level: 2, Title: i18n.New("report.heading.plots"), Class: "plots"}
 		for _, p := range []*plot{run.throughputPlot(r, ops), run.availabilityPlot(r, ops), run.latencyPlot(r), run.timelinePlot(r)} {
 			plots.Parts = append(plots.Parts, section{Plot: p, Note: p.Caption, Class: "plot"})
 		}
-		sections = append(append(sections, plots), run.partitionSections(ops)...)
+		sections = append(sections, plots, run.partitionTable(ops))
 	}
 	sections = append(sections, section{Level: 2, Title: i18n.New("report.heading.details"), Parts: append([]section{run.faultSection()}, run.logSections()...)})
+	sections = slices.DeleteFunc(sections, section.isEmptyTable)
 	return create(RunPage, func(w io.Writer) error { return r.writeTemplate(w, sections[0].Title, "sections", sections) })
 }
 
@@ -208,17 +209,14 @@ func (run *RealRun) violationMarks() (marks []charts.Mark) {
 	return marks
 }
 
-// errorSections returns a table of the clients' most frequent errors, or nil if they had none.
-func (run *RealRun) errorSections() []section {
+// errorTable lists the clients' most frequent errors.
+func (run *RealRun) errorTable() section {
 	const shownMax = 8
 	s := section{Level: 2, Title: i18n.New("report.run.errors"), Columns: columns("error", "operations", "from", "to"), Class: "compact"}
 	for _, e := range run.Result.FrequentErrors(shownMax) {
 		s.Rows = append(s.Rows, []i18n.Message{i18n.Plain(e.Text), i18n.Plain(fmt.Sprint(e.Count)), timeCell(e.First), timeCell(e.Last)})
 	}
-	if s.Rows == nil {
-		return nil
-	}
-	return []section{s}
+	return s
 }
 
 // timelinePlot shows the history, with a row for each client.
@@ -302,8 +300,8 @@ func sideCells(shares [4]measure.Share) []i18n.Message {
 	return mapOf(shares[:], func(share measure.Share) i18n.Message { return percentCell(share.Answered, share.Total) })
 }
 
-// partitionSections returns a table with a row for each partition that has split the nodes, or nil if none has.
-func (run *RealRun) partitionSections(ops []measure.Operation) []section {
+// partitionTable has a row for each partition that has split the nodes.
+func (run *RealRun) partitionTable(ops []measure.Operation) section {
 	result := run.Result
 	s := section{
 		Level: 2, Title: i18n.New("report.run.partitions"), Note: i18n.New("report.run.partitions-note", "Deadline", result.Run.Deadline),
@@ -315,10 +313,7 @@ func (run *RealRun) partitionSections(ops []measure.Operation) []section {
 			s.Rows = append(s.Rows, append([]i18n.Message{i18n.Plain(f.FormatGroups()), timeCell(f.From), timeCell(f.To)}, sideCells(sideShares(shares))...))
 		}
 	}
-	if s.Rows == nil {
-		return nil
-	}
-	return []section{s}
+	return s
 }
 
 func timeCell(d time.Duration) i18n.Message { return i18n.Plain(formatSeconds(toMillis(int64(d)))) }
