@@ -179,9 +179,7 @@ func newClusterSalvage(a *App) *cobra.Command {
 	var configFile string
 	cmd := &cobra.Command{
 		Use: "salvage [BACKUP] FILE --config CONFIG", Short: "Write what a stopped server's damaged log still holds to a backup",
-		Args: func(cmd *cobra.Command, args []string) error {
-			return cli.OneArg("a file")(cmd, args[min(1, len(args)/2):])
-		},
+		Args:    cli.RangeArgs(1, 2, "a file"),
 		Long:    "Salvage is `quorumlab data backup` for the folders that a server's configuration names, and for\nthe last BACKUP. See network/server/runbooks/damaged-log.md.",
 		Example: "  quorumlab cluster salvage rescued1.jsonl --config zoo1.cfg",
 		RunE: func(cmd *cobra.Command, args []string) error {
