@@ -12,7 +12,6 @@
 package plan
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -120,22 +119,13 @@ func (p *Planner) complete(o Outline, seed uint64) spec.Run {
 	if !run.Episodic {
 		run = s.withPatterns(s.withTiming(run))
 	}
-	run = withFaults(run, swarm.Draw(run, s.protocol, s.style, o.Limits, seed, s.Random))
+	run = swarm.Draw(run, s.protocol, s.style, o.Limits, seed, s.Random)
 	run = s.withOperations(run)
 	run = s.withExpectations(run)
 	readsAfterEnd := o.FinalReadsAt == 0
 	if o.HasFinalReads && (readsAfterEnd || run.Liveness > 0) { // Without time to spare, the cluster need not answer.
 		run = p.lab.WithFinalReads(run, o.FinalReadsAt)
 	}
-	return run
-}
-
-// withFaults merges the faults into the timeline. Entries with the same time keep the order in which they were added.
-func withFaults(run spec.Run, faults swarm.Faults) spec.Run {
-	run.Timeline = slices.Concat(run.Timeline, faults.Entries)
-	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
-	run.Clients, run.Random = faults.Clients, slices.Concat(run.Random, faults.Bursts)
-	run.Links.Default.Bandwidth, run.Swarm = faults.Bandwidth, spec.Swarm{}
 	return run
 }
 

@@ -99,7 +99,7 @@ func (s *swarm) drawAimedAction(entry *spec.Entry, node spec.Target, length time
 	case kind == sim.FaultMembership:
 		return s.drawMembershipChange()
 	case kind == sim.FaultHandover:
-		return spec.Handover{To: spec.Target{Node: s.toServer(s.drawNode())}}
+		return spec.Handover{To: s.drawServer()}
 	}
 	return nil
 }
@@ -113,21 +113,17 @@ func (s *swarm) drawCutAround(node spec.Target) spec.Cut {
 		if other := (spec.Target{Node: s.drawNode()}); shape == 1 && s.nodes > 3 && other != node {
 			group = append(group, other)
 		}
-		return spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{group, {{Role: spec.Rest}}}}
+		return Isolate(group...)
 	}
-	peers := slices.DeleteFunc(spec.Targets(s.shuffleNodes()), func(peer spec.Target) bool { return peer == node })
+	peers := without(s.shuffleNodes(), node.Node)
 	if s.Below(2) == 0 {
 		peers = peers[:1+s.Below(len(peers))]
 	}
-	cut := spec.Cut{Shape: spec.ShapePairs}
-	for _, peer := range peers {
-		pair := spec.TargetPair{From: node, To: peer}
-		if shape == 2 {
-			pair = spec.TargetPair{From: peer, To: node}
-		}
-		cut.Pairs = append(cut.Pairs, pair)
+	outgoing, incoming := linksBetween(node, peers)
+	if shape == 2 {
+		return spec.Cut{Shape: spec.ShapePairs, Pairs: incoming}
 	}
-	return cut
+	return spec.Cut{Shape: spec.ShapePairs, Pairs: outgoing}
 }
 
 // drawHoldAt schedules a hold of messages around a node, from time at on. In half of the cases the

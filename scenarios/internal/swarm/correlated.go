@@ -42,13 +42,8 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Durati
 		return
 	}
 	slow := network.UniformDelay(delay, delay)
-	change := spec.LinksChange{Change: spec.ConditionsChange{Delay: &slow}, For: min(delay, 2*s.run.Swarm.Length.Max)}
-	for id := range protocols.NodeID(s.nodes) {
-		if id+1 != node {
-			change.Pairs = append(change.Pairs, spec.TargetPair{From: spec.Target{Node: id + 1}, To: spec.Target{Node: node}})
-		}
-	}
-	s.add(from, change)
+	_, incoming := linksBetween(spec.Target{Node: node}, without(s.run.Cluster.IDs(), node))
+	s.add(from, spec.LinksChange{Change: spec.ConditionsChange{Delay: &slow}, Pairs: incoming, For: min(delay, 2*s.run.Swarm.Length.Max)})
 }
 
 // transferToLostNode schedules a leadership transfer to a node that has just failed for good,

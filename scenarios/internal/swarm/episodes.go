@@ -43,7 +43,7 @@ func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 		jobs[episodeNumber%len(jobs)](from, turn.Truncate(time.Microsecond))
 	}
 	if len(settings.Gray) > 0 && episodeNumber%2 == 0 { // It lasts for most of the episode, since nodes need time to notice it.
-		affected, at := spec.Target{Node: s.toServer(s.drawNode())}, from+(s.until-from)/8
+		affected, at := s.drawServer(), from+(s.until-from)/8
 		if s.Below(2) == 0 {
 			affected = spec.Target{Role: spec.Leader}
 		}

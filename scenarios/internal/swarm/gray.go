@@ -32,7 +32,7 @@ func (s *swarm) drawTemporaryGrayFailure(at, duration time.Duration) {
 	}
 	if duration *= time.Duration(1 + s.Below(4)); at+duration < s.until {
 		s.grayUntil = at + duration
-		s.addGrayFailure(spec.Target{Node: s.toServer(protocols.NodeID(1 + s.Below(s.nodes)))}, at, duration)
+		s.addGrayFailure(s.drawServer(), at, duration)
 	}
 }
 

@@ -32,8 +32,7 @@ func (s *swarm) mayEndInPartialPartition() bool {
 // drawLastingPartition keeps a bare majority of the voters connected, and cuts most other links between servers for good,
 // some in one direction only. One of the other servers may stay down, and one may have been made the leader.
 func (s *swarm) drawLastingPartition(at time.Duration) time.Duration {
-	voters := votersOf(s.run, s.protocol)
-	order := slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(voters, id) })
+	order := s.shuffleVoters()
 	core, outside := order[:len(order)/2+1], spec.Targets(order[len(order)/2+1:])
 	if before := at - s.declaredTimeout(); before > 0 && s.OneIn(2) {
 		s.addInPeriod(spec.Entry{At: before, Action: spec.Handover{To: outside[0]}})

@@ -8,25 +8,23 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
+const percent = spec.OneMillion / 100
+
 // drawLinks chooses at random the links whose delay or loss a fault changes: those from one node,
 // those to one node, a single link, or all links (nil).
 func (s *swarm) drawLinks() []spec.TargetPair {
-	order, shape := spec.Targets(s.shuffleNodes()), s.Below(4)
+	order, shape := s.shuffleNodes(), s.Below(4)
 	if shape == 0 || s.nodes < 2 {
 		return nil
 	}
-	var pairs []spec.TargetPair
-	for _, peer := range order[1:] {
-		pair := spec.TargetPair{From: order[0], To: peer}
-		if shape == 1 {
-			pair = spec.TargetPair{From: peer, To: order[0]}
-		}
-		pairs = append(pairs, pair)
+	outgoing, incoming := linksBetween(spec.Target{Node: order[0]}, order[1:])
+	switch shape {
+	case 1:
+		return incoming
+	case 2:
+		return outgoing[:1]
 	}
-	if shape == 2 {
-		return pairs[:1]
-	}
-	return pairs
+	return outgoing
 }
 
 // drawConditions returns a random change that makes network links worse: more delay, corrupted or
@@ -52,4 +50,18 @@ func (s *swarm) drawConditions(maxDelay time.Duration) spec.ConditionsChange {
 		c.Delay = new(network.LogNormalDelay(s.Between(time.Millisecond, 50*time.Millisecond), 1000))
 	}
 	return c
+}
+
+// linksBetween returns the links from a node to each of the peers, and those in the opposite direction.
+func linksBetween(node spec.Target, peers []protocols.NodeID) (outgoing, incoming []spec.TargetPair) {
+	for _, peer := range spec.Targets(peers) {
+		outgoing = append(outgoing, spec.TargetPair{From: node, To: peer})
+		incoming = append(incoming, spec.TargetPair{From: peer, To: node})
+	}
+	return outgoing, incoming
+}
+
+// linksOf is linksBetween for a node and all other servers.
+func (s *swarm) linksOf(node spec.Target) (outgoing, incoming []spec.TargetPair) {
+	return linksBetween(node, without(s.run.Cluster.IDs()[:s.servers()], node.Node))
 }

@@ -21,36 +21,26 @@ import (
 // split. All faults are repaired between two phases.
 const minPhaseLength = 30 * time.Second
 
-// drawPhases generates the random faults of a simulated run. A long run is split into phases,
+// drawPhases generates the random faults of a simulated run. A long run is split into equal phases,
 // between which all faults are repaired and the cluster recovers.
 func (s *swarm) drawPhases() {
 	settings := s.run.Swarm
-	from, parts := settings.From, s.phaseEnds()
+	from, count := settings.From, max(1, (settings.Until-settings.From)/minPhaseLength)
 	if s.ExploresExtremes && !s.can.NeedsQuietStart {
 		from = 0
 	}
-	for i, until := range parts {
+	for i := range count {
+		until := settings.From + (settings.Until-settings.From)*(i+1)/count
 		s.until = until
-		if i+1 < len(parts) {
+		if i+1 < count {
 			s.until -= s.recoveryTime()
 		}
-		s.drawPhase(from, len(parts) > 1)
-		if i+1 < len(parts) {
+		s.drawPhase(from, count > 1)
+		if i+1 < count {
 			s.repairAll(s.until)
 			from = until
 		}
 	}
-}
-
-// phaseEnds splits the period of random faults into equal phases, and returns the time at which
-// each ends.
-func (s *swarm) phaseEnds() (ends []time.Duration) {
-	settings := s.run.Swarm
-	count := max(1, (settings.Until-settings.From)/minPhaseLength)
-	for i := range count {
-		ends = append(ends, settings.From+(settings.Until-settings.From)*(i+1)/count)
-	}
-	return ends
 }
 
 // recoveryTime returns how long the cluster is left without faults between two periods of random

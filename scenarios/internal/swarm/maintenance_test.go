@@ -16,7 +16,7 @@ func TestRandomEditsKeepANodesOwnParameters(t *testing.T) {
 		run := consensusRun(sim.FaultEdit, sim.FaultPartition)
 		run.Subject = nil
 		run.Timeline = []spec.Entry{{Action: spec.Edit{Node: node, Parameters: map[string]string{"batch": "7"}}}}
-		for _, entry := range Draw(run, protocol, Style{}, Limits{}, seed, sim.Stream(seed, "", 0)).Entries {
+		for _, entry := range Draw(run, protocol, Style{}, Limits{}, seed, sim.Stream(seed, "", 0)).Timeline {
 			if edit, ok := entry.Action.(spec.Edit); ok && edit.Node == node && entry.At > 0 {
 				edits++
 				if edit.Parameters["batch"] != "7" {
@@ -43,7 +43,7 @@ func TestRandomEditsGiveUpNoGuarantee(t *testing.T) {
 	for seed := range uint64(40) {
 		run := consensusRun(sim.FaultEdit)
 		run.Subject = nil
-		for _, entry := range Draw(run, protocol, Style{}, Limits{}, seed, sim.Stream(seed, "", 0)).Entries {
+		for _, entry := range Draw(run, protocol, Style{}, Limits{}, seed, sim.Stream(seed, "", 0)).Timeline {
 			if edit, ok := entry.Action.(spec.Edit); ok {
 				edits++
 				if edit.Parameters["backoff"] == "off" {

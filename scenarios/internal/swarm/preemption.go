@@ -22,7 +22,6 @@ func takePreemption(run *spec.Run) bool {
 // whereas a race needs one goroutine to wait while the others go on. So the more lines a run has pauses at, the
 // rarer and the shorter they are.
 func (s *swarm) drawPreemption() {
-	const percent = spec.OneMillion / 100
 	settings := s.run.Swarm
 	s.Random = StreamOf(s.run, s.seed, "preemption")
 	if len(settings.Faults) > 0 && s.OneIn(5) {

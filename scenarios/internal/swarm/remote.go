@@ -36,7 +36,7 @@ func (s *swarm) remoteJobs() (all []maintenanceJob) {
 		})
 	}
 	isolate := func(length time.Duration) spec.Action {
-		return spec.Partition{Shape: spec.ShapeGroups, Groups: [][]spec.Target{{target}, {{Role: spec.Rest}}}, For: length}
+		return spec.Partition{Cut: Isolate(target), For: length}
 	}
 	lagging := func() {
 		if s.allows(sim.FaultPartition) && s.allows(sim.FaultLinks) && s.nodes >= 2 {
@@ -111,11 +111,7 @@ func (s *swarm) drawOutage(calm, at, end time.Duration) {
 // isolateLate delays what a node receives, and then cuts off what it sends. It hears the others for longer than they hear it, so
 // a leader learns only late that it has been replaced.
 func (s *swarm) isolateLate(node spec.Target, at time.Duration) bool {
-	var inbound, outbound []spec.TargetPair
-	for id := range protocols.NodeID(s.nodes) {
-		peer := spec.Target{Node: id + 1}
-		inbound, outbound = append(inbound, spec.TargetPair{From: peer, To: node}), append(outbound, spec.TargetPair{From: node, To: peer})
-	}
+	outbound, inbound := linksBetween(node, s.run.Cluster.IDs())
 	length := s.until - at - time.Millisecond
 	delay := s.Between(length/10, length/5)
 	s.add(at, spec.LinksChange{Change: spec.ConditionsChange{Delay: new(network.ConstantDelay(delay))}, Pairs: inbound, For: length})

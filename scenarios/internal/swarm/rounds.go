@@ -25,7 +25,7 @@ func (s *swarm) drawSelectiveRounds(at time.Duration) time.Duration {
 	s.addBurst(at-timeout/2, timeout)
 	var previous protocols.NodeID
 	for range 3 + s.Below(4) {
-		order := slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return int(id) > s.servers() })
+		order := s.shuffleServers()
 		if order[0] == previous {
 			slices.Reverse(order)
 		}
@@ -47,25 +47,22 @@ func (s *swarm) drawSelectiveRounds(at time.Duration) time.Duration {
 		at += length
 	}
 	if at > start && !s.can.IsOpaque {
-		s.holdOneType(start, at-start)
+		all := spec.Cut{Shape: spec.ShapeGroups, Groups: slices.Collect(slices.Chunk(spec.Targets(s.run.Cluster.IDs()), 1))}
+		s.holdOneType(start, spec.Hold{Links: all, For: at - start})
 	}
 	return at + timeout/2
 }
 
-// holdOneType holds, on all links, one of the types of message that are sent from the given time on.
-func (s *swarm) holdOneType(at, length time.Duration) {
-	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapeGroups}, Only: spec.ThatType, For: length}
-	for id := range protocols.NodeID(s.nodes) {
-		hold.Links.Groups = append(hold.Links.Groups, []spec.Target{{Node: id + 1}})
-	}
+// holdOneType adds a hold that applies to one of the types of message that are sent from the given time on.
+func (s *swarm) holdOneType(at time.Duration, hold spec.Hold) {
+	hold.Only = spec.ThatType
 	event := &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.Below(typesMax)}
-	s.addInPeriod(spec.Entry{At: at, On: event, Within: (length / 2).Truncate(time.Microsecond), Action: hold})
+	s.addInPeriod(spec.Entry{At: at, On: event, Within: (hold.For / 2).Truncate(time.Microsecond), Action: hold})
 }
 
 // drawIsolatedCommit lets requests compete on links that lose and reorder messages, and cuts off a node as soon as it has
 // applied one. It cannot tell the others then, who must find that entry from their own votes alone.
 func (s *swarm) drawIsolatedCommit(at time.Duration) time.Duration {
-	const percent = spec.OneMillion / 100
 	timeout := s.failureTimeout()
 	s.addBurst(at, timeout/4)
 	if s.run.Links.Kind == protocols.Datagram {
@@ -79,7 +76,9 @@ func (s *swarm) drawIsolatedCommit(at time.Duration) time.Duration {
 		event = &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.Below(typesMax)}
 	}
 	if s.run.Links.Kind == protocols.Datagram && !s.can.IsOpaque {
-		s.holdOneMessage(at, timeout, event)
+		// One message that some node sends to the others is outdated when the event releases it.
+		outgoing, _ := s.linksOf(thatNode)
+		s.holdOneType(at, spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs, Pairs: outgoing}, First: 1, For: timeout, Until: event})
 	}
 	absence := s.Between(timeout, 3*timeout/2)
 	if s.leaderNote() != "" { // The others need time for an election.
@@ -87,14 +86,4 @@ func (s *swarm) drawIsolatedCommit(at time.Duration) time.Duration {
 	}
 	s.addInPeriod(spec.Entry{At: at, On: event, Within: timeout, Action: spec.Partition{Cut: s.drawMinorityWith(thatNode), For: absence}})
 	return at + absence
-}
-
-// holdOneMessage holds a message that some node sends to the others, so that it is outdated when the given event releases it.
-func (s *swarm) holdOneMessage(at, length time.Duration, until *spec.Event) {
-	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs}, Only: spec.ThatType, First: 1, For: length, Until: until}
-	for id := range protocols.NodeID(s.servers()) {
-		hold.Links.Pairs = append(hold.Links.Pairs, spec.TargetPair{From: thatNode, To: spec.Target{Node: id + 1}})
-	}
-	event := &spec.Event{Send: spec.AnyName, Distinct: true, Count: 1 + s.Below(typesMax)}
-	s.addInPeriod(spec.Entry{At: at, On: event, Within: (length / 2).Truncate(time.Microsecond), Action: hold})
 }

@@ -232,7 +232,6 @@ func (s *swarm) drawShortTerms(at time.Duration) time.Duration {
 // drawUnreliableLinks makes all links lose messages and delay some for up to three elections, while other patterns go on.
 // Nodes then get requests and replies that later ones have overtaken.
 func (s *swarm) drawUnreliableLinks(at time.Duration) time.Duration {
-	const percent = spec.OneMillion / 100
 	election := s.electionTime()
 	change := spec.ConditionsChange{Loss: new(network.Probability(s.Below(20) * percent))}
 	change.Reorder.Chance = new(network.Probability((10 + s.Below(70)) * percent))
@@ -250,10 +249,8 @@ func (s *swarm) drawReelection(at time.Duration) time.Duration {
 	election := s.electionTime()
 	absence := s.Between(2*election/3, election)
 	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: Isolate(spec.Target{Role: spec.Follower}), For: absence}})
-	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs}, First: 1 + s.Below(3), For: 3 * election / 2, Until: &spec.Event{Note: s.leaderNote()}}
-	for id := range protocols.NodeID(s.servers()) {
-		hold.Links.Pairs = append(hold.Links.Pairs, spec.TargetPair{From: spec.Target{Node: id + 1}, To: currentLeader})
-	}
+	_, incoming := s.linksOf(currentLeader)
+	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs, Pairs: incoming}, First: 1 + s.Below(3), For: 3 * election / 2, Until: &spec.Event{Note: s.leaderNote()}}
 	s.addInPeriod(spec.Entry{At: at + absence - election/3, Action: hold})
 	return at + absence + election/2
 }
@@ -263,13 +260,7 @@ func (s *swarm) drawReelection(at time.Duration) time.Duration {
 // entries by then, which it overwrites if it counts those votes.
 func (s *swarm) drawLateVotes(at time.Duration) time.Duration {
 	timeout, node := s.failureTimeout(), s.drawServer()
-	inbound, outbound := spec.Cut{Shape: spec.ShapePairs}, spec.Cut{Shape: spec.ShapePairs}
-	for id := range protocols.NodeID(s.servers()) {
-		if peer := (spec.Target{Node: id + 1}); peer != node {
-			inbound.Pairs = append(inbound.Pairs, spec.TargetPair{From: peer, To: node})
-			outbound.Pairs = append(outbound.Pairs, spec.TargetPair{From: node, To: peer})
-		}
-	}
+	outgoing, incoming := s.linksOf(node)
 	heard, unheard := s.Between(3*timeout/2, 2*timeout), s.Between(timeout, 2*timeout)
 	leaderless := heard + unheard
 	if !s.OneIn(3) {
@@ -277,8 +268,8 @@ func (s *swarm) drawLateVotes(at time.Duration) time.Duration {
 		unheard += 3 * timeout
 	}
 	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: Isolate(currentLeader), For: leaderless}})
-	s.addInPeriod(spec.Entry{At: at, Action: spec.Hold{Links: inbound, For: heard + unheard}})
-	s.addInPeriod(spec.Entry{At: at + heard, Action: spec.Partition{Cut: outbound, For: unheard}})
+	s.addInPeriod(spec.Entry{At: at, Action: spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs, Pairs: incoming}, For: heard + unheard}})
+	s.addInPeriod(spec.Entry{At: at + heard, Action: spec.Partition{Shape: spec.ShapePairs, Pairs: outgoing, For: unheard}})
 	return at + heard + unheard + 2*timeout
 }
 
@@ -321,9 +312,9 @@ func (s *swarm) drawLateAfterRestart(at time.Duration) time.Duration {
 // meanwhile. It reaches one bare majority before the crash and another one afterwards, so no other node
 // can remind it of what it has promised.
 func (s *swarm) drawLostWrites(at time.Duration) time.Duration {
-	timeout, initial := s.failureTimeout(), votersOf(s.run, s.protocol)
+	timeout := s.failureTimeout()
 	stall, aftermath := s.Between(timeout, 3*timeout), s.Between(2*timeout, 4*timeout)
-	voters := spec.Targets(slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(initial, id) }))
+	voters := spec.Targets(s.shuffleVoters())
 	node, minority := voters[0], (len(voters)-1)/2
 	s.addInPeriod(spec.Entry{At: at, Action: spec.DiskFault{Node: node, Hung: true, For: stall}})
 	if downtime := s.Between(timeout/100, timeout/4); !s.OneIn(4) && s.reserveDowntime(s.drawNode(), at, downtime) {
@@ -347,8 +338,7 @@ func (s *swarm) drawLostWrites(at time.Duration) time.Duration {
 // drawRollingReplacement gives one server after another an empty disk, usually slowly enough for each to be repaired.
 // It may first make the last of them the leader, whose knowledge of all other disks then becomes outdated.
 func (s *swarm) drawRollingReplacement(at time.Duration) time.Duration {
-	timeout, order := s.failureTimeout(), s.shuffleNodes()
-	order = slices.DeleteFunc(order, func(id protocols.NodeID) bool { return int(id) > s.servers() })
+	timeout, order := s.failureTimeout(), s.shuffleServers()
 	if s.OneIn(2) {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: spec.Target{Node: order[len(order)-1]}}})
 		at += timeout
@@ -371,8 +361,8 @@ const DamagedLog = "damaged-log"
 // drawDamagedLog damages the disk of a voter that is needed, because a minority is cut off. No leader can then bring it up to
 // date, so it must fetch what it has lost from its peers. Usually it has led and has the longest log, so no other node can lead.
 func (s *swarm) drawDamagedLog(at time.Duration) time.Duration {
-	timeout, initial := s.failureTimeout(), votersOf(s.run, s.protocol)
-	voters := spec.Targets(slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(initial, id) }))
+	timeout := s.failureTimeout()
+	voters := spec.Targets(s.shuffleVoters())
 	node, minority := voters[0], voters[1:1+(len(voters)-1)/2]
 	cutAt := at + s.Between(timeout/2, timeout)
 	crashAt := cutAt + s.Between(timeout/8, timeout/2)
@@ -441,7 +431,7 @@ func (s *swarm) drawServer() spec.Target { return spec.Target{Node: s.toServer(s
 
 // drawMembers returns a change to a random set of at most count servers.
 func (s *swarm) drawMembers(count int) spec.Reconfigure {
-	servers := slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return int(id) > s.servers() })
+	servers := s.shuffleServers()
 	return spec.Reconfigure{Members: spec.Targets(servers[:min(count, len(servers))]), MinMembers: 1}
 }
 

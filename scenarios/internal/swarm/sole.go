@@ -35,17 +35,6 @@ func (s *swarm) drawVoter() spec.Target {
 	return spec.Target{Node: s.Pick(voters...)}
 }
 
-// linksOf returns the links from a node to all other servers, and those in the opposite direction.
-func (s *swarm) linksOf(node spec.Target) (outgoing, incoming []spec.TargetPair) {
-	for id := range protocols.NodeID(s.servers()) {
-		if peer := (spec.Target{Node: id + 1}); peer != node {
-			outgoing = append(outgoing, spec.TargetPair{From: node, To: peer})
-			incoming = append(incoming, spec.TargetPair{From: peer, To: node})
-		}
-	}
-	return outgoing, incoming
-}
-
 // slowLinksOf returns a fault that delays a node's messages in both directions. With a length of 0 it never ends.
 func (s *swarm) slowLinksOf(node spec.Target, delay, length time.Duration) spec.LinksChange {
 	slow := spec.ConditionsChange{Delay: new(network.UniformDelay(delay*9/10, delay))}
@@ -190,8 +179,7 @@ func (s *swarm) cutWithoutQuorum() spec.Cut {
 // halts instead must do so without a panic or a storm of messages.
 func (s *swarm) drawRollback(at time.Duration) time.Duration {
 	timeout := s.timeoutWithin(at, 24)
-	isLearner := func(id protocols.NodeID) bool { return !slices.Contains(votersOf(s.run, s.protocol), id) }
-	voters := spec.Targets(slices.DeleteFunc(s.shuffleNodes(), isLearner))
+	voters := spec.Targets(s.shuffleVoters())
 	minority := (len(voters) - 1) / 2
 	backupAt := at + s.Between(2*timeout, 5*timeout)
 	rollbackAt := backupAt + s.Between(2*timeout, 8*timeout)

@@ -3,6 +3,7 @@
 package swarm
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -10,18 +11,6 @@ import (
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
-
-// Faults is the result of Draw.
-type Faults struct {
-	// Entries is not sorted.
-	Entries []spec.Entry
-	// Bursts holds the additional requests that accompany the faults.
-	Bursts []spec.Generator
-	// Clients has the run's own, and those that a pattern adds.
-	Clients []spec.Client
-	// Bandwidth is that of the links, which an overload limits.
-	Bandwidth uint64
-}
 
 // Style holds the choices that all faults of one run share.
 type Style struct {
@@ -33,10 +22,10 @@ type Style struct {
 	ExploresExtremes bool
 }
 
-// Draw returns random faults for a run whose cluster is settled. In its first part they come from a random subset of the allowed
-// kinds, and only safety is required. In the second part, a random majority is healthy and must make progress, while the
-// other nodes may stay faulty.
-func Draw(run spec.Run, protocol protocols.Protocol, style Style, limits Limits, seed uint64, random sim.Random) Faults {
+// Draw adds random faults, and the requests that accompany them, to a run whose cluster is settled. In its first part they come
+// from a random subset of the allowed kinds, and only safety is required. In the second part, a random majority is healthy and
+// must make progress, while the other nodes may stay faulty. Entries with the same time keep the order in which they were added.
+func Draw(run spec.Run, protocol protocols.Protocol, style Style, limits Limits, seed uint64, random sim.Random) spec.Run {
 	s := &swarm{
 		Random: random, Style: style, Limits: limits, forms: StreamOf(&run, seed, "forms"),
 		run: &run, protocol: protocol, can: run.Capabilities(), seed: seed, nodes: len(run.Cluster.Nodes),
@@ -49,7 +38,10 @@ func Draw(run spec.Run, protocol protocols.Protocol, style Style, limits Limits,
 	for i := range s.bursts {
 		s.bursts[i].Until = min(s.bursts[i].Until, run.Until)
 	}
-	return Faults{s.entries, s.bursts, run.Clients, run.Links.Default.Bandwidth}
+	run.Timeline = slices.Concat(run.Timeline, s.entries)
+	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
+	run.Random, run.Swarm = slices.Concat(run.Random, s.bursts), spec.Swarm{}
+	return run
 }
 
 // InitialEdits returns the entries of a timeline that give nodes parameters of their own before they first start.
@@ -494,4 +486,13 @@ func (s *swarm) shuffleNodes() []protocols.NodeID {
 		order[i], order[j] = order[j], order[i]
 	}
 	return order
+}
+
+func (s *swarm) shuffleServers() []protocols.NodeID {
+	return slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return int(id) > s.servers() })
+}
+
+func (s *swarm) shuffleVoters() []protocols.NodeID {
+	voters := votersOf(s.run, s.protocol)
+	return slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(voters, id) })
 }
