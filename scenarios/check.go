@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"runtime"
 	"slices"
 	"time"
@@ -83,9 +82,7 @@ func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOption
 	run := scenario.Runs[at]
 	// Faults before the start must not count towards the default bounds. The model rejects an invalid time.
 	if from, err := time.ParseDuration(options.Settings["from"]); err == nil && from >= 0 && from <= run.Until {
-		run.Check = map[string]string{}
-		maps.Copy(run.Check, scenario.Runs[at].Check)
-		run.Check["from"] = options.Settings["from"]
+		run.Check = spec.Overlay(run.Check, map[string]string{"from": options.Settings["from"]})
 	}
 	definition, err := l.ScenarioModel(scenario, &run, options.Mutant)
 	if err != nil {

@@ -3,7 +3,6 @@ package applications
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"quorumlab/scenarios/internal/plan"
@@ -62,12 +61,7 @@ func (r *recipeRun) writeFaults() {
 }
 
 // serverNames returns the names of the servers.
-func (r *recipeRun) serverNames() (names []string) {
-	for i := range r.servers {
-		names = append(names, "n"+strconv.Itoa(i+1))
-	}
-	return names
-}
+func (r *recipeRun) serverNames() []string { return spec.NumberedNames("n", r.servers) }
 
 // drawFault returns a fault of the named node that will last for length.
 func (r *recipeRun) drawFault(node string, length time.Duration) spec.Mapping {

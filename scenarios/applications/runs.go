@@ -109,10 +109,8 @@ func (r *recipeRun) writeNodes() {
 
 // add adds count nodes that run an application of the given kind, and returns their names.
 func (r *recipeRun) add(kind string, count int) []string {
-	for i := range count {
-		r.applications[kind] = append(r.applications[kind], kind+strconv.Itoa(i+1))
-	}
-	return slices.Clip(r.applications[kind])
+	r.applications[kind] = spec.NumberedNames(kind, count)
+	return r.applications[kind]
 }
 
 // drawTicks gives a parameter one of the given numbers of ticks, and returns it as a duration.

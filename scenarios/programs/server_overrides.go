@@ -1,7 +1,6 @@
 package programs
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -73,8 +72,6 @@ func waiveServerProperties(run *spec.Run) {
 	settings, _ := realserver.ParseSettings(run.Program.Settings) // The parser of scenarios has validated them.
 	guarantees := settings.NewProtocol().Lab.Guarantees(settings.Config(run.Cluster.IDs()))
 	if slices.Contains(guarantees.Waived, property.Linearizable) {
-		expected := map[string]string{property.Linearizable: expect.Any}
-		maps.Copy(expected, run.Expect.Properties)
-		run.Expect.Properties = expected
+		run.Expect.Properties = spec.Overlay(map[string]string{property.Linearizable: expect.Any}, run.Expect.Properties)
 	}
 }

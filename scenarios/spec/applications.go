@@ -31,7 +31,7 @@ func (a *Applications) decode(d *decoder, t *tree) {
 				d.fail(e.value.position, plural(count, e.key), "1 to 2500", "")
 				continue
 			}
-			names = numberedNames(e.key, count)
+			names = NumberedNames(e.key, count)
 		default:
 			names, _ = d.namesOrCount(e.value)
 		}

@@ -3,7 +3,6 @@ package spec
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -62,7 +61,7 @@ const (
 // the application nodes. It also checks that the protocol accepts this cluster.
 func (c *Cluster) decode(d *decoder, t *tree) {
 	*c = Cluster{
-		Nodes: nodesNamed(numberedNames("n", 3)), Tick: 200 * time.Millisecond,
+		Nodes: nodesNamed(NumberedNames("n", 3)), Tick: 200 * time.Millisecond,
 		Disk: Disk{Latency: network.UniformDelay(200*time.Microsecond, 2*time.Millisecond)},
 	}
 	if d.run.Protocol == NoProtocol {
@@ -164,9 +163,9 @@ func (d *decoder) nodes(t *tree) []Node {
 		return nil
 	case count < 1 || count > maxNodes:
 		d.fail(t.position, plural(count, "node"), "1 to 99 nodes", "")
-		return nodesNamed(numberedNames("n", 1))
+		return nodesNamed(NumberedNames("n", 1))
 	case t.kind == kindNumber:
-		return nodesNamed(numberedNames("n", count))
+		return nodesNamed(NumberedNames("n", count))
 	}
 	for i, name := range names {
 		if slices.Contains(reservedNames(), name) {
@@ -284,8 +283,7 @@ func (d *decoder) protocolConfig(own map[string]string) protocols.Config {
 	for _, p := range d.protocol.Parameters {
 		config.Parameters[p.Name] = p.Default
 	}
-	maps.Copy(config.Parameters, d.run.Parameters)
-	maps.Copy(config.Parameters, own)
+	config.Parameters = Overlay(config.Parameters, d.run.Parameters, own)
 	return config
 }
 

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -211,4 +212,13 @@ func merge(base, override *tree, isTopLevel bool) *tree {
 		}
 	}
 	return merged
+}
+
+// Overlay returns a new map with the entries of all layers, such as parameters. Later layers win. The result is never nil.
+func Overlay(layers ...map[string]string) map[string]string {
+	all := map[string]string{}
+	for _, layer := range layers {
+		maps.Copy(all, layer)
+	}
+	return all
 }

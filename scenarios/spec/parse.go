@@ -350,9 +350,9 @@ func (d *decoder) validateChoices(protocol protocols.Protocol, t *tree) {
 	}
 }
 
-// numberedNames returns count names that consist of prefix and a number from 1, such as n1, n2 and
+// NumberedNames returns count names that consist of prefix and a number from 1, such as n1, n2 and
 // n3.
-func numberedNames(prefix string, count int) []string {
+func NumberedNames(prefix string, count int) []string {
 	names := make([]string, count)
 	for i := range names {
 		names[i] = prefix + strconv.Itoa(i+1)

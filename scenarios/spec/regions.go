@@ -38,7 +38,7 @@ func (r *Regions) decode(d *decoder, t *tree) {
 			return
 		}
 		if nodes == nil && count > 0 {
-			nodes = numberedNames(e.key, count)
+			nodes = NumberedNames(e.key, count)
 		}
 		for _, name := range append([]string{e.key}, nodes...) {
 			if slices.Contains(taken, name) || !namePattern().MatchString(name) {

@@ -374,9 +374,9 @@ func (k *keyList) decode(d *decoder, t *tree) {
 // If the nodes run an external, Maelstrom-style program, the names are 1, 2 and so on.
 func (d *decoder) numberedKeys(count int) keyList {
 	if d.run.Capabilities().HasOwnWorkload {
-		return numberedNames("", count)
+		return NumberedNames("", count)
 	}
-	return numberedNames("k", count)
+	return NumberedNames("k", count)
 }
 
 // operationMix holds the relative frequencies of the kinds of random client operation. A scenario

@@ -95,9 +95,7 @@ func (d *protocolDraft) drawApplications() {
 		set := d.Pick(sets...)
 		d.applications = spec.Applications{}
 		for _, kind := range slices.Sorted(maps.Keys(set)) {
-			for i := range 1 + max(d.Below(set[kind]), d.Below(set[kind])) {
-				d.applications[kind] = append(d.applications[kind], kind+strconv.Itoa(i+1))
-			}
+			d.applications[kind] = spec.NumberedNames(kind, 1+max(d.Below(set[kind]), d.Below(set[kind])))
 		}
 	}
 	d.combined, _ = d.planner.vocabulary.Protocol(&spec.Run{Protocol: d.Protocol.Name, Applications: d.applications})

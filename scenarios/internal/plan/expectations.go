@@ -51,8 +51,7 @@ func waiveUnderDrawnParameters(run *spec.Run, protocol protocols.Protocol, writt
 	}
 	var culprits []string
 	for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
-		changed := map[string]string{}
-		maps.Copy(changed, written)
+		changed := spec.Overlay(written)
 		if changed[name] = run.Parameters[name]; !isLive(changed) {
 			culprits = append(culprits, name+"="+changed[name])
 		}
@@ -100,9 +99,7 @@ func (s *stages) waiveUnderDataLoss(run *spec.Run) {
 		}
 		return i18n.Message{}
 	})
-	if run.Expect.Properties == nil {
-		run.Expect.Properties = map[string]string{}
-	}
+	run.Expect.Properties = spec.Overlay(run.Expect.Properties)
 	for _, name := range waived { // These may be expected to hold although the scenario does not name them.
 		if run.Expect.Properties[name] == "" {
 			run.Expect.Properties[name] = expect.Any

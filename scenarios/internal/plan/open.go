@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -134,8 +133,7 @@ func (s *stages) drawParameters(given map[string]string) map[string]string {
 			drawn[p.Name] = s.Pick(p.SwarmValues...)
 		}
 	}
-	maps.Copy(drawn, given)
-	return drawn
+	return spec.Overlay(drawn, given)
 }
 
 // withTiming gives half of the runs random delays of links and disks, because constant timing hides bugs.

@@ -189,8 +189,7 @@ func (d *protocolDraft) expect(run *spec.Run) {
 			expected[name] = expect.Any
 		}
 	}
-	maps.Copy(expected, run.Expect.Properties)
-	run.Expect.Properties = expected
+	run.Expect.Properties = spec.Overlay(expected, run.Expect.Properties)
 	if run.Liveness == 0 && !slices.Contains(waived, property.Liveness) {
 		run.Liveness = d.liveness
 	}

@@ -81,8 +81,7 @@ func (s *stages) slow(run spec.Run) spec.Run {
 	if len(run.Script) > 0 {
 		run.Liveness = half
 	}
-	expected := map[string]string{}
-	maps.Copy(expected, run.Expect.Properties)
+	expected := spec.Overlay(run.Expect.Properties)
 	maps.DeleteFunc(expected, func(name, _ string) bool { return property.NeedsEnd(name) || name == property.SessionExpiry }) // The clients are busy until the end.
 	if s.protocol.HasLeader() {
 		expected[property.Liveness] = expect.Holds
@@ -119,8 +118,7 @@ func (s *stages) slowDelay(limit time.Duration) network.Distribution {
 // commitLatency. It also returns the longest of those minimums.
 func RaiseTimeouts(protocol protocols.Protocol, given map[string]string, tick, commitLatency time.Duration) (raised map[string]string, longest time.Duration) {
 	values, _ := protocols.ParameterValues(protocol, given) // If one is invalid, there are no minimums.
-	minimums, raised := minimumTimeouts(protocol, given), map[string]string{}
-	maps.Copy(raised, given)
+	minimums, raised := minimumTimeouts(protocol, given), spec.Overlay(given)
 	for _, name := range slices.Sorted(maps.Keys(minimums)) {
 		needed := int((time.Duration(minimums[name])*commitLatency+tick-1)/tick) + 2 // A timer that counts ticks may fire up to a tick early.
 		if value, _ := strconv.Atoi(values[name]); value < needed {

@@ -38,9 +38,7 @@ const lateProbesMax = 30
 func (d *protocolDraft) writeWorkload() {
 	places := d.applications[clientApplication]
 	if d.applications == nil {
-		for _, id := range d.config.Nodes {
-			places = append(places, "n"+strconv.Itoa(int(id)))
-		}
+		places = spec.NumberedNames("n", len(d.config.Nodes))
 	}
 	if places == nil {
 		return // The applications are the workload.
@@ -50,10 +48,9 @@ func (d *protocolDraft) writeWorkload() {
 		clientTimeout *= 4 // An application retries by itself.
 	}
 	var clients []spec.Mapping
-	var loaders, probes []string
 	first := d.Below(len(places))
-	for i := range d.drawLoaderCount() {
-		loaders = append(loaders, "c"+strconv.Itoa(i+1))
+	loaders, probes := spec.NumberedNames("c", d.drawLoaderCount()), spec.NumberedNames(probePrefix, len(places))
+	for i := range loaders {
 		place := places[(first+i)%len(places)]
 		if i >= 2 && d.mayRetry() && !d.IsFixed("cluster.nodes") && d.OneIn(insistentClients) {
 			clients = append(clients, d.insistentClient(loaders[i], place))
@@ -62,7 +59,6 @@ func (d *protocolDraft) writeWorkload() {
 		clients = append(clients, d.drawClient(loaders[i], place, clientTimeout*d.Pick[time.Duration](1, 2, 2, 4, 12)/4))
 	}
 	for i, place := range places {
-		probes = append(probes, probePrefix+strconv.Itoa(i+1))
 		clients = append(clients, d.drawClient(probes[i], place, 2*clientTimeout))
 	}
 	d.Set("clients", clients)

@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 )
 
 // Subject is what the model checker examines: a protocol, possibly with a planted bug, and the
@@ -106,7 +107,8 @@ func (s *Subject) newClusterModel(values explore.Values) (explore.Model, error) 
 	}
 	keyCount := 2 * nodeCount // With this many keys, most nodes own at least one.
 	if given["ranges"] == onePerNode {
-		keyCount, given["ranges"] = nodeCount, oneKeyPerNode(nodeCount)
+		// The parameter lists the boundaries between the nodes' ranges, so node 1 owns the key k1, node 2 owns k2, and so on.
+		keyCount, given["ranges"] = nodeCount, strings.Join(spec.NumberedNames("k", nodeCount)[1:], ",")
 	}
 	var err error
 	if config.Parameters, err = protocols.ParameterValues(protocol, given); err != nil {
@@ -149,20 +151,6 @@ func (s *Subject) newClusterModel(values explore.Values) (explore.Model, error) 
 // onePerNode is a special value of the commit protocols' parameter "ranges", which assigns keys to
 // nodes. It makes each node of a model-checked cluster own exactly one key.
 const onePerNode = "nodes"
-
-// oneKeyPerNode returns a value for the commit protocols' parameter "ranges", which lists the
-// boundaries between the nodes' key ranges. With that value, node 1 owns the key k1, node 2 owns
-// k2, and so on.
-func oneKeyPerNode(nodeCount int) string {
-	var boundaries []string
-	for i := 1; i < nodeCount; i++ {
-		boundaries = append(boundaries, keyName(i))
-	}
-	return strings.Join(boundaries, ",")
-}
-
-// keyName returns the name of the key with index i, which is "k1" for 0.
-func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
 
 // newClient returns the client with index i, counted from 0, for a model-checked cluster. The
 // second argument holds the model's settings, which determine which nodes the client contacts and
@@ -215,12 +203,12 @@ func UsesTransactions(protocol protocols.Protocol) bool {
 // spreadOverKeys turns a command into a transaction on the keys k1, k2 and so on. A read reads each of them,
 // a write appends to each, and a compare-and-set does both.
 func spreadOverKeys(command kv.Command, keyCount int) (t kv.Transaction) {
-	for k := range keyCount {
+	for _, key := range spec.NumberedNames("k", keyCount) {
 		if command.Op != kv.Put {
-			t.Commands = append(t.Commands, kv.Command{Op: kv.Get, Key: keyName(k)})
+			t.Commands = append(t.Commands, kv.Command{Op: kv.Get, Key: key})
 		}
 		if command.Op != kv.Get {
-			t.Commands = append(t.Commands, kv.Command{Op: kv.Append, Key: keyName(k), Value: command.Value})
+			t.Commands = append(t.Commands, kv.Command{Op: kv.Append, Key: key, Value: command.Value})
 		}
 	}
 	return t

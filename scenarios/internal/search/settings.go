@@ -186,11 +186,10 @@ func ValidateCheckBounds(protocol protocols.Protocol, specification *Specificati
 // defaults goes from a setting's name to its new default. If several maps name one setting, the
 // last map wins.
 func withDefaults(settings []explore.Parameter, defaults ...map[string]string) []explore.Parameter {
+	values := spec.Overlay(defaults...)
 	for i := range settings {
-		for _, values := range defaults {
-			if value, ok := values[settings[i].Name]; ok {
-				settings[i].Default = value
-			}
+		if value, ok := values[settings[i].Name]; ok {
+			settings[i].Default = value
 		}
 	}
 	return settings

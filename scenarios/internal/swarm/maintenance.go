@@ -220,9 +220,7 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	if s.Below(2) == 0 && s.allows(sim.FaultEdit) {
 		edit.Tick = s.Between(tick/2, 2*tick)
 	}
-	edited := map[string]string{}
-	maps.Copy(edited, s.run.Parameters)
-	maps.Copy(edited, initial.Parameters)
+	edited := spec.Overlay(s.run.Parameters, initial.Parameters)
 	for _, p := range s.protocol.Parameters {
 		if _, set := edited[p.Name]; tunes && !set && !s.KeepsParameters && len(p.SwarmValues) > 0 && s.Below(3) == 0 {
 			if edit.Parameters == nil {

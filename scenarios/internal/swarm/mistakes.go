@@ -1,7 +1,6 @@
 package swarm
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -18,8 +17,7 @@ func (s *swarm) drawMistake(correct spec.Edit, at, duration time.Duration) bool 
 	}
 	p := s.Pick(parameters...)
 	wrong := correct
-	wrong.Parameters = map[string]string{}
-	maps.Copy(wrong.Parameters, correct.Parameters)
+	wrong.Parameters = spec.Overlay(correct.Parameters)
 	wrong.Parameters[p.Name] = s.Pick(p.WrongValues...)
 	restartWith := func(at time.Duration, edit spec.Edit) {
 		s.add(at, edit)

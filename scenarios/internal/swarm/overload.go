@@ -68,10 +68,7 @@ func (s *swarm) drawContention(clients []protocols.ClientID, at time.Duration) t
 		load.Until, load.Interval = at+24*timeout, timeout/2
 		load.Mix = []spec.Weight{{Kind: spec.Transaction, Weight: 1}}
 		load.AlsoRead = 0
-		load.Keys = nil
-		for i := range 16 * overloadClients {
-			load.Keys = append(load.Keys, "crowd"+strconv.Itoa(i+1))
-		}
+		load.Keys = spec.NumberedNames("crowd", 16*overloadClients)
 	}
 	s.bursts = append(s.bursts, load)
 	for range s.Below(4) {

@@ -207,9 +207,7 @@ func (s *shrinker) deservesMoreWork() bool {
 func (s *shrinker) expectInvariant() {
 	protocol, err := s.runner.Catalog.Lookup(s.run.Protocol)
 	if err == nil && (isIdle(s.result) || len(s.run.Script) == 0) && protocols.IndexOfInvariant(protocol.Lab.Invariants, s.failure.Property) >= 0 {
-		expected := map[string]string{s.failure.Property: expect.Holds}
-		maps.Copy(expected, s.run.Expect.Properties)
-		s.run.Expect.Properties = expected
+		s.run.Expect.Properties = spec.Overlay(map[string]string{s.failure.Property: expect.Holds}, s.run.Expect.Properties)
 	}
 }
 

@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -211,9 +210,7 @@ func (s *shrinker) removeActions() {
 	for length := len(actions); length > 0 && !s.isExhausted(); length /= 2 {
 		forEachPart(len(actions), len(actions)/length, func(from, to int) {
 			rest, candidate := slices.Concat(actions[:from], actions[to:]), s.run
-			candidate.Parameters = map[string]string{}
-			maps.Copy(candidate.Parameters, s.run.Parameters)
-			maps.Copy(candidate.Parameters, selecting(rest))
+			candidate.Parameters = spec.Overlay(s.run.Parameters, selecting(rest))
 			if s.try(candidate, 1) {
 				actions = rest
 			}
