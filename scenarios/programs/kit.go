@@ -56,20 +56,10 @@ func (*subject) Capabilities(run *spec.Run) spec.Capabilities {
 
 // Fit also leaves out the replacement of a disk, which few programs claim to survive.
 func (*subject) Fit(run *spec.Run, fault spec.Action) spec.Action {
-	switch f := fault.(type) {
-	case spec.DiskFault:
-		if f.ReplacesDisk() || !run.Program.Supports(f) {
-			return nil
-		}
-	case spec.Crash:
-		return run.Program.EffectiveCrash(f)
-	case spec.Core:
-		if f.Crash {
-			f.Keep = run.Program.EffectiveCrash(spec.Crash{Keep: f.Keep}).Keep
-		}
-		return f
+	if f, isDisk := fault.(spec.DiskFault); isDisk && (f.ReplacesDisk() || !run.Program.Supports(f)) {
+		return nil
 	}
-	return fault
+	return run.Program.EffectiveFault(fault)
 }
 
 func (*subject) Builtin(path string) *spec.BuiltinProgram {

@@ -91,9 +91,7 @@ func (d *decoder) validateSameAs(c *Client, earlier []Client, t *tree) {
 		return
 	}
 	originals := slices.DeleteFunc(slices.Clone(earlier), func(other Client) bool { return other.SameAs != "" })
-	if names := namesOf(originals, func(other Client) string { return other.Name }); !slices.Contains(names, c.SameAs) {
-		d.failUnknown(t.at("same-as"), "earlier client", c.SameAs, names)
-	}
+	d.requireKnown(t.at("same-as"), "earlier client", c.SameAs, clientNames(originals))
 }
 
 // completeClient fills in c.Name, c.Nodes (the nodes that the client may contact) and c.Side (its
@@ -193,7 +191,7 @@ func (d *decoder) client(t *tree) protocols.ClientID {
 	name := d.text(t, asName)
 	i := slices.IndexFunc(d.run.Clients, func(c Client) bool { return c.Name == name })
 	if i < 0 && d.resolving {
-		d.failUnknown(t.position, "client", name, namesOf(d.run.Clients, func(c Client) string { return c.Name }))
+		d.failUnknown(t.position, "client", name, clientNames(d.run.Clients))
 	}
 	return protocols.ClientID(i + 1)
 }
@@ -207,7 +205,9 @@ func (d *decoder) validateSide(side string, where position) {
 			known = append(known, client.Side)
 		}
 	}
-	if !slices.Contains(known, side) {
-		d.failUnknown(where, "side", side, known)
-	}
+	d.requireKnown(where, "side", side, known)
+}
+
+func clientNames(clients []Client) []string {
+	return namesOf(clients, func(c Client) string { return c.Name })
 }

@@ -70,6 +70,13 @@ func (d *decoder) failUnknown(where position, noun, name string, knownNames []st
 	d.fail(where, "the unknown "+noun+" "+quote(name), "one of "+joinNames(knownNames), didYouMean(name, knownNames))
 }
 
+// requireKnown calls failUnknown unless name is among knownNames.
+func (d *decoder) requireKnown(where position, noun, name string, knownNames []string) {
+	if !slices.Contains(knownNames, name) {
+		d.failUnknown(where, noun, name, knownNames)
+	}
+}
+
 // failIfResolving records an error in a scenario file, of the form "found …, expected …". It does
 // nothing during the decoder's first pass over the file, which checks only syntax and does not yet
 // know the names of nodes and clients.
@@ -302,8 +309,9 @@ func (d *decoder) decodeVariant(t *tree, forms []form, target any) string {
 // decodeForm fills the struct that target points to from the YAML mapping t, whose keys are those of
 // target and of the struct that form points to. Its result is that of decodeStructs.
 func (d *decoder) decodeForm(t *tree, form, target any) bool {
-	forEachFormField(form, target, assign) // Copy the defaults.
+	formValue, targetValue := reflect.ValueOf(form).Elem(), reflect.ValueOf(target).Elem()
+	forEachFormField(formValue, targetValue, assign) // Copy the defaults.
 	goesOn := d.decodeStructs(t, target, form)
-	forEachFormField(form, target, func(inForm, inTarget reflect.Value) { assign(inTarget, inForm) })
+	forEachFormField(formValue, targetValue, func(inForm, inTarget reflect.Value) { assign(inTarget, inForm) })
 	return goesOn
 }

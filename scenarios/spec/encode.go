@@ -62,7 +62,7 @@ func (m Mapping) YAML() string { return m.encode(encoder{}).block() }
 func (m Mapping) encode(e encoder) *tree {
 	t := newMapping()
 	for pair := range slices.Chunk(m, 2) {
-		t.put(pair[0].(string), e.encodeValue(reflect.ValueOf(pointerTo(pair[1])).Elem(), ""))
+		t.put(pair[0].(string), e.encodeCopy(pair[1]))
 	}
 	return t
 }
@@ -232,13 +232,16 @@ func (e encoder) encodeValue(v reflect.Value, syntax string) *tree {
 	return e.encodeScalar(v, syntax)
 }
 
+// encodeCopy is encodeValue for a value that is not addressable.
+func (e encoder) encodeCopy(value any) *tree {
+	return e.encodeValue(reflect.ValueOf(pointerTo(value)).Elem(), "")
+}
+
 // encodeMap returns a YAML mapping with the entries of the Go map v, sorted by key.
 func (e encoder) encodeMap(v reflect.Value) *tree {
 	values := map[string]*tree{}
 	for key, value := range v.Seq2() {
-		addressable := reflect.New(value.Type()).Elem()
-		addressable.Set(value)
-		values[key.String()] = e.encodeValue(addressable, "")
+		values[key.String()] = e.encodeCopy(value.Interface())
 	}
 	t := newMapping()
 	for _, key := range slices.Sorted(maps.Keys(values)) {
@@ -276,7 +279,7 @@ func (e encoder) encodeVariant(key string, forms []form, target any) *tree {
 
 // encodeForm is the inverse of decoder.decodeForm.
 func (e encoder) encodeForm(form, target any) *tree {
-	forEachFormField(form, target, assign)
+	forEachFormField(reflect.ValueOf(form).Elem(), reflect.ValueOf(target).Elem(), assign)
 	return e.encodeStructs(target, form)
 }
 

@@ -155,12 +155,11 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 		check.validate(d, t)
 	}
 	d.validateProgramFault(t, actionOf(written))
-	d.adaptDefaultKeep(written)
 	// A crash that waits for an fsync counts fsyncs from the start, unless the timeline is anchored.
 	e.FollowsPrevious = e.Within == 0 && (e.On != nil || t.entry("at") == nil && t.entry("on-fsync") == nil)
 	var entries []Entry
 	add := func() {
-		e.Action = actionOf(written)
+		e.Action = d.run.Program.EffectiveFault(actionOf(written)) // The default of `keep` would be refused once it is written out.
 		entries = append(entries, e)
 		if e.Within == 0 {
 			e.On = nil // The entries for further nodes or links follow at once.

@@ -165,11 +165,11 @@ func (e *Event) decode(d *decoder, t *tree) {
 			d.validateNoteKind(t, f.key, protocols.NoteKind(name))
 		}
 	case EventTruncate, EventSnapshot, EventFsync, EventCrash, EventRestart:
-		d.validateNameOrAny(where, "node", name, d.run.Cluster.Names())
+		d.requireKnown(where, "node", name, append(d.run.Cluster.Names(), AnyName))
 	case EventInvoke, EventReturn:
-		d.validateNameOrAny(where, "client", name, namesOf(d.run.Clients, func(c Client) string { return c.Name }))
+		d.requireKnown(where, "client", name, append(clientNames(d.run.Clients), AnyName))
 	case EventViolation:
-		d.validateNameOrAny(where, "property", name, d.propertyNames())
+		d.requireKnown(where, "property", name, append(d.propertyNames(), AnyName))
 	}
 }
 
@@ -202,14 +202,6 @@ func (e *Event) validateNumbers(d *decoder, t *tree) {
 	}
 	if e.Slot != "" && !slotSyntax().MatchString(e.Slot) {
 		d.fail(child(t, "slot").position, quote(e.Slot), `a log index such as 3, a zxid such as "1:2", or a transaction such as 1.4`, "")
-	}
-}
-
-// validateNameOrAny reports an error at where unless name is AnyName or one of knownNames. noun says
-// what the name stands for, such as "node".
-func (d *decoder) validateNameOrAny(where position, noun, name string, knownNames []string) {
-	if name != AnyName && !slices.Contains(knownNames, name) {
-		d.failUnknown(where, noun, name, append(knownNames, AnyName))
 	}
 }
 

@@ -2,7 +2,6 @@ package spec
 
 import (
 	"maps"
-	"reflect"
 	"slices"
 
 	"quorumlab/checker/expect"
@@ -181,7 +180,7 @@ func (d *decoder) propertyNames() []string {
 
 // encode returns a run's expected verdicts and bounds as one YAML mapping.
 func (e *Expectation) encode(en encoder) *tree {
-	t := en.encodeValue(reflect.ValueOf(&e.Properties).Elem(), "")
+	t := en.encodeCopy(e.Properties)
 	t.entries = append(t.entries, en.encodeStructs(e).entries...)
 	return t
 }

@@ -2,7 +2,6 @@ package spec
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
 	"quorumlab/network"
@@ -17,18 +16,6 @@ const maxFailures = 12
 
 func (f *failure) decode(d *decoder, t *tree) {
 	*f = d.timeline(&tree{kind: kindSequence, position: t.position, items: d.items(t, true)})
-}
-
-// validateFailureNames checks the keys of the section `failures`.
-func validateFailureNames(d *decoder, failures []*entry) {
-	if len(failures) > maxFailures {
-		d.fail(failures[maxFailures].position, plural(len(failures), "failure"), "at most "+strconv.Itoa(maxFailures), "")
-	}
-	for _, f := range failures {
-		if !kebabCase().MatchString(f.key) || f.key == "all" {
-			d.fail(f.position, "the failure name "+quote(f.key), "lower-case words joined by -, other than all", "")
-		}
-	}
 }
 
 // addRuns adds the run in an entry of `runs` to s, once for each of the failures if there are any.

@@ -157,11 +157,9 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	if len(doc.Failures) > 0 {
 		failures = child(root, "failures").entries
 	}
-	validateRunNames(d, runs, expect)
-	validateFailureNames(d, failures)
-	if len(runs) > maxRuns {
-		d.fail(runs[maxRuns].position, plural(len(runs), "run"), "at most "+strconv.Itoa(maxRuns), "")
-	}
+	d.validateSectionNames(runs, "run", maxRuns)
+	d.validateSectionNames(failures, "failure", maxFailures)
+	d.validateExpectedRuns(runs, expect)
 	if len(d.problems) > 0 {
 		return
 	}
@@ -199,25 +197,27 @@ func (r *Run) resolveBeside(d *decoder, root *tree, runs []*entry) {
 	}
 	own := runs[max(0, slices.IndexFunc(runs, func(e *entry) bool { return e.key == cmp.Or(r.Design, r.Name) }))]
 	others := slices.DeleteFunc(namesOf(runs, func(e *entry) string { return e.key }), func(name string) bool { return name == own.key })
-	if !slices.Contains(others, r.Beside) {
-		d.failUnknown(merge(root, own.value, true).at("beside"), "other run", r.Beside, others)
-	}
+	d.requireKnown(merge(root, own.value, true).at("beside"), "other run", r.Beside, others)
 	if r.Failure != "" {
 		r.Beside = strings.TrimPrefix(r.Beside+"-"+r.Failure, MainRun+"-")
 	}
 }
 
-// validateRunNames checks the names of runs in a scenario file. runs and expect are the YAML
-// entries of the file's sections of those names. The keys of runs must be well-formed, and each key
-// of expect must name a run or be "all".
-func validateRunNames(d *decoder, runs, expect []*entry) {
-	known := []string{"all"}
-	for _, run := range runs {
-		known = append(known, run.key)
-		if !kebabCase().MatchString(run.key) || run.key == "all" {
-			d.fail(run.position, "the run name "+quote(run.key), "lower-case words joined by -, other than all", "")
+// validateSectionNames checks the keys of the section `runs` or `failures`, which may have up to limit entries.
+func (d *decoder) validateSectionNames(entries []*entry, noun string, limit int) {
+	if len(entries) > limit {
+		d.fail(entries[limit].position, plural(len(entries), noun), "at most "+strconv.Itoa(limit), "")
+	}
+	for _, e := range entries {
+		if !kebabCase().MatchString(e.key) || e.key == "all" {
+			d.fail(e.position, "the "+noun+" name "+quote(e.key), "lower-case words joined by -, other than all", "")
 		}
 	}
+}
+
+// validateExpectedRuns checks that each key of the section `expect` names one of the runs or is "all".
+func (d *decoder) validateExpectedRuns(runs, expect []*entry) {
+	known := append([]string{"all"}, namesOf(runs, func(run *entry) string { return run.key })...)
 	if len(runs) == 0 {
 		known = append(known, MainRun)
 	}

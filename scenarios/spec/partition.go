@@ -2,7 +2,6 @@ package spec
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -192,8 +191,7 @@ func (p *Cut) encode(e encoder) *tree {
 	case ShapeRing:
 		return newText("ring")
 	case ShapeGroups:
-		groups := nodeGroups(p.Groups)
-		return e.encodeValue(reflect.ValueOf(&groups).Elem(), "")
+		return e.encodeCopy(p.Groups)
 	case ShapePairs:
 		form.Cut = p.Pairs
 	case ShapeMinority:
@@ -287,8 +285,8 @@ func (h *Heal) encode(e encoder) *tree {
 	if h.All {
 		return newText("all")
 	}
-	t := sequenceOf(h.Among, func(t Target) *tree { return t.encode(e) })
-	t.items = append(t.items, sequenceOf(h.Pairs, func(p TargetPair) *tree { return p.encode(e) }).items...)
+	t := e.encodeCopy(h.Among)
+	t.items = append(t.items, e.encodeCopy(h.Pairs).items...)
 	return t
 }
 

@@ -21,13 +21,9 @@ type Problems []*Problem
 
 // Error lists the first ten errors in the scenario file and counts the rest.
 func (ps Problems) Error() string {
-	parts := make([]string, 0, maxProblemsShown+1)
-	for i, p := range ps {
-		if i == maxProblemsShown {
-			parts = append(parts, fmt.Sprintf("and %d more", len(ps)-maxProblemsShown))
-			break
-		}
-		parts = append(parts, p.Error())
+	parts := namesOf(ps[:min(len(ps), maxProblemsShown)], (*Problem).Error)
+	if len(ps) > maxProblemsShown {
+		parts = append(parts, fmt.Sprintf("and %d more", len(ps)-maxProblemsShown))
 	}
 	return strings.Join(parts, "\n")
 }

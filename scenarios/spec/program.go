@@ -131,17 +131,18 @@ func (d *decoder) validateProgramFault(t *tree, action Action) {
 	}
 }
 
-// adaptDefaultKeep changes the default of `keep` to `all` if action is a crash in which a program
-// cannot lose writes. The scenario would otherwise be refused after it has been written out.
-func (d *decoder) adaptDefaultKeep(action any) {
+// EffectiveFault is EffectiveCrash for any action that crashes nodes. It returns other actions as they are.
+func (p *Program) EffectiveFault(action Action) Action {
 	switch a := action.(type) {
-	case *Crash:
-		*a = d.run.Program.EffectiveCrash(*a)
-	case *Core:
+	case Crash:
+		return p.EffectiveCrash(a)
+	case Core:
 		if a.Crash {
-			a.Keep = d.run.Program.EffectiveCrash(Crash{Keep: a.Keep}).Keep
+			a.Keep = p.EffectiveCrash(Crash{Keep: a.Keep}).Keep
 		}
+		return a
 	}
+	return action
 }
 
 // FinalRequestLead returns how long before the end of a run the clients send their final requests.

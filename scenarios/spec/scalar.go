@@ -234,11 +234,7 @@ func allowedWords(target any, syntax string) []string {
 
 // toStrings converts values of a string type to plain strings.
 func toStrings[T ~string](values ...T) []string {
-	out := make([]string, len(values))
-	for i, v := range values {
-		out[i] = string(v)
-	}
-	return out
+	return namesOf(values, func(v T) string { return string(v) })
 }
 
 // decodeScalar fills the string, bool or integer v from the YAML node t. syntax is the struct tag

@@ -107,23 +107,16 @@ func pointerTo(value any) any {
 	return pointer.Interface()
 }
 
-// forEachFormField pairs up the fields of two structs by name, and calls visit with each pair so
-// that the caller can copy one to the other. formStruct points to a helper struct that mirrors the
-// keys of a YAML mapping. target points to the struct that the mapping describes.
-func forEachFormField(formStruct, target any, visit func(inForm, inTarget reflect.Value)) {
-	matchFields(reflect.ValueOf(formStruct).Elem(), reflect.ValueOf(target).Elem(), visit)
-}
-
-// matchFields pairs up the fields of two structs by name, and calls visit with each pair.
+// forEachFormField pairs up the fields of two structs by name, and calls visit with each pair.
 // formStruct mirrors the keys of a YAML mapping, and target holds the same data as the program uses
 // it. A field of formStruct without a counterpart in target must be a nested struct, whose own
 // fields are then paired with those of target.
-func matchFields(formStruct, target reflect.Value, visit func(inForm, inTarget reflect.Value)) {
+func forEachFormField(formStruct, target reflect.Value, visit func(inForm, inTarget reflect.Value)) {
 	for i := range formStruct.NumField() {
 		if f := target.FieldByName(formStruct.Type().Field(i).Name); f.IsValid() {
 			visit(formStruct.Field(i), f)
 		} else {
-			matchFields(formStruct.Field(i), target, visit)
+			forEachFormField(formStruct.Field(i), target, visit)
 		}
 	}
 }

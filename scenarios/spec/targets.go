@@ -83,11 +83,7 @@ func (d *decoder) targetNamed(where position, name string) Target {
 func (d *decoder) targets(t *tree, allowSingle, allowRoles bool) []Target {
 	items := d.expandRegions(d.items(t, allowSingle))
 	if len(items) == 1 && items[0].text == "all" && d.resolving {
-		all := make([]Target, len(d.run.Cluster.Nodes))
-		for i, node := range d.run.Cluster.Nodes {
-			all[i] = Target{Node: node.ID}
-		}
-		return all
+		return Targets(d.run.Cluster.IDs())
 	}
 	targets := make([]Target, len(items))
 	named := map[protocols.NodeID]bool{}
