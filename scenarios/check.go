@@ -126,7 +126,7 @@ func (l *Lab) check(ctx context.Context, definition *explore.Definition, run *sp
 	if err := runner.ReplayFindings(model, r.Search); err != nil {
 		return nil, err
 	}
-	r.describeSearch(l, options.Search)
+	r.describeSearch(l)
 	if run != nil {
 		r.addVerdicts(l.CheckFindings(run, r.Search.Findings))
 	}

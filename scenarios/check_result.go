@@ -139,8 +139,8 @@ func (r *CheckResult) FormatSettings() string {
 
 // describeSearch fills in the fields of r that explain a finished model-checking search to the
 // user, such as its bounds and what it left unexplored. r.Search must hold the result of that
-// search, and options the options that it ran with.
-func (r *CheckResult) describeSearch(l *Lab, options explore.Options) {
+// search.
+func (r *CheckResult) describeSearch(l *Lab) {
 	if cluster, ok := r.Model.(*nodes.Model); ok {
 		r.Bounds, r.Unexplored = cluster.Bounds(), cluster.Unexplored(r.Search)
 		for _, name := range cluster.UncheckedPromises() {

@@ -9,10 +9,10 @@
 //	report, err := lab.Run(ctx, s, scenarios.Seed(7))
 //	for _, v := range report.Verdicts { … }
 //
-// [Lab.Run] executes a scenario with one seed. [Lab.Sweep] executes it with many seeds, both as
+// Lab.Run executes a scenario with one seed. [Lab.Sweep] executes it with many seeds, both as
 // written and with random faults, and [Lab.Shrink] minimizes a failure that it found. [Lab.Check]
 // explores all interleavings within bounds, and [Lab.CheckModel] does so for a protocol or a
-// specification without a scenario. [Lab.Replay] executes a trace again. For use in `go test`,
+// specification without a scenario. Lab.Replay executes a trace again. For use in `go test`,
 // package scenarios/labtest is more convenient.
 //
 // # Guarantees

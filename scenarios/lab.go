@@ -1,8 +1,6 @@
 package scenarios
 
 import (
-	"context"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -17,13 +15,6 @@ type Scenario = spec.Scenario
 // RunOptions says how to execute a scenario: the random seed, a bug to plant, where to write the
 // trace, and more.
 type RunOptions = runner.Options
-
-// Report holds the verdicts and measurements of all runs of a scenario with one seed.
-type Report = runner.Report
-
-// Result is the outcome of one run of a scenario: the recorded client history and faults, the
-// verdicts on its properties, and a human-readable log.
-type Result = runner.Result
 
 // Seed returns the options for a simulated run with the given seed.
 func Seed(seed uint64) RunOptions { return RunOptions{Seed: seed} }
@@ -65,18 +56,4 @@ func (l *Lab) Load(name string, overrides ...string) (*Scenario, error) {
 	}
 	defer file.Close()
 	return l.Parse(name, file, overrides...)
-}
-
-// Run executes and checks all runs of a scenario. A run that misses its expectations is not an
-// error; see Report.Passed. Run returns an error if the options do not fit the scenario, the trace
-// cannot be written, or ctx ends.
-func (l *Lab) Run(ctx context.Context, scenario *Scenario, options RunOptions) (*Report, error) {
-	return l.Runner.Run(ctx, scenario, options)
-}
-
-// Replay reads a trace file, executes the runs recorded in it again, and compares every step with
-// the recorded one. The error is a *trace.Problem if the input is not a valid trace or if a run
-// diverges from it.
-func (l *Lab) Replay(ctx context.Context, trace io.Reader) (*Report, error) {
-	return l.Runner.Replay(ctx, trace)
 }

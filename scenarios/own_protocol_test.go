@@ -14,6 +14,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/applications"
 	"quorumlab/scenarios/builtin"
+	"quorumlab/scenarios/internal/sweep"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/sim/watchdog"
@@ -218,7 +219,7 @@ func TestOwnRequestsInGeneratedRunsAndCheck(t *testing.T) {
 	if err != nil || len(report.Failed) > 0 || !report.Inconclusive().IsZero() || report.Tested["chord: linearizable"] == 0 {
 		t.Fatalf("the correct ring gives %+v, %v", report, err)
 	}
-	if two, nine := report.Goals["chord: goal two"], report.Goals["chord: goal nine"]; two.Reached == 0 || two.First.Seed == 0 || nine != (scenarios.GoalCount{Runs: 20}) {
+	if two, nine := report.Goals["chord: goal two"], report.Goals["chord: goal nine"]; two.Reached == 0 || two.First.Seed == 0 || nine != (sweep.GoalCount{Runs: 20}) {
 		t.Errorf("got the goals %+v", report.Goals)
 	}
 	lab := chordLab(t, 1, nil)

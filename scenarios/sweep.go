@@ -27,12 +27,6 @@ type SweepReport = sweep.Report
 // report.
 type SweepInvocation = sweep.Invocation
 
-// GoalCount says how often the runs of a sweep have reached one of a protocol's goals.
-type GoalCount = sweep.GoalCount
-
-// RunID identifies one run of a sweep.
-type RunID = sweep.RunID
-
 // Failure is an unexpected verdict, together with the scenario and the seed that reproduce it.
 type Failure = sweep.Failure
 

@@ -1,9 +1,8 @@
 package labtest
 
 import (
-	"bytes"
 	"context"
-	"os"
+	"io"
 	"path/filepath"
 	"strings"
 	"unicode"
@@ -44,9 +43,6 @@ func (p *propertyTest) saveFailure(t rapid.TB) error {
 	if p.failure == nil {
 		return nil
 	}
-	if err := os.MkdirAll(p.folder, 0o755); err != nil {
-		return err
-	}
 	f := p.failure
 	if shrunk, err := p.lab.Shrink(context.Background(), *f, nil); err == nil { // An unknown verdict cannot be shrunk.
 		f = &shrunk.Failure
@@ -56,16 +52,11 @@ func (p *propertyTest) saveFailure(t rapid.TB) error {
 	if files, _ := filepath.Glob(filepath.Join(p.folder, "*.fail")); files != nil { // Their names sort by time.
 		remarks = append(remarks, "Rapid's failure file is "+files[len(files)-1]+".")
 	}
-	var scenario, trace bytes.Buffer
-	if err := f.WriteScenario(&scenario, remarks...); err != nil {
+	if err := createFile(p.scenarioFile(), func(w io.Writer) error { return f.WriteScenario(w, remarks...) }); err != nil {
 		return err
 	}
-	if err := os.WriteFile(p.scenarioFile(), scenario.Bytes(), 0o644); err != nil {
+	return createFile(p.traceFile(), func(w io.Writer) error {
+		_, err := p.lab.Run(context.Background(), f.Document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: w, Refine: true})
 		return err
-	}
-	options := runner.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: &trace, Refine: true}
-	if _, err := p.lab.Run(context.Background(), f.Document, options); err != nil {
-		return err
-	}
-	return os.WriteFile(p.traceFile(), trace.Bytes(), 0o644)
+	})
 }

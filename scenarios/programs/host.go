@@ -89,8 +89,7 @@ func (h *host) Report(recording *record.Recording) any {
 
 // fitProgram prepares a cluster for the kind of its program. It returns an error if that cannot have the run's faults.
 func fitProgram(c *external.Cluster, run *spec.Run) error {
-	isPreempt := func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultPreempt }
-	if (slices.Contains(run.Swarm.Faults, sim.FaultPreempt) || slices.ContainsFunc(run.Timeline, isPreempt)) && !external.HasPausePoints(c.Program) {
+	if mayHaveFault(run, sim.FaultPreempt) && !external.HasPausePoints(c.Program) {
 		return fmt.Errorf("the program %s cannot be preempted\n  hint: compile it with `quorumlab build`, or leave out the fault preempt", run.Program.Path)
 	}
 	if _, isNative := c.Program.(external.NativeProgram); isNative {
@@ -102,18 +101,19 @@ func fitProgram(c *external.Cluster, run *spec.Run) error {
 	return nil
 }
 
+func mayHaveFault(run *spec.Run, kind sim.FaultClass) bool {
+	return slices.Contains(run.Swarm.Faults, kind) || slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() == kind })
+}
+
 // ValidateNative returns an error if a run needs what only a program under WASI can have.
 func ValidateNative(run *spec.Run) error {
-	has := func(kind sim.FaultClass) bool {
-		return slices.Contains(run.Swarm.Faults, kind) || slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() == kind })
-	}
 	problem := ""
 	switch {
 	case run.Program.Streams:
 		problem = "it cannot have simulated streams\n  hint: build it for WASI"
-	case has(sim.FaultDisk):
+	case mayHaveFault(run, sim.FaultDisk):
 		problem = "it has a real disk, which cannot fail\n  hint: build it for WASI, or leave out the disk faults"
-	case len(run.Cluster.Clocks) > 0 || has(sim.FaultClock):
+	case len(run.Cluster.Clocks) > 0 || mayHaveFault(run, sim.FaultClock):
 		problem = "it reads the real clock, which cannot be changed\n  hint: build it for WASI, or leave out the clock faults"
 	default:
 		return nil

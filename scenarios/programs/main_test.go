@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols/external"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/builtin"
+	"quorumlab/scenarios/runner"
 )
 
 func TestMain(m *testing.M) { effort.Main(m, 30) }
@@ -22,7 +23,7 @@ func newTestLab(t *testing.T, program external.Program) *scenarios.Lab {
 	return lab
 }
 
-func workloadVerdict(t *testing.T, result *scenarios.Result) verdict.Verdict {
+func workloadVerdict(t *testing.T, result *runner.Result) verdict.Verdict {
 	t.Helper()
 	for _, v := range result.Verdicts {
 		if v.Property == "workload" {

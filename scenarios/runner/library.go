@@ -12,7 +12,6 @@ import (
 
 	"quorumlab/checker/property"
 	"quorumlab/protocols/support/hint"
-	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
@@ -126,18 +125,14 @@ func (r *Runner) newVocabulary() spec.Vocabulary {
 	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)
 	}
-	for _, bound := range search.ScenarioSettings() {
-		v.Bounds = append(v.Bounds, bound.Name)
-	}
+	v.Bounds = CheckSettingNames()
 	return v
 }
 
 // findRun returns the run of a scenario with the given name, or an error if there is none.
 func findRun(scenario *spec.Scenario, name string) (*spec.Run, error) {
-	for i := range scenario.Runs {
-		if scenario.Runs[i].Name == name {
-			return &scenario.Runs[i], nil
-		}
+	if i := scenario.RunIndex(name); i >= 0 {
+		return &scenario.Runs[i], nil
 	}
 	return nil, fmt.Errorf("scenario %s has no run %q", scenario.Name, name)
 }

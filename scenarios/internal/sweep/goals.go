@@ -44,9 +44,6 @@ func (r *Report) addGoals(result *runner.Result, id RunID) {
 
 // addGoalCount adds to an entry of r.Goals. The result does not depend on the order of the calls.
 func (r *Report) addGoalCount(key string, more GoalCount) {
-	if r.Goals == nil {
-		r.Goals = map[string]GoalCount{}
-	}
 	sum := r.Goals[key]
 	a, b := more.First, sum.First
 	isEarlier := cmp.Or(cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.Run, b.Run), cmp.Compare(a.Mode, b.Mode)) < 0

@@ -271,13 +271,14 @@ func newReport() *Report {
 	return &Report{
 		Schema: runner.ReportVersion, Scenarios: []string{}, Failed: []Failure{}, Undecided: []Failure{},
 		Causes: map[string]int{}, Reached: map[string]uint64{}, Tested: map[string]uint64{},
+		Untested: map[string]uint64{}, Goals: map[string]GoalCount{},
 	}
 }
 
 // addUndecided records that a run has left the expectation of the verdict v undecided.
 func (r *Report) addUndecided(scenario *spec.Scenario, result *runner.Result, v verdict.Verdict, mode Mode, options runner.Options) {
 	if v.IsVacuous() {
-		r.addUntested(expectationKey(scenario.Name, result.Run.Name, v.Property, v.Subject), 1)
+		r.Untested[expectationKey(scenario.Name, result.Run.Name, v.Property, v.Subject)]++
 	}
 	r.Undecided = append(r.Undecided, newFailure(scenario, result, v, mode, options))
 }
@@ -311,7 +312,7 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 			continue // Nobody promised that this run exercises the property. Tested shows if none does.
 		}
 		if !v.AsExpected && v.IsVacuous() && v.Status != verdict.Unknown {
-			r.addUntested(expectationKey(scenario.Name, run.Name, v.Property, v.Subject), 1)
+			r.Untested[expectationKey(scenario.Name, run.Name, v.Property, v.Subject)]++
 		}
 		if !v.AsExpected && v.Status == verdict.Unknown {
 			r.addUndecided(scenario, result, v, mode, options)
@@ -397,16 +398,8 @@ func (r *Report) merge(other *Report) {
 		r.Tested[key] += count
 	}
 	for key, count := range other.Untested {
-		r.addUntested(key, count)
+		r.Untested[key] += count
 	}
-}
-
-// addUntested adds to a count in r.Untested, which is nil in the report of a shard that had none.
-func (r *Report) addUntested(key string, count uint64) {
-	if r.Untested == nil {
-		r.Untested = map[string]uint64{}
-	}
-	r.Untested[key] += count
 }
 
 // RarelyTested returns the keys of r.Tested that some runs have exercised, but fewer than half. It sorts them.

@@ -55,7 +55,7 @@ func TestIdleRunsAreNotForgivenIfATypeOfRequestNeverSucceeds(t *testing.T) {
 		r := newReport()
 		r.Complete, r.Done, r.Steps = true, 2, 1
 		r.Tested["s/main: workload"], r.Reached["s/main"+requestSuccessInfix+"write"] = 1, successes
-		r.addUntested("s/main: workload", 1)
+		r.Untested["s/main: workload"]++
 		if r.finish(0); r.Inconclusive().IsZero() != (successes > 0) {
 			t.Errorf("with %d successful writes, the sweep is inconclusive because of %q", successes, r.Inconclusive())
 		}

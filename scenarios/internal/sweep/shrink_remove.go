@@ -124,13 +124,7 @@ func (s *shrinker) removePeriods(parts, seeds int) {
 
 // closeGaps tries to halve each long period in which no fault or operation begins.
 func (s *shrinker) closeGaps(seeds int) {
-	starts := []time.Duration{0}
-	for _, entry := range s.run.Timeline {
-		starts = append(starts, entry.At)
-	}
-	for i := range s.run.Script {
-		starts = append(starts, s.run.Script[i].At)
-	}
+	starts := startTimes(&s.run)
 	slices.Sort(starts)
 	for i := len(starts) - 1; i > 0 && !s.isMeasurement(); i-- {
 		if gap := starts[i] - starts[i-1]; gap > max(s.run.Until/8, 5*s.run.Cluster.Tick) {
@@ -314,16 +308,20 @@ func withoutPeriod(run spec.Run, from, to time.Duration) spec.Run {
 	return shorter
 }
 
-// lastStart returns the time at which the run's last fault, repair or operation begins.
-func lastStart(run *spec.Run) (last time.Duration) {
-	for i := range run.Timeline {
-		last = max(last, run.Timeline[i].At)
+// startTimes returns 0, and the times at which the run's faults, repairs and operations begin.
+func startTimes(run *spec.Run) []time.Duration {
+	starts := []time.Duration{0}
+	for _, entry := range run.Timeline {
+		starts = append(starts, entry.At)
 	}
 	for i := range run.Script {
-		last = max(last, run.Script[i].At)
+		starts = append(starts, run.Script[i].At)
 	}
-	return last
+	return starts
 }
+
+// lastStart returns the time at which the run's last fault, repair or operation begins.
+func lastStart(run *spec.Run) time.Duration { return slices.Max(startTimes(run)) }
 
 // lastActivity returns the time after which no operation of the run begins, and no fault begins or
 // ends.

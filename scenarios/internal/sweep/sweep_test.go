@@ -298,7 +298,7 @@ func TestSwarmSeedMayTestNothing(t *testing.T) {
 	scenario := &spec.Scenario{}
 	idleRun := runner.Result{Verdicts: []verdict.Verdict{{Property: property.Happens, Subject: checker.NoOperations, Status: verdict.Unknown}}}
 	for busy, want := range []int{1, 0} {
-		report := Report{Reached: map[string]uint64{}, Tested: map[string]uint64{}}
+		report := newReport()
 		report.addResult(scenario, &idleRun, Swarm, runner.Options{})
 		for range busy {
 			report.addResult(scenario, &runner.Result{}, Swarm, runner.Options{})
