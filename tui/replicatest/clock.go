@@ -26,7 +26,7 @@ func findClockRead(machine reflect.Type) string {
 			switch d := node.(type) {
 			case *ast.FuncDecl:
 				declarations[info.Defs[d.Name]] = d
-				if f, _ := info.Defs[d.Name].(*types.Func); f != nil && f.Name() == "Apply" && receiverName(f) == machine.Elem().Name() {
+				if f, _ := info.Defs[d.Name].(*types.Func); f != nil && f.Name() == "Apply" && receiverName(f) == withoutTypeArguments(machine.Elem().Name()) {
 					open = append(open, d)
 				}
 				return false
@@ -85,7 +85,12 @@ func receiverName(method *types.Func) string {
 	if receiver == nil {
 		return ""
 	}
-	return strings.TrimPrefix(types.TypeString(receiver.Type(), func(*types.Package) string { return "" }), "*")
+	return withoutTypeArguments(strings.TrimPrefix(types.TypeString(receiver.Type(), func(*types.Package) string { return "" }), "*"))
+}
+
+func withoutTypeArguments(typeName string) string {
+	name, _, _ := strings.Cut(typeName, "[")
+	return name
 }
 
 func isClock(info *types.Info, selector *ast.SelectorExpr) bool {
