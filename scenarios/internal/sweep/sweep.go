@@ -381,14 +381,16 @@ func (s *sweeper) addVariants(ctx context.Context, scenario *spec.Scenario, mode
 	options := s.options.runOptions(seed)
 	hadSwarm := map[string]bool{} // The slow variant of a run follows the one with random faults.
 	return executeVariants(ctx, s.runner, scenario, mode, options, func(result *runner.Result, mode Mode) {
-		failedBefore := len(report.Failed)
+		failedBefore, undecidedBefore := len(report.Failed), len(report.Undecided)
 		report.addResult(scenario, result, mode, options)
 		id := RunID{Scenario: scenario.Name, Run: result.Run.Name, Seed: seed, Mode: mode}
 		if mode == Swarm && hadSwarm[result.Run.Name] {
 			id.Mode = Slow
 		}
-		if len(report.Failed) > failedBefore {
-			report.Failed[failedBefore].IsSlow = id.Mode == Slow
+		for _, added := range [][]Failure{report.Failed[failedBefore:], report.Undecided[undecidedBefore:]} {
+			for i := range added {
+				added[i].IsSlow = id.Mode == Slow
+			}
 		}
 		report.addGoals(result, id)
 		s.planRepetition(id, scenario, result, options)
