@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/protocols/codec"
 )
 
 // Random is a stream of pseudo-random numbers (SplitMix64: Steele, Lea and Flood, "Fast splittable
@@ -23,7 +24,7 @@ func Stream(seed uint64, name string, index uint64) Random {
 	for _, b := range []byte(name) {
 		hash = (hash ^ uint64(b)) * fnvPrime
 	}
-	return Random{State: mix(seed+golden) ^ mix(hash+golden*(index+1))}
+	return Random{State: codec.Mix(seed+golden) ^ codec.Mix(hash+golden*(index+1))}
 }
 
 // golden is the increment of the SplitMix64 generator: 2^64 divided by the golden ratio, made odd.
@@ -32,14 +33,7 @@ const golden = 0x9e3779b97f4a7c15
 // Uint64 returns the next number, uniform over all 64 bits.
 func (r *Random) Uint64() uint64 {
 	r.State += golden
-	return mix(r.State)
-}
-
-// mix scrambles the bits of z. It is the output function of SplitMix64.
-func mix(z uint64) uint64 {
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	return z ^ z>>31
+	return codec.Mix(r.State)
 }
 
 // Below returns a number from 0 to n-1.

@@ -263,8 +263,10 @@ func TestPeersDialWithStoresOfTheirOwn(t *testing.T) {
 				issuer     *tls.Certificate
 				isUsed     bool
 			}{
-				{portDial, "dial2", forServers, false}, {portDial, "dial2", forClients, true},
-				{portPeer, "accept2", forClients, false}, {portPeer, "accept2", forServers, true},
+				{portDial, "dial2", forServers, false},
+				{portDial, "dial2", forClients, true},
+				{portPeer, "accept2", forClients, false},
+				{portPeer, "accept2", forServers, true},
 			} {
 				renewed := c.issue(renewal.file, renewal.issuer, s.host, 2)
 				if s.server.stores[renewal.port].Current().Expiry.Equal(renewed.Leaf.NotAfter) != renewal.isUsed {

@@ -19,7 +19,7 @@ func TestDiskCorruption(t *testing.T) {
 		"{at: 3s, crash: n1}, {at: 4s, disk: n1, rot: meta}, {at: 5s, restart: n1}, "+
 		"{at: 6s, crash: n2, power: true}, {at: 7s, disk: n2, rot: snapshot}, {at: 7s, restart: n2}]}", Options{})
 	var faults []string
-	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) {
 		if step.Fault != nil {
 			faults = append(faults, string(step.Fault.Kind))
 		}
@@ -62,7 +62,7 @@ func TestALostDiskIsEmpty(t *testing.T) {
 	s := newTestRun(t, scenarioHead("zab", 3)+"liveness: {within: 3s}, timeline: ["+
 		"{at: 3s, disk: n1, lost: true}, {at: 4s, restart: n1}, {at: 5s, crash: n2}, {at: 6s, disk: n2, lost: true}]}", Options{})
 	empty := 0
-	s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(w *sim.World, step *sim.Step) {
 		if boot, is := step.Event.(protocols.Recovered); is && w.Now > 0 && boot.Disk.NextIndex() == 1 && boot.Disk.Meta == nil {
 			empty++
 		}
@@ -104,7 +104,7 @@ func TestAnOlderDisk(t *testing.T) {
 	held := map[time.Duration][]protocols.Disk{}
 	var booted protocols.Disk
 	node := protocols.NodeID(0)
-	s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(w *sim.World, step *sim.Step) {
 		if at := w.Now.Truncate(time.Second); held[at] == nil {
 			for i := range w.Nodes {
 				held[at] = append(held[at], w.Nodes[i].Disk.Copy())

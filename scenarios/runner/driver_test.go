@@ -41,7 +41,7 @@ func TestExchangedDisks(t *testing.T) {
 	for compares, want := range map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated} {
 		refused := 0
 		result := executeWith(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
-			r.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
+			r.Watch(sim.ObserverFunc(func(w *sim.World, step *sim.Step) {
 				if step.Choice.Kind == sim.Restart && step.Stopped != 0 {
 					refused++
 				}
@@ -72,7 +72,7 @@ func TestEditedQuorumsAreRefused(t *testing.T) {
 		refusal := ""
 		result := executeWith(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
 			r.World().Setup().SkipConfigCheck = !compares
-			r.Watch(observerFunc(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
+			r.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
 		})
 		got := findVerdict(t, result, property.Linearizable, "")
 		if (got.Status == verdict.Violated) == compares || strings.Contains(refusal, "q1=3 q2=1") != compares {
@@ -91,7 +91,7 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 			renewed := 0
 			usual := executeWith(t, lab, scenario, &run, 1, func(*Execution) {})
 			mixed := executeWith(t, lab, scenario, &run, 1, func(r *Execution) {
-				r.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
+				r.Watch(sim.ObserverFunc(func(w *sim.World, step *sim.Step) {
 					for _, f := range step.Sent {
 						link := w.Network.Link(f.From, f.To)
 						if at, found := link.Index(f.ID); found && !f.Marker {

@@ -112,11 +112,6 @@ func (s *testRun) unreachable() string {
 	return strings.Join(cut, " ")
 }
 
-// observerFunc adapts a function to sim.Observer.
-type observerFunc func(w *sim.World, step *sim.Step)
-
-func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
-
 // parseScenario parses a scenario, and fails the test on an error.
 func parseScenario(t testing.TB, lab *Runner, text string) *spec.Scenario {
 	t.Helper()

@@ -161,7 +161,7 @@ func TestSlowNode(t *testing.T) {
 	s := newTestRun(t, scenarioHead("zab", 3)+text, Options{Seed: 1})
 	nearest := map[int]time.Duration{} // by half seconds
 	last := time.Duration(0)
-	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) {
 		if step.Node == 2 {
 			half := int(last / (500 * time.Millisecond))
 			if near, seen := nearest[half]; !seen || step.Time-last < near {
@@ -201,7 +201,7 @@ func TestCrashKeeps(t *testing.T) {
 			s := newTestRun(t, scenarioHead("zab", 3)+"workload: {random: {from: 1s, rate: 50/s, mix: {write: 1}}}, timeline: "+
 				"[{at: 4s, disk: leader, slow: 200ms}, {at: 6s, crash: leader, "+test.crash+"}]}", Options{Seed: 1})
 			crashes, syncs, unforced, forced := 0, 0, 0, 0
-			s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
+			s.sim.Watch(sim.ObserverFunc(func(w *sim.World, step *sim.Step) {
 				switch {
 				case step.Stopped != 0:
 					crashes++
@@ -237,7 +237,7 @@ func TestRandomKeepVaries(t *testing.T) {
 		for seed := range uint64(effort.Of(8, 8, 20)) {
 			s := newTestRun(t, scenarioHead("zab", 3)+"workload: {random: {from: 1s, rate: 50/s, mix: {write: 1}}}, timeline: "+
 				"[{at: 4s, disk: n1, slow: 200ms}, "+crash+"]}", Options{Seed: seed})
-			s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+			s.sim.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) {
 				if step.Stopped != 0 {
 					seen[step.Choice.Keep] = true
 				}
@@ -261,7 +261,7 @@ func TestRoles(t *testing.T) {
 			leader := protocols.NodeID(0)
 			s.at(5*time.Second-1, func() { leader = s.recorder.Leader() })
 			crashed := protocols.NodeID(0)
-			s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+			s.sim.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) {
 				if step.Time == 5*time.Second {
 					crashed = max(crashed, step.Stopped)
 				}
@@ -281,7 +281,7 @@ func TestRoles(t *testing.T) {
 
 	s := newTestRun(t, scenarioHead("zab", 3)+"timeline: [{at: 0s, pause: leader, for: 1s}, {at: 1ms, clock: n1, jump: 1s}]}", Options{Seed: 1})
 	var events []string
-	s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(w *sim.World, step *sim.Step) {
 		switch {
 		case step.Choice.Kind == sim.Pause:
 			events = append(events, fmt.Sprintf("pause, leader %t", step.Time > 0 && step.Choice.Node == s.recorder.Leader()))
@@ -303,7 +303,7 @@ func TestUnfilledRoleHasNoEffect(t *testing.T) {
 	const text = "timeline: [{at: 1s, crash: all}, {at: 2s, pause: any}, {at: 2s, disk: any, rot: 3}, {at: 2s, crash: a-follower}, " +
 		"{at: 2s, links: {delay: 1ms}, between: [any -> a-follower], for: 1s}, {at: 2s, partition: {isolate: any}}]}"
 	s := newTestRun(t, scenarioHead("zab", 3)+text, Options{Seed: 1})
-	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) {
 		if step.Fault != nil || step.Choice.Kind == sim.Pause {
 			t.Errorf("%+v at %v", step.Fault, step.Time)
 		}
@@ -314,7 +314,7 @@ func TestUnfilledRoleHasNoEffect(t *testing.T) {
 func TestEndOfTheContextEndsARun(t *testing.T) {
 	s := newTestRun(t, scenarioHead("zab", 3)+"workload: {random: {rate: 100/s}}}", Options{Seed: 1})
 	ctx, cancel := context.WithCancel(context.Background())
-	s.Watch(observerFunc(func(w *sim.World, _ *sim.Step) {
+	s.Watch(sim.ObserverFunc(func(w *sim.World, _ *sim.Step) {
 		if w.Now >= 5*time.Second {
 			cancel()
 		}
@@ -369,7 +369,7 @@ func TestCutAfterAMessage(t *testing.T) {
 	var last protocols.Event
 	var lastNode protocols.NodeID
 	var faults []string
-	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) {
 		if received, _ := last.(protocols.Received); step.Fault != nil && step.Fault.Kind == sim.CutLinks {
 			cutAt = step.Time
 			faults = append(faults, fmt.Sprintf("cut after %T", received.Message))
@@ -399,7 +399,7 @@ func TestHoldUntilAnEvent(t *testing.T) {
 	s := newTestRun(t, scenarioHead("raft", 3)+text, Options{Seed: 1})
 	var electedAt time.Duration
 	var events []string
-	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) {
 		for _, effect := range step.Effects {
 			if note, _ := effect.(protocols.Note); note.Kind == protocols.Leading {
 				electedAt = step.Time
@@ -440,7 +440,7 @@ func TestHealReleasesHeldMessages(t *testing.T) {
 		"{at: 3s, hold: {cut: [n2 -> n1]}, only: RequestVote, for: 6s}, {at: 4s, heal: [n1 -> n2]}, {at: 5s, heal: all}]}"
 	s := newTestRun(t, scenarioHead("raft", 3)+text, Options{Seed: 1})
 	var releases []string
-	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(sim.ObserverFunc(func(_ *sim.World, step *sim.Step) {
 		if step.Fault != nil && step.Fault.Kind == sim.ReleaseLinks {
 			releases = append(releases, fmt.Sprintf("%v to %d: %d", step.Time, step.Fault.Pairs[0].To, step.Released))
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"quorumlab/protocols/support/display"
 	"quorumlab/protocols/support/hint"
 )
 
@@ -104,10 +105,7 @@ func printable(r rune) rune {
 // quote returns text in double quotes for an error message, truncated to 40 characters.
 func quote(text string) string {
 	const longest = 40
-	if runes := []rune(text); len(runes) > longest {
-		text = string(runes[:longest]) + "…"
-	}
-	return fmt.Sprintf("%q", text)
+	return fmt.Sprintf("%q", display.Clip(text, longest))
 }
 
 // namesOf returns nameOf(item) for each of items.

@@ -8,9 +8,9 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"quorumlab/checker/history"
+	"quorumlab/protocols/support/display"
 )
 
 // maxEventBytes is the largest size of one line or entry in a history file, so that a bad file
@@ -185,8 +185,5 @@ func detectFormat(r io.Reader) (next func() (form, error), format string, err er
 // quote returns a piece of input in quotes, shortened to fit on one line of an error message.
 func quote(text string) string {
 	const runesMax = 40
-	if utf8.RuneCountInString(text) > runesMax {
-		text = string([]rune(text)[:runesMax]) + "…"
-	}
-	return fmt.Sprintf("%q", text)
+	return fmt.Sprintf("%q", display.Clip(text, runesMax))
 }
