@@ -15,7 +15,6 @@ import (
 	"quorumlab/network"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
 )
 
 // testRun is an execution of a small scenario whose state a test can inspect.
