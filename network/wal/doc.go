@@ -17,7 +17,8 @@
 //   - A file that has another hard link keeps its content. If the store must change it, it goes on with a copy,
 //     within 5 ms if the file is open.
 //   - No write is reported as durable once a folder or the open segment has been deleted, moved, replaced or
-//     unmounted. That is a disk error too, which an idle store reports within seconds ([ErrVanished]).
+//     unmounted; unless it is the only copy, that may take 5 ms. It is a disk error too, which an idle store
+//     reports within seconds ([ErrVanished]).
 //   - A lock file keeps a second process out of the folder.
 //   - A [Monitor] knows how long the current fsync has been outstanding, and logs slow ones.
 //

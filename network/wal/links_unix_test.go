@@ -63,6 +63,22 @@ func TestLinkedCopyOfAFolderStaysWhole(t *testing.T) {
 	}
 }
 
+// No time passes here, so only the snapshot makes the store look for links.
+func TestLinkedCopyGetsNoPointerToALaterSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		store, listener, _ := recoverStore(t, dir, wal.Options{Codec: recordCodec(t)})
+		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{recordOf(10)}})
+		err := listener.await(1)
+		synctest.Wait()
+		linkFiles(t, dir)
+		store.Persist(protocols.Persist{Mark: 2, Writes: []protocols.Write{compactBefore(2)}})
+		if err := errors.Join(err, listener.await(2), store.Close()); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
 func TestOSLeavesOtherLinksAlone(t *testing.T) {
 	files := wal.OS{}
 	for change, c := range map[string]struct {

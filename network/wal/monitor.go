@@ -226,3 +226,6 @@ func (f monitoredFile) WriteAt(b []byte, offset int64) (n int, err error) {
 
 // Sync fsyncs the file and times the call.
 func (f monitoredFile) Sync() error { return f.monitor.measure(f.name, f.File.Sync) }
+
+// Claim times the call, which may have to copy the file.
+func (f monitoredFile) Claim() error { return f.monitor.measure(f.name, f.File.Claim) }

@@ -120,6 +120,8 @@ func (s *Store) installSnapshot() error {
 	v := s.awaitSnapshot()
 	if v.err != nil {
 		return v.err
+	} else if err := s.claimFiles(); err != nil { // A linked copy of the segment may lack the snapshot.
+		return err
 	}
 	if !v.Redundant {
 		s.countWrite()
@@ -139,6 +141,9 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 	}
 	start := time.Now()
 	err = s.options.Codec.AppendPieces(job.Snapshot, snapshotPieceBytes, func(piece []byte) error {
+		if err := s.retryIfFull(file.Claim); err != nil {
+			return err
+		}
 		err := s.writeAt(file, piece, int64(p.bytes))
 		p.bytes += uint64(len(piece))
 		p.sum = crc32.Update(p.sum, castagnoli, piece)
@@ -152,7 +157,7 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 		start = time.Now()
 		return err
 	})
-	if err = errors.Join(err, s.syncNewFile(file, s.dir), file.Close()); IsDiskFull(err) {
+	if err = errors.Join(err, s.syncNewFile(file, s.dir), file.Claim(), file.Close()); IsDiskFull(err) {
 		s.fs.Remove(s.snapshotPath(p.file)) // The next start needs the room, and cannot see that a quota is used up.
 	}
 	return err

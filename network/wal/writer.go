@@ -2,7 +2,6 @@ package wal
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"io/fs"
 	"runtime"
@@ -291,11 +290,14 @@ func (s *Store) sync() error {
 	} else {
 		err = errors.Join(err, s.segmentFile.Sync())
 	}
+	if err != nil {
+		return err
+	}
 	interval := busyLookupInterval
 	if s.options.IsOnlyCopy { // No other node would have this batch.
 		interval = 0
 	}
-	if err = cmp.Or(s.claimFilesAfter(interval), err); err != nil {
+	if err := s.claimFilesAfter(interval); err != nil {
 		return err
 	}
 	s.syncedSequence, s.syncedWrites, s.isSegmentNew = s.sequence, s.writes, false
