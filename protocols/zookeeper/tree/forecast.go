@@ -116,7 +116,8 @@ func (f Forecast) compareWithTree(t *Tree) {
 		staged[g][former.Data] = true
 	}
 	for z := range t.Znodes() {
-		if values := staged[generation{z.Czxid, z.Version}]; !values[z.Data] {
+		isCompared := IsInSubtree(z.Path, t.Staged.Root) || MayBeRenumbered(t.Staged.Root)
+		if values := staged[generation{z.Czxid, z.Version}]; isCompared && !values[z.Data] {
 			for _, data := range ordered.Keys(values) {
 				f.compare(data, z.Data)
 			}
