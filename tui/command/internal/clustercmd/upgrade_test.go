@@ -35,14 +35,14 @@ var upgradeEdits = []struct{ dir, pattern, replacement string }{
 
 	{"protocols/zab", `(?s)(type Transaction struct \{.*?)\n\}`, "$1\nAdded any\n}"},
 	{"protocols/zab", `(Transaction\{Zxid: .*Command: command)\}`, "$1, Added: Novelty{Text: novelty}}"},
-	{"protocols/zab", `"zab.Ping":`, `"zab.Novelty": Novelty{}, $0`},
+	{"protocols/zab", `\{"zab.Ping",`, `{"zab.Novelty", Novelty{}}, $0`},
 	{"protocols/zab", `l\.Contact\.onPing\(.*`, "$0\nout.Send(n.Nodes[p], Novelty{leading.Epoch, novelty})"},
 	{"protocols/zab", `func \(m Ping\) (\w+\(\) \((?:\w+ )?Epoch.*)`, "$0\nfunc (m Novelty) $1"},
 	{"protocols/zab", `func \(m Ping\) (\w+\(n \*Node.*\)) \{`, noveltyHandler + "type Novelty struct { Epoch Epoch; Text string }\n$0"},
 
 	{"protocols/paxos", `(?s)(type Vote struct \{.*?)\n\}`, "$1\nAdded any\n}"},
 	{"protocols/paxos", `(Append\{Record: Vote\{.*)\}\}`, "$1, Added: Novelty{Text: novelty}}}"},
-	{"protocols/paxos", `"paxos.Heartbeat":`, `"paxos.Novelty": Novelty{}, $0`},
+	{"protocols/paxos", `\{"paxos.Heartbeat",`, `{"paxos.Novelty", Novelty{}}, $0`},
 	{"protocols/paxos", `(out\.Send\(id, )Heartbeat\{`, "${1}Novelty{novelty})\n$0"},
 	{"protocols/paxos", `func \(m Heartbeat\) (\w+\(n \*Node.*\)) \{`, noveltyHandler + "type Novelty struct{ Text string }\n$0"},
 }
