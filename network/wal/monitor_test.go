@@ -89,6 +89,7 @@ func TestStalledFsyncIsReportedWhileItLasts(t *testing.T) {
 		if during, after := s.countLogged("fsync is stalled"), s.countLogged("took=25s"); during != 3 || after != 1 {
 			t.Errorf("%d warnings during 25 s and %d at the end, want 3 and 1", during, after)
 		}
+		synctest.Wait() // The lookup of the files has become due meanwhile.
 		if stats := s.monitor.Stats(); stats != (wal.DiskStats{SlowCalls: 1}) {
 			t.Errorf("afterwards: %+v", stats)
 		}
