@@ -71,7 +71,7 @@ func runCheck(t *testing.T, checks int, space Space) *fakeTest {
 func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	fake := runCheck(t, 10_000, Space{
 		Protocol: zab.Protocol(), Nodes: []int{3}, Mutant: "zab-ack-before-durable",
-		Faults:        []sim.FaultClass{sim.FaultCrash},
+		Faults:        []sim.FaultClass{sim.FaultCrash, sim.FaultDisk},
 		DrawOverrides: func(*rapid.T, int) []string { return []string{"expect.all.force-order=any"} },
 	})
 	if !fake.failed {
