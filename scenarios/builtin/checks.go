@@ -7,7 +7,6 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -37,10 +36,9 @@ type Reasons struct {
 // invariant, and if not, why.
 func WhyUnchecked(r *runner.Runner, name string) Reasons {
 	for _, m := range r.Monitors {
-		if m.Property == name && name == property.Liveness { // On a real cluster it reads the clients' requests, and not only traces.
-			return Reasons{ModelChecker: whyUnmonitored(m, nodes.MissingEvidence())}
-		} else if m.Property == name {
-			return Reasons{ModelChecker: whyUnmonitored(m, nodes.MissingEvidence()), RealCluster: whyUnmonitored(m, nodetrace.MissingEvidence())}
+		// On a real cluster, liveness reads the clients' requests, and not only traces.
+		if m.Property == name && name != property.Liveness && !m.Suffices(nodetrace.MissingEvidence()) {
+			return Reasons{ModelChecker: r.WhyNeverSearched(name), RealCluster: i18n.New("invariant.simulator-only")}
 		}
 	}
 	owners := slices.DeleteFunc(allOwners(r), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
@@ -49,10 +47,7 @@ func WhyUnchecked(r *runner.Runner, name string) Reasons {
 		definition = p.Lab.Invariants[protocols.IndexOfInvariant(p.Lab.Invariants, name)]
 	}
 	if _, err := invariant.WhyUnknown(definition, invariant.MissingEvidence{}); err != nil {
-		if name == property.Workload || name == property.FinalReads {
-			return Reasons{ModelChecker: i18n.New("invariant.no-clients")}
-		}
-		return Reasons{} // The property is about whole runs.
+		return Reasons{ModelChecker: r.WhyNeverSearched(name)} // The property is about whole runs.
 	}
 	reason := func(missing invariant.MissingEvidence) i18n.Message {
 		if len(owners) == 0 {
@@ -69,14 +64,6 @@ func WhyUnchecked(r *runner.Runner, name string) Reasons {
 		reasons.RealCluster = i18n.New("recorded.no-protocol")
 	}
 	return reasons
-}
-
-// whyUnmonitored returns the zero Message if m can work without the missing evidence.
-func whyUnmonitored(m record.MonitorDefinition, missing invariant.MissingEvidence) i18n.Message {
-	if m.Suffices(missing) {
-		return i18n.Message{}
-	}
-	return i18n.New("invariant.simulator-only")
 }
 
 // lockClientInvariants names the invariants that torture checks on what real ZooKeeper lock clients

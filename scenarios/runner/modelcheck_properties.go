@@ -116,13 +116,26 @@ func (r *Runner) CheckFindings(run *spec.Run, findings []explore.Finding) []verd
 
 // whyNotSearched explains why the model checker has no result for the named property of a run. It
 // returns the zero Message if there is no particular reason.
-func (r *Runner) whyNotSearched(run *spec.Run, name string) (why i18n.Message) {
+func (r *Runner) whyNotSearched(run *spec.Run, name string) i18n.Message {
 	if slices.ContainsFunc(r.suffixProperties(run), func(p explore.Property) bool { return p.Name == name }) {
 		return i18n.New("model.no-suffixes")
 	}
 	protocol, _ := r.vocabulary.Protocol(run)
 	if at := protocols.IndexOfInvariant(protocol.Lab.Invariants, name); at >= 0 {
-		why, _ = invariant.WhyUnknown(protocol.Lab.Invariants[at], nodes.MissingEvidence())
+		why, _ := invariant.WhyUnknown(protocol.Lab.Invariants[at], nodes.MissingEvidence())
+		return why
 	}
-	return why
+	return r.WhyNeverSearched(name)
+}
+
+// WhyNeverSearched says why the model checker cannot check a property of whole runs, or returns the zero Message if it can.
+func (r *Runner) WhyNeverSearched(name string) i18n.Message {
+	switch {
+	case name == property.Workload, name == property.FinalReads:
+		return i18n.New("invariant.no-clients")
+	case r.Specification != nil && name == r.Specification.Property:
+	case slices.ContainsFunc(r.Monitors, func(m record.MonitorDefinition) bool { return m.Property == name }):
+		return i18n.New("invariant.simulator-only")
+	}
+	return i18n.Message{}
 }
