@@ -270,7 +270,7 @@ func TestHarmlessFaultChangesNoVerdict(t *testing.T) {
 func TestTargetsOfOtherWorkloads(t *testing.T) {
 	for text, want := range map[string]verdict.Status{
 		`protocol: quorumstore, workload: {random: {rate: 2/s, mix: {write: 1, cas: 1}}}, targets: {lost-writes: 0}`:            verdict.Violated,
-		`protocol: twopc, workload: {random: {rate: 3/s, keys: 9}}, timeline: [{at: 4s, crash: n1}], targets: {lost-writes: 0}`: verdict.Unknown,
+		`protocol: twopc, workload: {random: {rate: 3/s, keys: 9}}, timeline: [{at: 4s, crash: n1}], targets: {lost-writes: 0}`: verdict.Violated,
 		`protocol: primarybackup, workload: {random: {rate: 2/s, mix: {read: 1}}}, targets: {consistency: linearizable}`:        verdict.Unknown,
 	} {
 		if got := summarizeScenario(t, "{name: other, until: 8s, "+text+"}", 1).Rows[0].Targets; got.Status != want {
@@ -313,7 +313,7 @@ func TestMachineWithoutPowerIsSilent(t *testing.T) {
 func TestExamples(t *testing.T) {
 	for name, want := range map[string][]string{
 		"three-zones": {"zab", "quorum"}, "three-regions": {"raft", "raft-lease"}, "two-sites-and-a-witness": {"with-witness"},
-		"github-2018": {"any-one", "raft"}, "cloudflare-2020": {"prevote", "zab"},
+		"github-2018": {"any-one", "raft"}, "cloudflare-2020": {"prevote", "zab"}, "payments": {"xa", "paxos"},
 	} {
 		text, err := os.ReadFile("examples/" + name + ".yaml")
 		if err != nil {
@@ -487,6 +487,38 @@ func TestRegionalQuorumsAgreeWithRoundTripsAndCounting(t *testing.T) {
 					wantNear(t, what+", availability", got.Availability.Percent.Median, 100*(1-isEach), 3)
 				}
 			}
+		}
+	}
+}
+
+// A client pays for a silent machine once. If its leader was there, an election follows.
+func TestClientsStayWithTheNodeThatAnswers(t *testing.T) {
+	for _, row := range summarizeScenario(t, `{name: dark, clients: [{at: outside, count: 3}], workload: {random: {from: 3s, rate: 4/s}}, until: 40s,
+		failures: {n1: {at: 8s, crash: n1, power: true, for: 25s}}, runs: {raft: {protocol: raft}, paxos: {protocol: paxos}}}`, 1).Rows {
+		if outage := *row.cell(measureOutage).Value; outage < 1000 || outage > 2000+3000 {
+			t.Errorf("%s: the outage is %.0f ms", row.ID, outage)
+		}
+	}
+}
+
+// The primary waits for one of three standbys, and fails together with that one. The others have lagged for 400 ms.
+func TestPromotedStandbyLosesWhatItLacks(t *testing.T) {
+	r := summarizeScenario(t, `{name: lagging, protocol: primarybackup, clients: [{at: outside}], until: 20s, targets: {lost-writes: 0, outage: 8s},
+		workload: {random: {from: 1s, rate: 10/s, keys: 1000, mix: {write: 1}}}, cluster: {nodes: 4},
+		timeline: [{at: 4s, partition: {cut: [n1 -> n3, n1 -> n4]}}, {at: 4400ms, crash: [n1, n2], power: true}],
+		runs: {promote: {parameters: {wait: 1, takeover: promote}}, careful: {parameters: {wait: 1, takeover: timeout}}}}`, 3)
+	promote, careful := &r.Rows[0], &r.Rows[1]
+	if !promote.cell(measureLost).isMissed() || promote.cell(measureOutage).isMissed() || !careful.cell(measureOutage).isMissed() || len(r.Bugs) > 0 {
+		t.Errorf("%s; and then %s", promote.Targets.Describe(), careful.Targets.Describe())
+	}
+}
+
+func TestServiceThatNeverReturnsMisses(t *testing.T) {
+	for _, row := range summarizeScenario(t, `{name: gone, protocol: raft, clients: [{at: n3}], workload: {random: {from: 3s, rate: 3/s}}, until: 12s, runs: {
+		for-good: {targets: {outage: 10m}, timeline: [{at: 6s, crash: [n1, n2]}]},
+		beyond-the-run: {targets: {outage: 20s}, timeline: [{at: 6s, crash: [n1, n2], for: 60s}]}}}`, 1).Rows {
+		if !row.cell(measureOutage).isMissed() {
+			t.Errorf("%s: %s", row.ID, row.Targets.Describe())
 		}
 	}
 }

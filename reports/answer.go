@@ -10,110 +10,219 @@ import (
 )
 
 // ranking returns the rows from the best to the worst: by the targets that they miss or leave open, and then by their
-// outage, lost writes and latency. Rows without targets follow, and last of them commit protocols and designs that met no fault.
-func (r *Report) ranking() (rows []*RowReport) {
-	for i := range r.Rows {
-		rows = append(rows, &r.Rows[i])
-	}
+// figures. Rows without targets follow those with some.
+func (q *Question) ranking() []*RowReport {
 	score := func(row *RowReport) []float64 {
 		figure := func(name string) float64 {
 			return max(*cmp.Or(row.cell(name).Value, new(math.MaxFloat64)), row.cell(name).resolution)
 		}
-		group := 0.0
-		if row.Targets == nil {
-			group = 1
+		targets := []float64{oneIf(row.Targets == nil), float64(row.countCells(verdict.Violated)), float64(row.countCells(verdict.Unknown))}
+		switch {
+		case q.Name == questionReplicas:
+			isOtherJob := row.Targets == nil && (row.IsCommitProtocol || row.mainPhase().RunsWithFault == 0)
+			return append(targets, oneIf(isOtherJob), figure(measureOutage), figure(measureLost), figure(measureWrite))
+		case row.Family == familyBASE:
+			return append(targets, oneIf(!row.cell(measureAllOrNothing).isClean()), 1, -row.servedTenths(), figure(measureTransfer))
 		}
-		if row.Targets == nil && (row.IsCommitProtocol || row.mainPhase().RunsWithFault == 0) {
-			group = 2
-		}
-		return []float64{
-			group, float64(row.countCells(verdict.Violated)), float64(row.countCells(verdict.Unknown)),
-			figure(measureOutage), figure(measureLost), figure(measureWrite),
-		}
+		return append(targets, oneIf(!row.cell(measureAllOrNothing).isClean()), 0, float64(row.countOutcomes(outcomeOneBlocks)), figure(measureTransfer))
 	}
+	rows := pointersTo(q.rows)
 	slices.SortStableFunc(rows, func(a, b *RowReport) int { return slices.Compare(score(a), score(b)) })
 	return rows
 }
 
+func oneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}
+
+func pointersTo[T any](list []T) (pointers []*T) {
+	for i := range list {
+		pointers = append(pointers, &list[i])
+	}
+	return pointers
+}
+
+// firstRow returns the first of the rows that matches, or nil.
+func firstRow(rows []*RowReport, matches func(*RowReport) bool) *RowReport {
+	if i := slices.IndexFunc(rows, matches); i >= 0 {
+		return rows[i]
+	}
+	return nil
+}
+
+// servedTenths rounds the share that is served in a partition, since chance moves it by a few percent.
+func (r *RowReport) servedTenths() float64 {
+	return math.Round(*cmp.Or(r.cell(measureServed).Value, new(0.0)) / 10)
+}
+
 // countCells returns the number of the row's targets that have the given status.
 func (r *RowReport) countCells(status verdict.Status) int {
-	return sumOf(r.Cells, func(c Cell) int {
-		if c.Status == status {
-			return 1
-		}
-		return 0
-	})
+	return sumOf(r.Cells, func(c Cell) int { return int(oneIf(c.Status == status)) })
 }
 
 // bestOther returns the design beside which a row is replayed, or nil. It is the best one that misses fewer targets. Otherwise
-// an AP design stands beside one that is not, if there is such a pair, since two of the same class would show the same.
-func (r *Report) bestOther(row *RowReport) *RowReport {
-	others := slices.DeleteFunc(r.ranking(), func(other *RowReport) bool { return other == row })
-	isSameJob := func(other **RowReport) bool { return (*other).IsCommitProtocol == row.IsCommitProtocol }
-	differs := func(other **RowReport) bool { return isSameJob(other) && ((*other).CAP == capAP) != (row.CAP == capAP) }
-	isBetter := func(other **RowReport) bool {
-		return (*other).Targets != nil && (*other).countCells(verdict.Violated) < row.countCells(verdict.Violated)
+// AP stands beside what is not, and BASE beside ACID, since two of the same class would show the same.
+func (q *Question) bestOther(row *RowReport) *RowReport {
+	others := slices.DeleteFunc(q.ranking(), func(other *RowReport) bool { return other == row })
+	isSameJob := func(other *RowReport) bool { return other.IsCommitProtocol == row.IsCommitProtocol }
+	differs := func(other *RowReport) bool {
+		return isSameJob(other) && (other.Family != row.Family || row.Family == "" && (other.CAP == capAP) != (row.CAP == capAP))
 	}
-	return *cmp.Or(find(others, isBetter), find(others, differs), find(others, isSameJob), find(others, func(**RowReport) bool { return true }), new(*RowReport))
+	isBetter := func(other *RowReport) bool {
+		return other.Targets != nil && other.countCells(verdict.Violated) < row.countCells(verdict.Violated)
+	}
+	return cmp.Or(firstRow(others, isBetter), firstRow(others, differs), firstRow(others, isSameJob), firstRow(others, func(*RowReport) bool { return true }))
 }
 
-// namedDesignsMax is the number of designs that the answer names.
-const namedDesignsMax = 3
-
-// answer returns the values of Report.Answer and Report.Price.
-func (r *Report) answer() (answer, price i18n.Message) {
-	ranking := r.ranking()
+// answer returns the values of Conclusion.Answer and Conclusion.Price.
+func (q *Question) answer() (answer, price i18n.Message) {
+	ranking := q.ranking()
 	best := ranking[0]
 	switch {
-	case !slices.ContainsFunc(r.Rows, func(row RowReport) bool { return row.HasEvidence() }):
+	case !slices.ContainsFunc(ranking, (*RowReport).HasEvidence):
 		return i18n.New("report.answer.no-requests"), price
-	case r.Recorded:
-		isViolated := func(row RowReport) bool { return *cmp.Or(row.cell(measureConsistency).Value, new(0.0)) > 0 }
-		return i18n.New("report.answer.recorded", "Count", len(r.Rows)-len(slices.DeleteFunc(slices.Clone(r.Rows), isViolated)), "Total", len(r.Rows)), price
+	case q.Inputs == nil:
+		violated := sumOf(q.rows, func(row RowReport) int { return int(oneIf(*cmp.Or(row.cell(measureConsistency).Value, new(0.0)) > 0)) })
+		return i18n.New("report.answer.recorded", "Count", violated, "Total", len(q.rows)), price
+	case best.Targets == nil && q.Name == questionTransfers:
+		return chooseFamily(ranking)
 	case best.Targets == nil:
-		return r.answerWithoutTargets(ranking)
+		return chooseClass(ranking)
 	case best.Targets.Status == verdict.Unknown:
-		return i18n.New("report.answer.undecided", "Design", best.Title), find(best.Cells, func(c *Cell) bool { return c.Status == verdict.Unknown }).DescribeFinding()
+		return i18n.New("report.answer.undecided", "Design", best.Title), find(best.Cells, func(c *Cell) bool { return c.Status == verdict.Unknown }).describeFinding()
 	case best.Targets.Status == verdict.Violated:
 		return i18n.New("report.answer.missed"), price
 	}
-	winners := slices.DeleteFunc(ranking, func(row *RowReport) bool { return row.Targets == nil || row.Targets.Status != verdict.Holds })
-	var names []i18n.Message
-	for i := range r.Rows {
-		if slices.Contains(winners, &r.Rows[i]) {
-			names = append(names, r.Rows[i].Title)
-		}
+	winners := q.winners()
+	ranking = slices.DeleteFunc(ranking, func(row *RowReport) bool { return !slices.Contains(winners, row) })
+	answer = i18n.New("report.answer.met", "Count", len(winners), "Designs", describeDesigns(winners, best))
+	if len(bestOfEachClass(ranking)) > 1 { // Their prices say how they differ.
+		return answer, describePrices(ranking)
 	}
-	designs := i18n.And(names...)
-	if len(names) > namedDesignsMax {
-		designs = i18n.New("report.designs", "Design", best.Title, "Count", len(names)-1)
-	}
-	return i18n.New("report.answer.met", "Count", len(names), "Designs", designs), describePrices(winners)
+	return answer, i18n.Sentences(describePrices(ranking), q.describeDifferences())
 }
 
-// describePrices says what the given designs give up, once for each class of CAP among them.
-func describePrices(rows []*RowReport) i18n.Message {
-	var distinct []*RowReport
+// winners returns the rows that meet their targets, in the order of the table.
+func (q *Question) winners() []*RowReport {
+	return slices.DeleteFunc(pointersTo(q.rows), func(row *RowReport) bool { return row.Targets == nil || row.Targets.Status != verdict.Holds })
+}
+
+// namedDesignsMax is the number of designs that a sentence names.
+const namedDesignsMax = 3
+
+// describeDesigns names the rows, or only the best of them if they are many.
+func describeDesigns(rows []*RowReport, best *RowReport) i18n.Message {
+	if len(rows) > namedDesignsMax {
+		return i18n.New("report.designs", "Design", best.Title, "Count", len(rows)-1)
+	}
+	return i18n.And(mapOf(rows, func(row *RowReport) i18n.Message { return row.Title })...)
+}
+
+// bestOfEachClass returns the first of the rows in each family, or else in each class of CAP.
+func bestOfEachClass(rows []*RowReport) (distinct []*RowReport) {
 	for _, row := range rows {
-		if row.CAP != "" {
-			findOrAppend(&distinct, func(other **RowReport) bool { return (*other).CAP == row.CAP }, row)
+		if class := cmp.Or(row.Family, row.CAP); class != "" {
+			findOrAppend(&distinct, func(other **RowReport) bool { return cmp.Or((*other).Family, (*other).CAP) == class }, row)
 		}
 	}
+	return distinct
+}
+
+// describePrices says what the given designs give up, once for each class among them.
+func describePrices(rows []*RowReport) i18n.Message {
+	distinct := bestOfEachClass(rows)
 	var prices []i18n.Message
 	for _, row := range distinct {
 		var design i18n.Message
-		if len(distinct) > 1 {
+		if len(distinct) > 1 || slices.ContainsFunc(rows, func(other *RowReport) bool { return !other.describePrice().Equal(row.describePrice()) }) {
 			design = row.Title
 		}
-		prices = append(prices, i18n.New("report.price", "Design", design, "Price", i18n.New("report.price."+row.CAP)))
+		if price := row.describePrice(); !price.IsZero() {
+			prices = append(prices, i18n.New("report.price", "Design", design, "Price", price))
+		}
 	}
 	return i18n.Sentences(prices...)
 }
 
-// answerWithoutTargets says which classes of CAP the designs have, and names the best of each.
-func (r *Report) answerWithoutTargets(ranking []*RowReport) (answer, price i18n.Message) {
+// servedPercentMin is the share of the requests below which a partition is said to harm clients that it has not cut off.
+const servedPercentMin = 66
+
+// describePrice says what a design gives up. It may return the zero Message.
+func (r *RowReport) describePrice() i18n.Message {
+	var prices []i18n.Message
+	add := func(name string, isPaid func(value float64) bool) {
+		if c := r.cell(name); c.Value != nil && (isPaid(*c.Value) || c.IsForEver) {
+			prices = append(prices, i18n.New("report.price."+name, "Value", c.describeValue(), "IsForEver", int(oneIf(c.IsForEver))))
+		}
+	}
+	if r.Family != "" {
+		add(measureHalfVisible, func(millis float64) bool { return millis > 0 })
+		add(measureLocked, func(millis float64) bool { return millis > 0 })
+	}
+	if r.IsCommitProtocol && r.Family != familyBASE {
+		add(measureServed, func(percent float64) bool { return percent < servedPercentMin })
+	}
+	if prices == nil && r.CAP != "" && r.Family != familyBASE {
+		return i18n.New("report.price." + r.CAP)
+	}
+	return i18n.And(prices...)
+}
+
+// A lead is a measure in which some of the designs that meet the targets are clearly ahead of the others.
+type lead struct {
+	measure string
+	rows    []*RowReport
+}
+
+const (
+	// leadFactor is the ratio of two figures above which they differ by more than chance.
+	leadFactor = 1.2
+	// leadsMax is the number of differences that the answer names.
+	leadsMax = 3
+)
+
+// findLeads returns how the designs that meet the targets differ.
+func (q *Question) findLeads() (leads []lead) {
+	names := []string{measureWrite, measureRead, measureOutage, measureLost, measureSoftState, measureConvergence}
+	if q.Name == questionTransfers {
+		names = []string{measureTransfer, measureHalfVisible, measureLocked, measureServed}
+	}
+	for _, name := range names {
+		rows := slices.DeleteFunc(q.winners(), func(row *RowReport) bool { return row.cell(name).Value == nil })
+		isBehind := func(row *RowReport) bool {
+			return slices.ContainsFunc(rows, func(other *RowReport) bool { return row.cell(name).isClearlyWorse(other.cell(name)) })
+		}
+		if ahead := slices.DeleteFunc(slices.Clone(rows), isBehind); len(ahead) < len(rows) && len(leads) < leadsMax {
+			leads = append(leads, lead{name, ahead})
+		}
+	}
+	return leads
+}
+
+// isClearlyWorse reports whether a reader can see that c is worse than other. Both must have values.
+func (c *Cell) isClearlyWorse(other *Cell) bool {
+	own, others := max(*c.Value, c.resolution), max(*other.Value, other.resolution)
+	return c.isWorse(own, others) && max(own, others) > leadFactor*min(own, others) && !c.describeValue().Equal(other.describeValue())
+}
+
+// describeDifferences says how the designs that meet the targets differ, if there are several.
+func (q *Question) describeDifferences() i18n.Message {
+	leads := q.findLeads()
+	if leads == nil && len(q.winners()) > 1 {
+		return i18n.New("report.lead.none")
+	}
+	return i18n.Sentences(mapOf(leads, func(l lead) i18n.Message {
+		return i18n.New("report.lead", "Measure", i18n.New("report.lead."+l.measure), "Designs", describeDesigns(l.rows, l.rows[0]))
+	})...)
+}
+
+// chooseClass says which classes of CAP the designs have, and names the best of each.
+func chooseClass(ranking []*RowReport) (answer, price i18n.Message) {
 	bestOf := func(class string) *RowReport {
-		return *cmp.Or(find(ranking, func(row **RowReport) bool { return (*row).CAP == class }), new(*RowReport))
+		return firstRow(ranking, func(row *RowReport) bool { return row.CAP == class })
 	}
 	cp, ap := bestOf(capCP), bestOf(capAP)
 	if cp != nil && ap != nil {
@@ -124,4 +233,22 @@ func (r *Report) answerWithoutTargets(ranking []*RowReport) (answer, price i18n.
 		return i18n.New("report.answer.unclassified"), price
 	}
 	return i18n.New("report.answer.class", "Design", best.Title, "Class", i18n.New("report.class."+best.CAP)), describePrices([]*RowReport{best})
+}
+
+// chooseFamily names the best ACID and the best BASE design among those that end every transfer whole.
+func chooseFamily(ranking []*RowReport) (answer, price i18n.Message) {
+	var chosen []*RowReport
+	var advice []i18n.Message
+	for _, family := range []string{familyACID, familyBASE} {
+		if row := firstRow(ranking, func(row *RowReport) bool { return row.Family == family && row.cell(measureAllOrNothing).isClean() }); row != nil {
+			chosen, advice = append(chosen, row), append(advice, i18n.New("report.choice."+family, "Design", row.Title), describePrices([]*RowReport{row}))
+		}
+	}
+	switch len(chosen) {
+	case 0:
+		return i18n.New("report.answer.no-atomicity"), price
+	case 1:
+		return i18n.New("report.answer.class", "Design", chosen[0].Title, "Class", i18n.New("report.class."+chosen[0].Family)), describePrices(chosen)
+	}
+	return i18n.New("report.answer.families"), i18n.New("report.lines", "First", i18n.Sentences(advice[:2]...), "Second", i18n.Sentences(advice[2:]...))
 }

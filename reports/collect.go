@@ -39,14 +39,18 @@ type Measurements struct {
 func (m *Measurements) Seeds() []uint64 { return m.seeds }
 
 // Collect gathers the data for a report. It runs every phase of every row with each of seeds, and with the leader at
-// each node that can have it, on all cores. The result does not depend on the number of cores. If ctx ends early,
+// each node that can have it, on all cores. Failures are aimed at the steps of a transfer with the first seed. The result does not depend on the number of cores. If ctx ends early,
 // Collect returns the results of the seeds completed so far together with the error. If progress is not nil, it is
 // called after each run, never concurrently.
 func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, total int)) (*Measurements, error) {
-	m := &Measurements{rows: slices.Clone(rows), models: modelHierarchy(slices.ContainsFunc(rows, Row.hasTransactions))}
+	m := &Measurements{rows: slices.Clone(rows), models: modelsFor(rows)}
+	chooseQuestions(lab, m.rows)
 	var jobs []job // These are repeated for each seed.
 	for r := range m.rows {
 		jobs = append(jobs, m.rows[r].plan(lab)...)
+	}
+	if err := m.playAimedFailures(ctx, lab, seeds[0]); err != nil {
+		return m, err
 	}
 	samples := make([]*sample, len(seeds)*len(jobs)) // Ordered by seed, so that an interrupted report has all rows.
 	var mu sync.Mutex
@@ -100,7 +104,7 @@ func (r *Row) plan(lab *scenarios.Lab) (jobs []job) {
 	if first.Targets != (spec.ServiceTargets{}) && !slices.ContainsFunc(r.Phases, func(p Phase) bool { return !p.hasFaults() }) {
 		r.experiments = append(r.experiments, Phase{Name: phaseHealthy, Run: withoutFailure(*last.Run)})
 	}
-	if !protocol.Sharded && len(registerClients(first)) > 0 {
+	if r.question == questionReplicas && !protocol.Sharded && len(registerClients(first)) > 0 {
 		r.experiments = append(r.experiments, Phase{Name: phaseVisibility, Run: first})
 	}
 	if !r.isInComparison() && isKeyValue(first) && len(first.Servers()) > 1 {
@@ -126,26 +130,30 @@ func (j job) newRun(ctx context.Context, lab *scenarios.Lab, seed uint64) (*stre
 	if j.phase.Name == phaseVisibility {
 		return j.row.newVisibilityRun(ctx, lab, seed)
 	}
-	return withStream(lab, withLeader(*j.phase.Run, j.leader), seed), nil
+	return withStream(lab, withPools(withLeader(*j.phase.Run, j.leader)), seed), nil
 }
 
-// measure executes the job with one seed. To time convergence, it does so again with the stream cut short.
+// measure executes the job with one seed.
 func (j job) measure(ctx context.Context, lab *scenarios.Lab, seed uint64, models []Model) (*sample, error) {
 	run, err := j.newRun(ctx, lab, seed)
 	if err != nil {
 		return nil, err
 	}
 	isOwn := !slices.Contains([]string{phaseHealthy, phaseVisibility, phaseAddedPartition}, j.phase.Name)
-	options := runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: isOwn, Cost: isOwn && !j.phase.hasFaults()}
+	options := runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: isOwn}
+	options.Cost = isOwn && !j.phase.hasFaults() || j.phase.Name == phaseHealthy
+	if j.row.question == questionTransfers {
+		options.MaxSearchSteps = maxTransferSteps
+	}
 	result, err := lab.Execute(ctx, j.row.Scenario, keepingNotes(run.Run), options)
 	if err != nil {
 		return nil, err
 	}
-	if !isOwn {
+	if !isOwn || j.phase.aim != nil {
 		models = models[:1]
 	}
 	s := measureRun(result, seed)
-	s.check(ctx, result, run.joinSessions(result.History), models)
+	s.check(ctx, result, run.joinSessions(result.History), models, options.MaxSearchSteps)
 	s.placedLeader = j.leader
 	s.isLeaderMisplaced = isLeaderMisplaced(result, j.phase.Run, j.leader, time.Duration(s.before.To))
 	if j.phase.Name == phaseVisibility {
@@ -154,26 +162,37 @@ func (j job) measure(ctx context.Context, lab *scenarios.Lab, seed uint64, model
 	if result.Failure != nil || len(j.phase.Run.Random) == 0 {
 		return s, nil
 	}
-	options = runner.Options{Seed: seed, SkipHash: true, SkipEvents: true, GroundTruth: true, MaxSearchSteps: 1} // The verdicts are not used.
+	return s, j.repeat(ctx, lab, s, result)
+}
+
+// repeat executes the copies of a run that its sample needs: to see whether an outage ever ends, and to time convergence.
+func (j job) repeat(ctx context.Context, lab *scenarios.Lab, s *sample, result *runner.Result) error {
+	execute := func(run *spec.Run, withTruth bool) (*runner.Result, error) { // The verdicts are not used.
+		options := runner.Options{Seed: s.seed, SkipHash: true, SkipEvents: true, GroundTruth: withTruth, MaxSearchSteps: 1}
+		repeated, err := lab.Execute(ctx, j.row.Scenario, run, options)
+		if err == nil {
+			s.steps, s.failure = s.steps+repeated.Steps, cmp.Or(s.failure, repeated.Failure)
+		}
+		return repeated, err
+	}
+	if run := s.newLongerRun(result); run != nil {
+		longer, err := execute(run, false)
+		if err != nil {
+			return err
+		}
+		s.includeLongerRun(longer)
+	}
 	for _, run := range newQuietRuns(result, s.faults) {
 		if s.convergenceMillis == nil {
 			break
 		}
-		quiet, err := lab.Execute(ctx, j.row.Scenario, run, options)
+		quiet, err := execute(run, true)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		s.includeQuietRun(newSample(quiet, seed).measureReplicas(quiet.GroundTruth))
-		s.steps += quiet.Steps
-		s.failure = cmp.Or(s.failure, quiet.Failure)
+		s.includeQuietRun(newSample(quiet, s.seed).measureReplicas(quiet.GroundTruth))
 	}
-	return s, nil
-}
-
-// hasTransactions reports whether clients run list-append transactions in any of the simulations of
-// this protocol configuration.
-func (r Row) hasTransactions() bool {
-	return slices.ContainsFunc(r.Phases, func(p Phase) bool { return runner.HasTransactions(p.Run) })
+	return nil
 }
 
 // Recording is a history of client operations that was read from a file, such as one that Jepsen
@@ -210,7 +229,7 @@ func MeasureRecordings(ctx context.Context, recordings []Recording) (*Measuremen
 		s := r.measure()
 		s.modelResults = r.check(ctx, m.models)
 		m.rows = append(m.rows, Row{
-			ID: r.Name, Title: i18n.Plain(r.Name), Phases: []Phase{{Name: phaseMain, samples: []sample{s}}},
+			ID: r.Name, Title: i18n.Plain(r.Name), question: questionReplicas, Phases: []Phase{{Name: phaseMain, samples: []sample{s}}},
 		})
 	}
 	return m, ctx.Err()
@@ -235,6 +254,9 @@ func (r *Recording) measure() sample {
 	faults := mapOf(r.Faults, func(f history.Fault) measure.Window { return measure.Window{From: f.From, To: f.To} })
 	s.faultWindows = measure.FaultWindows(faults, s.deadline, s.end)
 	s.measureHistory()
+	if r.Clock != history.LineNumbers {
+		s.softStateMillis = softState(r.History, s.lostIDs)
+	}
 	var places []place
 	for i := range ops {
 		findOrAppend(&places, func(p *place) bool { return p.name == ops[i].Side }, place{name: ops[i].Side})

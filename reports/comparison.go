@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 	"text/template"
-	"unicode/utf8"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
@@ -31,7 +31,7 @@ type Configuration struct {
 	// Description explains how the protocol works in this configuration. It may be empty.
 	Description i18n.Message `json:"description,omitzero"`
 	// FaultTarget is the node that the built-in comparison of protocols isolates and crashes, as a
-	// scenario names it: "leader", or "n1" for a protocol without a leader. It is "" in any other
+	// scenario names it: "leader", "n1" for a protocol without a leader, or "teller" for transfers. It is "" in any other
 	// report.
 	FaultTarget string `json:"fault_target,omitempty"`
 	// Placement says which nodes store a key in the built-in scenario that compares protocols.
@@ -39,6 +39,9 @@ type Configuration struct {
 	// IsCommitProtocol is true if the protocol commits transactions across nodes that each store
 	// different keys, instead of replicating them. A report does not rank it against replicated stores.
 	IsCommitProtocol bool `json:"commit_protocol"`
+
+	// question is the Question.Name under which it is compared. For a scenario, Collect chooses that.
+	question string
 }
 
 // isInComparison reports whether this protocol configuration is measured with the built-in scenario
@@ -64,7 +67,7 @@ const leaderRole = "leader"
 // with its default parameters.
 func configurations(lab *scenarios.Lab) []Configuration {
 	var all []Configuration
-	for _, p := range lab.Catalog.Protocols {
+	for _, p := range lab.Protocols() {
 		target, placement := "n1", i18n.New("report.placement.replicated")
 		if p.HasLeader() {
 			target = leaderRole
@@ -77,7 +80,10 @@ func configurations(lab *scenarios.Lab) []Configuration {
 		}
 		for _, v := range p.Lab.Variants {
 			id := "report.variant." + v.ID
-			c := Configuration{ID: v.ID, Title: i18n.Lookup(id+".title", v.Title), Protocol: p.Name, Parameters: v.Parameters, FaultTarget: target, Placement: placement}
+			c := Configuration{ID: v.ID, Title: i18n.Lookup(id+".title", v.Title), Protocol: p.Name, Parameters: v.Parameters, FaultTarget: target, Placement: placement, question: questionReplicas}
+			if comparesTransfers(p) {
+				c.FaultTarget, c.Placement, c.question = "teller", i18n.New("report.placement.databases"), questionTransfers
+			}
 			if v.Description != "" {
 				c.Description = i18n.Lookup(id+".about", v.Description)
 			}
@@ -87,7 +93,14 @@ func configurations(lab *scenarios.Lab) []Configuration {
 			all = append(all, c)
 		}
 	}
+	slices.SortStableFunc(all, func(a, b Configuration) int { return cmp.Compare(a.question, b.question) })
 	return all
+}
+
+// comparesTransfers reports whether the built-in comparison can place accounts on a protocol's nodes, and follow its transactions.
+func comparesTransfers(p protocols.Protocol) bool {
+	hasRanges := slices.ContainsFunc(p.Parameters, func(p protocols.Parameter) bool { return p.Name == commit.RangesParameter().Name })
+	return hasRanges && hasTransactionsAcrossNodes(p)
 }
 
 // ConfigurationNames returns the names by which a user can select what a report compares: the IDs
@@ -117,10 +130,12 @@ type Row struct {
 
 	// experiments lists the phases that the report adds by itself. They check only linearizability.
 	experiments []Phase
+	// aimed lists the runs of a single transfer, each with a failure at one of its steps and one sample.
+	aimed []Phase
 }
 
-// everyPhase returns the row's phases, and then its experiments.
-func (r *Row) everyPhase() []Phase { return slices.Concat(r.Phases, r.experiments) }
+// everyPhase returns all runs of the row. The aimed ones come first, because they make the shortest counterexamples.
+func (r *Row) everyPhase() []Phase { return slices.Concat(r.aimed, r.Phases, r.experiments) }
 
 // samplesOf returns the measurements of all runs of the given phases.
 func samplesOf(phases []Phase) (samples []sample) {
@@ -138,6 +153,8 @@ type Phase struct {
 	Run *spec.Run
 
 	samples []sample
+	// aim is nil except in Row.aimed.
+	aim *aim
 }
 
 // hasFaults reports whether the timeline has more than set-up.
@@ -163,9 +180,6 @@ func ComparisonRows(lab *scenarios.Lab, names []string) ([]Row, error) {
 	return rows, nil
 }
 
-// titleLengthMax is the length of the longest title of a run that names its row. A longer one is a sentence.
-const titleLengthMax = 36
-
 // ScenarioRows returns the rows for a report that compares the runs of one scenario, with one row
 // for each key of its section `runs`. If any protocol names are given, it returns only the runs of those protocols.
 func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
@@ -185,11 +199,8 @@ func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 		switch {
 		case id == spec.MainRun:
 			c.Title = i18n.Plain(run.Protocol)
-		case run.Title == "" || run.Title == scenario.Title:
-		case utf8.RuneCountInString(run.Title) <= titleLengthMax:
+		case run.Title != "" && run.Title != scenario.Title:
 			c.Title = i18n.Plain(run.Title)
-		default:
-			c.Description = i18n.Plain(run.Title)
 		}
 		row := findOrAppend(&rows, func(r *Row) bool { return r.ID == id }, Row{Configuration: c, Scenario: scenario})
 		row.Phases = append(row.Phases, Phase{Name: cmp.Or(run.Failure, phaseMain), Run: run})
@@ -215,6 +226,11 @@ const (
 //go:embed comparison.yaml.tmpl
 var comparisonTemplate string
 
+// transfersTemplate is like comparisonTemplate, for the designs that move money between databases.
+//
+//go:embed transfers.yaml.tmpl
+var transfersTemplate string
+
 // comparisonData holds the values that are filled into the scenario template for comparing
 // protocols: one protocol configuration, the clients, and their scheduled requests.
 type comparisonData struct {
@@ -235,7 +251,11 @@ type comparisonData struct {
 // comparisonScenario returns the scenario that puts one protocol configuration through the workload
 // and the faults that are common to all compared protocols.
 func comparisonScenario(lab *scenarios.Lab, c Configuration) (*spec.Scenario, error) {
-	t := template.Must(template.New("comparison").Funcs(template.FuncMap{"english": render.English}).Parse(comparisonTemplate))
+	source := comparisonTemplate
+	if c.question == questionTransfers {
+		source = transfersTemplate
+	}
+	t := template.Must(template.New("comparison").Funcs(template.FuncMap{"english": render.English}).Parse(source))
 	data := comparisonData{c, c.describeFaultTarget(), comparisonClients(), markers(), crossReads(), finalReads()}
 	var text bytes.Buffer
 	if err := t.Execute(&text, data); err != nil {

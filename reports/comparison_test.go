@@ -20,6 +20,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/builtin"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
@@ -134,14 +135,13 @@ func successRatios(t *testing.T, p *PhaseReport, side string) map[history.Kind]f
 func TestComparisonAgreesWithTheory(t *testing.T) {
 	r := fullComparison(t).report
 	variants := 0
-	for _, protocol := range catalog.All().Protocols {
+	for _, protocol := range append(catalog.All().Protocols, recipes.Databases()) {
 		variants += len(protocol.Lab.Variants)
 	}
 	if len(r.Rows) != variants || len(r.Bugs) != 0 {
 		t.Fatalf("%d rows for %d variants, bugs %v", len(r.Rows), variants, r.Bugs)
 	}
-	for i := range r.Rows {
-		row := &r.Rows[i]
+	for _, row := range pointersTo(r.Questions[0].rows) {
 		partition := mustFindPhase(t, row, phasePartition)
 		if partition.RunsWithFault != partition.Runs || partition.Runs != r.Seeds.N {
 			t.Errorf("%s: the partition took effect in %d of %d runs", row.ID, partition.RunsWithFault, partition.Runs)
@@ -168,7 +168,7 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 		if row.Verdicts[0].Status != verdict.Holds || row.PACELC.Label != "PC/EC" {
 			t.Errorf("%s is %s, %s: %s", row.ID, row.Verdicts[0].Status, row.PACELC.Label, row.Verdicts[0].UnknownReason)
 		}
-		if minority[history.Write] > 0.5 { // In a commit protocol the two nodes own, and serve, about 40% of the keys.
+		if minority[history.Write] > 0.5 { // Two nodes are a strict quorum for some keys.
 			t.Errorf("%s answers %v on the minority side", row.ID, minority)
 		}
 		if v := strictestLevel(t, row); v.Status != verdict.Unknown != (row.Protocol != "quorumstore") || row.Protocol != "quorumstore" && (v.Status != verdict.Holds || v.Exercised < 100) {
@@ -195,12 +195,13 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 	}
 	two, three := mustFindRow(t, r, "2pc"), mustFindRow(t, r, "3pc-quorum")
 	blocked, short := mustFindPhase(t, two, phaseCrash).InDoubt, mustFindPhase(t, three, phaseCrash).InDoubt
-	if blocked.Longest.Median < 9000 || short.Longest.Median > 5000 {
-		t.Errorf("in doubt after a crash: two-phase commit %.0f ms, three-phase %.0f ms", blocked.Longest.Median, short.Longest.Median)
+	if blocked.Longest.Max < 9000 || short.Longest.Max > 5000 {
+		t.Errorf("in doubt after a crash: two-phase commit %.0f ms, three-phase %.0f ms", blocked.Longest.Max, short.Longest.Max)
 	}
 	for _, id := range []string{"2pc", "3pc-quorum", "paxos-commit"} {
-		if p := mustFindPhase(t, mustFindRow(t, r, id), phasePartition); p.DecidedTxns == 0 || p.MixedTxns != 0 {
-			t.Errorf("%s: %d of %d transactions have mixed outcomes", id, p.MixedTxns, p.DecidedTxns)
+		row := mustFindRow(t, r, id)
+		if p := mustFindPhase(t, row, phasePartition); p.DecidedTxns == 0 || p.MixedTxns != 0 || row.PACELC.Label != "PC/EC" || strictestLevel(t, row).Status != verdict.Holds {
+			t.Errorf("%s is %s, and %d of %d transactions have mixed outcomes", id, row.PACELC.Label, p.MixedTxns, p.DecidedTxns)
 		}
 	}
 }
@@ -335,7 +336,7 @@ func TestAllProtocolsGetEquivalentFaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, row := range rows {
+	for _, row := range slices.DeleteFunc(rows, func(row Row) bool { return row.question != questionReplicas }) {
 		for i := range row.Scenario.Runs {
 			run := &row.Scenario.Runs[i]
 			if run.Name != phasePartition && run.Name != phaseCrash && run.Name != phaseOwnerCrash {
@@ -352,11 +353,6 @@ func TestAllProtocolsGetEquivalentFaults(t *testing.T) {
 				}
 			}
 			holders := map[string]bool{}
-			if len(result.GroundTruth.ReplicaValues) == 0 { // The nodes cannot be inspected, but keys are placed as in two-phase commit (row 4).
-				for _, node := range run.Cluster.Nodes {
-					holders[node.Name] = row.Placement.Equal(rows[4].Placement) && run.Parameters["ranges"] == rows[4].Scenario.Runs[0].Parameters["ranges"]
-				}
-			}
 			for _, h := range result.GroundTruth.ReplicaValues {
 				holders[h.Node] = holders[h.Node] || h.At < int64(fault.From)
 			}

@@ -17,9 +17,7 @@ type section struct {
 	// Columns and Rows are the header and the cells of a table.
 	Columns []i18n.Message
 	Rows    [][]i18n.Message
-	// RowLinks holds, in Markdown, the path to which a further first cell of each row leads. It may be nil.
-	RowLinks []string
-	Plot     *plot
+	Plot    *plot
 	// Note is a caption in small print below the table or plot.
 	Note i18n.Message
 	// Items is a bulleted list.
@@ -75,7 +73,7 @@ func (r *Report) sections(plots []plot) (all []section) {
 	if len(r.Partition) > 0 {
 		all = append(all, r.measuredSection())
 	}
-	add("failures", append([]section{r.findingTable()}, r.placeTables()...)...)
+	add("failures", slices.Concat(mapOf(r.Questions, (*Question).placeTables)...)...)
 	add("latency", append(figures("latency.svg", "cost.svg"), r.costTable())...)
 	add("consistency", slices.Concat(figures("staleness.svg", "visibility.svg"), []section{r.dataTable(), r.modelTable()})...)
 	add("violations", r.violationSections()...)
@@ -91,7 +89,7 @@ func (r *Report) methodSections() []section {
 		method.Items = itemsOf(i18n.New("report.method.recorded"), i18n.New("report.method.no-proof"))
 		return []section{method}
 	}
-	for _, name := range []string{"stream", "places", "outage", "lost-writes", "base", "cap", "virtual-time", "no-proof"} {
+	for _, name := range []string{"stream", "places", "outage", "lost-writes", "base", "cap", "transfers", "promise", "virtual-time", "no-proof"} {
 		method.Items = append(method.Items, item{Text: i18n.New("report.method." + name)})
 	}
 	designs := section{Columns: columns("design", "protocol", "parameters", "pacelc", "unsupported", "remarks")}

@@ -2,12 +2,14 @@ package reports
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
@@ -49,7 +51,7 @@ func (m *Measurements) write(ctx context.Context, lab *scenarios.Lab, r *Report,
 		}
 		err := w.writeFolder(ctx, &r.Rows[i], m.seeds[0])
 		if err == nil {
-			err = m.writeReplay(ctx, &w, r, i)
+			err = errors.Join(m.writeReplay(ctx, &w, r.questionOf(&r.Rows[i]), &r.Rows[i]), w.writeOutcomes(ctx, &r.Rows[i]), w.writeMisses(ctx, &r.Rows[i]))
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.rows[i].ID, err)
@@ -113,7 +115,7 @@ func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSee
 	if err := w.create(report.ScenarioFile, textWriter(w.row.Scenario.Text)); err != nil {
 		return err
 	}
-	shown := &Counterexample{Phase: report.mainPhase().Name, Seed: firstSeed}
+	shown := &Counterexample{Seed: firstSeed, phase: find(w.row.Phases, func(p *Phase) bool { return p.Name == report.mainPhase().Name })}
 	for _, v := range report.Verdicts {
 		if v.Counterexample == nil || len(w.runs) > 0 && !w.withEvidence {
 			continue
@@ -137,6 +139,34 @@ func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSee
 	return WriteHistory(&result, w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
 }
 
+// writeMisses writes a page for each missed target, which opens at the moment of the miss, and records its path.
+func (w *rowWriter) writeMisses(ctx context.Context, report *RowReport) error {
+	for _, c := range pointersTo(report.Cells) {
+		switch example := c.counterexample; {
+		case !c.isMissed() || c.moment.phase == nil:
+		case example != nil && example.ReplayPage != "":
+			c.ReplayPage = example.ReplayPage
+		case example != nil:
+			if err := w.writeCounterexample(ctx, c.Measure, example); err != nil {
+				return err
+			}
+			c.ReplayPage = example.ReplayPage
+		default:
+			s := c.moment.sample
+			tree, err := w.repeatRun(ctx, &Counterexample{Seed: s.seed, Leader: s.placedLeader, phase: c.moment.phase})
+			if err != nil {
+				return err
+			}
+			tree.GoToTime(time.Duration(c.moment.at + 1))
+			c.ReplayPage = path.Join(w.row.ID, "missed-"+c.Measure+".html")
+			if err := w.writeViolation(c.ReplayPage, tree.Tree, max(1, tree.Position().Step), verdictCell(c.Status, c.describeFinding())); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // These are the numbers of simulator steps that a replay shows before and after the step at which it opens.
 const replayStepsBefore, replayStepsAfter = 20, 4
 
@@ -148,7 +178,7 @@ func (w *rowWriter) writeViolation(name string, tree *stepper.Tree, step int, re
 
 // pathPrefix returns how the names of the files about a counterexample's run begin.
 func (w *rowWriter) pathPrefix(c *Counterexample) string {
-	name := fmt.Sprintf("%s-seed%d", strings.ReplaceAll(c.Phase, " ", "_"), c.Seed)
+	name := fmt.Sprintf("%s-seed%d", strings.ReplaceAll(c.phase.Name, " ", "_"), c.Seed)
 	if c.Leader != 0 {
 		name += fmt.Sprint("-leader", int(c.Leader))
 	}
@@ -198,7 +228,7 @@ func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*repeated
 	if tree := w.runs[w.pathPrefix(c)]; tree != nil {
 		return tree, nil
 	}
-	run, err := job{w.row, find(w.row.everyPhase(), func(p *Phase) bool { return p.Name == c.Phase }), c.Leader}.newRun(ctx, w.lab, c.Seed)
+	run, err := job{w.row, c.phase, c.Leader}.newRun(ctx, w.lab, c.Seed)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"quorumlab/protocols/i18n"
+	"quorumlab/reports/internal/charts"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -26,6 +27,12 @@ type Inputs struct {
 
 	run      *spec.Run
 	scenario *spec.Scenario
+	seeds    int
+}
+
+// Describe returns the line that says what was assumed.
+func (in *Inputs) Describe() i18n.Message {
+	return i18n.New("report.assumed", "Inputs", i18n.Clauses(append(slices.Clone(in.Assumptions), i18n.New("report.input.seeds", "Count", in.seeds))...))
 }
 
 func describeDuration(d time.Duration) i18n.Message { return describeMillis(toMillis(int64(d))) }
@@ -40,11 +47,11 @@ func roundTime(d time.Duration) time.Duration {
 }
 
 // describeInputs returns the inputs of simulated rows.
-func describeInputs(rows []Row) *Inputs {
+func describeInputs(rows []Row, seeds int) *Inputs {
 	scenario, run := rows[0].Scenario, rows[0].Phases[0].Run
-	in := &Inputs{Title: i18n.First(i18n.Plain(scenario.Title), i18n.Plain(scenario.Name)), run: run, scenario: scenario}
+	in := &Inputs{Title: i18n.First(i18n.Plain(scenario.Title), i18n.Plain(scenario.Name)), run: run, scenario: scenario, seeds: seeds}
 	if rows[0].isInComparison() {
-		in.Title = i18n.New("report.heading.comparison")
+		in.Title = i18n.New("report.heading.comparison." + rows[0].question)
 	}
 	var ticks, timeouts, lengths []time.Duration
 	isAnyLasting := false
@@ -114,8 +121,8 @@ func describeLoad(run *spec.Run) i18n.Message {
 
 // These constants give the layout of the picture of the regions, in pixels.
 const (
-	mapWidth, mapHeight       = 340, 140
-	boxWidth, boxHeight       = 92, 40
+	mapHeight, boxHeight      = 140, 40
+	boxWidthMin, boxGap       = 92, 132
 	dotsMax, labelledTripsMax = 6, 6
 )
 
@@ -126,12 +133,21 @@ func (in *Inputs) picture(translate func(i18n.Message) string) template.HTML {
 		name := translate(in.RoundTrips)
 		regions = spec.Regions{{Name: name, Nodes: runner.NodeNames(run)[:len(run.Servers())]}}
 	}
+	boxWidth := boxWidthMin
+	for _, region := range regions {
+		boxWidth = max(boxWidth, charts.TextWidth(region.Name)+8)
+	}
+	mapWidth := boxWidth + 24
+	if len(regions) > 1 {
+		mapWidth += boxWidth + boxGap
+	}
+	center := func(index int) (x, y int) { return regionCenter(index, len(regions), mapWidth, boxWidth) }
 	var lines, boxes strings.Builder
 	for i, a := range regions {
-		x, y := regionCenter(i, len(regions))
+		x, y := center(i)
 		for k, b := range regions[:i] {
 			trip, isGiven := 2*run.RoundTrips.Delay(a.Name, b.Name), len(a.Nodes)+len(b.Nodes) > 0
-			if otherX, otherY := regionCenter(k, len(regions)); isGiven {
+			if otherX, otherY := center(k); isGiven {
 				fmt.Fprintf(&lines, `<line x1="%d" y1="%d" x2="%d" y2="%d"/>`, x, y, otherX, otherY)
 				share := 50
 				if len(regions) == 4 && i-k == 2 { // The two diagonals cross in the middle.
@@ -142,12 +158,11 @@ func (in *Inputs) picture(translate func(i18n.Message) string) template.HTML {
 				}
 			}
 		}
-		width := max(boxWidth, min(mapWidth/len(regions)*2/3+60, 7*len(a.Name)+16))
 		fmt.Fprintf(&boxes, `<rect x="%d" y="%d" width="%d" height="%d" rx="7"/><text x="%d" y="%d">%s</text>`,
-			x-width/2, y-boxHeight/2, width, boxHeight, x, y-4, html.EscapeString(a.Name))
+			x-boxWidth/2, y-boxHeight/2, boxWidth, boxHeight, x, y-4, html.EscapeString(a.Name))
 		in.drawNodes(&boxes, a.Nodes, x, y+9)
 	}
-	return template.HTML(fmt.Sprintf(`<svg class="regions" viewBox="0 0 %d %d" role="img" aria-label="%s">%s%s</svg>`,
+	return template.HTML(fmt.Sprintf(`<svg class="regions" width="%d" viewBox="0 0 %[1]d %d" role="img" aria-label="%s">%s%s</svg>`,
 		mapWidth, mapHeight, html.EscapeString(translate(in.RoundTrips)), &lines, &boxes))
 }
 
@@ -168,8 +183,9 @@ func (in *Inputs) drawNodes(b *strings.Builder, names []string, x, y int) {
 }
 
 // regionCenter returns the middle of the box of one of count regions. Up to four are at the corners, and more on an ellipse.
-func regionCenter(index, count int) (x, y int) {
-	const left, right, top, bottom = boxWidth/2 + 12, mapWidth - boxWidth/2 - 12, boxHeight/2 + 2, mapHeight - boxHeight/2 - 2
+func regionCenter(index, count, mapWidth, boxWidth int) (x, y int) {
+	const top, bottom = boxHeight/2 + 2, mapHeight - boxHeight/2 - 2
+	left, right := boxWidth/2+12, mapWidth-boxWidth/2-12
 	few := [][][2]int{
 		1: {{mapWidth / 2, mapHeight / 2}},
 		2: {{left, mapHeight / 2}, {right, mapHeight / 2}},
@@ -180,5 +196,5 @@ func regionCenter(index, count int) (x, y int) {
 		return few[count][index][0], few[count][index][1]
 	}
 	sin, cos := math.Sincos(2 * math.Pi * float64(index) / float64(count))
-	return mapWidth/2 + int(math.Round(sin*(right-left)/2)), mapHeight/2 - int(math.Round(cos*(bottom-top)/2))
+	return mapWidth/2 + int(math.Round(sin*float64(right-left)/2)), mapHeight/2 - int(math.Round(cos*(bottom-top)/2))
 }

@@ -55,7 +55,7 @@ func (m *Measurements) AddRealRuns(ctx context.Context, name string, results []*
 	row := realRow{name: name, problem: problem}
 	for _, result := range results {
 		s := measureRun(result, 0)
-		s.check(ctx, result, result.History, m.models[:1])
+		s.check(ctx, result, result.History, m.models[:1], 0)
 		row.samples = append(row.samples, *s)
 	}
 	m.realRows = append(m.realRows, row)
@@ -106,7 +106,7 @@ func newPartitionRow(title i18n.Message, isReal bool, samples []sample) Partitio
 	row.WriteLatency = newFigure(samples, "ms", len(samples), func(s *sample) *float64 {
 		var latencies []int64
 		for _, p := range s.places {
-			latencies = append(latencies, p.waits[waitKey{beforeFault, history.Write}]...)
+			latencies = append(latencies, p.waits[waitKey{period: beforeFault, kind: history.Write}]...)
 		}
 		return percentileMillis(slices.Sorted(slices.Values(latencies)), 500)
 	})
@@ -148,6 +148,9 @@ func (m *Measurements) partitionRows() (rows []PartitionRow) {
 		}
 	}
 	for _, r := range m.rows {
+		if r.question != questionReplicas {
+			continue
+		}
 		row := newPartitionRow(r.Title, false, find(r.Phases, func(p *Phase) bool { return p.Name == phasePartition }).samples)
 		if r.ID == predictedID {
 			rows = slices.Insert(rows, 0, row)

@@ -3,11 +3,9 @@ package reports
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/spec"
 )
 
 // Table is the table on a report's first screen. The page, the Markdown and the terminal all show it.
@@ -28,8 +26,8 @@ type Column struct {
 	Title i18n.Message
 	// Note gives its target or says more. It may be empty.
 	Note i18n.Message
-	// IsStrips is true for the column that shows who was served.
-	IsStrips bool
+	// Axis is the axis of time, as text, in the column of the strips. It is "" in the others.
+	Axis string
 }
 
 // TableCell is a cell of a Table.
@@ -43,8 +41,13 @@ type TableCell struct {
 	// Strips holds a line for each place, under the failure that the column's note names.
 	Strips []StripLine
 
+	// Link is the path of a replay of the figure, or "".
+	Link string
+
 	class string
-	row   *RowReport
+	// bar is a percentage that the page also draws, or nil.
+	bar *float64
+	row *RowReport
 }
 
 // StripLine is a strip as text.
@@ -55,12 +58,13 @@ type StripLine struct {
 	Glyphs string
 }
 
-// Table returns the table of the first screen.
-func (r *Report) Table() *Table {
-	glyphs := []any{"Answered", string(glyphAnswered), "Anomaly", string(glyphAnomaly), "Partly", string(glyphPartly), "Unanswered", string(glyphUnanswered)}
-	t := &Table{Note: i18n.New("report.note.worst"), Legend: i18n.New("report.note.glyphs", glyphs...)}
-	rows := slices.Concat(r.groups())
-	t.Rows = make([][]TableCell, len(rows))
+// Table returns the table of the question's first screen.
+func (q *Question) Table() *Table {
+	t := &Table{Note: i18n.New("report.note.worst." + q.Name), Rows: make([][]TableCell, len(q.rows))}
+	rows := slices.Concat(groupByJob(q.rows))
+	if q.Name == questionTransfers {
+		rows = pointersTo(q.rows)
+	}
 	add := func(column Column, cellOf func(*RowReport) TableCell) {
 		t.Columns = append(t.Columns, column)
 		for i, row := range rows {
@@ -70,20 +74,28 @@ func (r *Report) Table() *Table {
 		}
 	}
 	addMeasures := func(names ...string) {
-		for _, name := range slices.DeleteFunc(names, func(name string) bool { return !r.showsMeasure(name) }) {
-			first := rows[0].cell(name)
+		for _, name := range slices.DeleteFunc(names, func(name string) bool { return !q.showsMeasure(name) }) {
+			first := cmp.Or(firstRow(rows, func(row *RowReport) bool { return row.cell(name).Limit != nil }), rows[0]).cell(name)
 			add(Column{Title: first.heading, Note: first.describeTarget()}, func(row *RowReport) TableCell { return row.cell(name).tableCell(first) })
 		}
 	}
-	add(Column{Title: i18n.New("report.column.design")}, func(row *RowReport) TableCell { return TableCell{Text: row.Title, Note: r.describeCluster(row)} })
-	if !r.Recorded {
+	add(Column{Title: i18n.New("report.column.design")}, func(row *RowReport) TableCell { return TableCell{Text: row.Title, Note: q.describeCluster(row)} })
+	if q.Name == questionTransfers {
+		add(Column{}, func(row *RowReport) TableCell {
+			return TableCell{Text: i18n.Plain(row.Family), class: "cap " + row.Family}
+		})
+	} else if q.Inputs != nil {
 		add(Column{Title: i18n.Plain("CAP")}, func(row *RowReport) TableCell {
 			return TableCell{Text: i18n.New("report.cap." + cmp.Or(row.CAP, "unknown")), class: "cap " + row.CAP}
 		})
 	}
-	addMeasures(measureLoad, measureRead, measureWrite, measureOutage, measureInDoubt, measureLost, measureStale, measureConsistency)
-	if shown := r.shownPhase(); slices.ContainsFunc(rows, func(row *RowReport) bool { return len(row.Phases[shown].Timeline.Strips) > 0 }) {
-		add(Column{Title: i18n.New("report.measure.available"), Note: rows[0].Phases[shown].describeTime(), IsStrips: true}, func(row *RowReport) (cell TableCell) {
+	addMeasures(measureLoad, measureRead, measureWrite, measureTransfer, measureOutage, measureInDoubt, measureLost, measureStale, measureConsistency)
+	addMeasures(measureAllOrNothing, measureIsolation, measureHalfVisible, measureLocked, measureServed)
+	shown := q.shownPhase()
+	if drawn := firstRow(rows, func(row *RowReport) bool { return len(row.Phases[shown].Timeline.Strips) > 0 }); drawn != nil && q.Name == questionReplicas {
+		phase := &drawn.Phases[shown]
+		t.Legend = i18n.New("report.note.glyphs", "Answered", string(glyphAnswered), "Anomaly", string(glyphAnomaly), "Partly", string(glyphPartly), "Unanswered", string(glyphUnanswered))
+		add(Column{Title: i18n.New("report.measure.available"), Note: phase.describeTime(), Axis: phase.Timeline.axisText()}, func(row *RowReport) (cell TableCell) {
 			timeline := &row.Phases[shown].Timeline
 			for i := range timeline.Strips {
 				cell.Strips = append(cell.Strips, StripLine{sideName(timeline.Strips[i].Place), timeline.text(&timeline.Strips[i])})
@@ -95,10 +107,35 @@ func (r *Report) Table() *Table {
 	return t
 }
 
+// Tables returns the tables of the question's first screen.
+func (q *Question) Tables() []*Table {
+	return slices.DeleteFunc([]*Table{q.Table(), q.OutcomeTable()}, func(t *Table) bool { return t == nil })
+}
+
+// Finding is the line about a target that a design has missed, or that its runs leave open.
+type Finding struct {
+	// Design is the design's title.
+	Design i18n.Message
+	// TableCell has the text, and the link to the moment of a miss.
+	TableCell
+}
+
+// Findings returns those of all designs.
+func (q *Question) Findings() (findings []Finding) {
+	for _, row := range q.rows {
+		for _, c := range row.Cells {
+			if c.Status == verdict.Violated || c.Status == verdict.Unknown {
+				findings = append(findings, Finding{row.Title, TableCell{Text: c.describeFinding(), Status: c.Status, Link: c.ReplayPage}})
+			}
+		}
+	}
+	return findings
+}
+
 // describeCluster gives a design's number of nodes if the designs differ in it, and its leader if only one was tried.
-func (r *Report) describeCluster(row *RowReport) i18n.Message {
+func (q *Question) describeCluster(row *RowReport) i18n.Message {
 	var facts []i18n.Message
-	if slices.ContainsFunc(r.Rows, func(other RowReport) bool { return other.Nodes != row.Nodes }) {
+	if slices.ContainsFunc(q.rows, func(other RowReport) bool { return other.Nodes != row.Nodes }) {
 		facts = append(facts, i18n.New("report.nodes", "Count", row.Nodes))
 	}
 	if len(row.Leaders) == 1 && row.Nodes > 1 && !row.isInComparison() {
@@ -107,10 +144,13 @@ func (r *Report) describeCluster(row *RowReport) i18n.Message {
 	return i18n.List(facts...)
 }
 
-// showsMeasure reports whether the table has a column for a measure. With targets it has theirs, those of BASE, and
-// any that shows a harm. Without, it has what was measured.
-func (r *Report) showsMeasure(name string) bool {
-	return slices.ContainsFunc(r.Rows, func(row RowReport) bool {
+// transferMeasures lists the columns of the question on transfers.
+var transferMeasures = []string{measureTransfer, measureAllOrNothing, measureHalfVisible, measureLocked, measureServed}
+
+// showsMeasure reports whether the table has a column for a measure. It has those of the targets, and those in which the
+// designs that meet them differ. For replicas it also has those of BASE and any that shows a harm or, without targets, all.
+func (q *Question) showsMeasure(name string) bool {
+	return slices.ContainsFunc(q.findLeads(), func(l lead) bool { return l.measure == name }) || slices.ContainsFunc(q.rows, func(row RowReport) bool {
 		switch c := row.cell(name); {
 		case name == measureLoad:
 			return c.Status == verdict.Violated || c.Limit != nil && c.Value == nil
@@ -118,6 +158,8 @@ func (r *Report) showsMeasure(name string) bool {
 			return true
 		case c.Value == nil:
 			return false
+		case q.Name == questionTransfers || slices.Contains(transferMeasures, name):
+			return q.Name == questionTransfers && slices.Contains(transferMeasures, name)
 		case name == measureLost || name == measureStale:
 			return row.Targets == nil || *c.Value > 0 && row.cell(measureConsistency).Limit == nil
 		case name == measureRead:
@@ -129,10 +171,10 @@ func (r *Report) showsMeasure(name string) bool {
 
 // shownPhase returns the index of the phase whose strips are shown first: that in which the most targets are missed, or
 // else the main one.
-func (r *Report) shownPhase() int {
-	first := &r.Rows[0]
+func (q *Question) shownPhase() int {
+	first := &q.rows[0]
 	misses := make([]int, len(first.Phases))
-	for _, row := range r.Rows {
+	for _, row := range q.rows {
 		for i, p := range row.Phases {
 			if limit := row.cell(measureOutage).Limit; limit != nil && toMillis(p.Timeline.longestOutage) > *limit {
 				misses[i]++
@@ -157,11 +199,11 @@ func (p *PhaseReport) describeTime() i18n.Message {
 	return i18n.New("report.strips.failure", "Failure", phaseName(p.Name))
 }
 
-// groups returns the rows of the replicated stores and those of the commit protocols. The two do different jobs, so
+// groupByJob returns the rows of the replicated stores and those that store each key once. The two do different jobs, so
 // the plots never rank one against the other.
-func (r *Report) groups() (stores, commit []*RowReport) {
-	for i := range r.Rows {
-		if row := &r.Rows[i]; row.IsCommitProtocol {
+func groupByJob(rows []RowReport) (stores, commit []*RowReport) {
+	for _, row := range pointersTo(rows) {
+		if row.IsCommitProtocol {
 			commit = append(commit, row)
 		} else {
 			stores = append(stores, row)
@@ -176,83 +218,24 @@ func (c *Cell) tableCell(first *Cell) TableCell {
 	if c.Status != "" {
 		text = verdictCell(c.Status, text)
 	}
-	if own := c.describeTarget(); !own.Equal(first.describeTarget()) || !c.heading.Equal(first.heading) {
-		if c.Measure == measureConsistency {
+	if own := c.describeTarget(); c.Limit != nil && !own.Equal(first.describeTarget()) || !c.heading.IsZero() && !c.heading.Equal(first.heading) {
+		if c.isYesOrNo() {
 			own = c.heading
 		}
 		text = i18n.New("report.remarked", "Text", text, "Remark", own)
 	}
-	return TableCell{Text: text, Status: c.Status}
-}
-
-// format returns a figure in the unit of the cell's measure.
-func (c *Cell) format(value float64) i18n.Message {
-	switch c.Measure {
-	case measureLoad, measureStale, measureSoftState:
-		return i18n.Plain(formatWholePercent(value / 100))
-	case measureLost:
-		return describeCount(int(value))
-	case measureConsistency:
-		if value > 0 {
-			return i18n.New("report.no")
-		}
-		return i18n.New("report.yes")
-	}
-	return describeMillis(value)
-}
-
-func (c *Cell) describeValue() i18n.Message {
+	cell := TableCell{Text: text, Status: c.Status, Link: c.ReplayPage}
 	switch {
-	case c.Value == nil:
-		return noValue
-	case c.IsLowerBound && (c.Measure == measureRead || c.Measure == measureWrite):
-		return i18n.New("report.legend.unanswered")
-	case c.Status == verdict.Violated && c.format(*c.Value).Equal(c.format(*c.Limit)):
-		return i18n.New("report.bound", "Sign", ">", "Value", c.format(*c.Value))
-	case c.Status != verdict.Violated && !c.IsLowerBound && *c.Value < c.resolution:
-		return i18n.New("report.bound", "Sign", "<", "Value", c.format(c.resolution))
-	case c.IsLowerBound && c.Measure == measureConsistency:
-		return i18n.New("report.not-promised")
-	case c.IsLowerBound && *c.Value == 0:
-		return i18n.New("report.none-seen")
-	case c.IsLowerBound:
-		return i18n.New("report.bound", "Sign", "≥", "Value", c.format(*c.Value))
+	case c.Measure == measureServed:
+		cell.bar = c.Value
+	case c.Status != "" || c.Value == nil:
+	case c.IsForEver || c.Measure == measureAllOrNothing && *c.Value > 0:
+		cell.class = "harm"
+	case (c.Measure == measureHalfVisible || c.Measure == measureLocked) && *c.Value >= noticeableMillis:
+		cell.class = "costly"
 	}
-	return c.format(*c.Value)
+	return cell
 }
 
-// describeTarget returns the second line of the heading of the cell's column.
-func (c *Cell) describeTarget() i18n.Message {
-	switch {
-	case !c.target.IsZero():
-		return c.target
-	case c.Measure == measureLoad || c.Measure == measureSoftState || c.Measure == measureStale || c.Limit == nil && c.Measure == measureConvergence:
-		return i18n.New("report.measure." + c.Measure + ".note")
-	case c.Limit == nil:
-		return i18n.Message{}
-	case c.Measure == measureConsistency:
-		return c.format(0)
-	}
-	return i18n.New("report.bound", "Sign", "≤", "Value", c.format(*c.Limit))
-}
-
-// describeLatencyTarget returns a text such as "p99 ≤ 300 ms". limit may be nil.
-func describeLatencyTarget(target spec.LatencyTarget, limit *float64) i18n.Message {
-	text := i18n.New("report.median")
-	if target.Percentile != spec.Median {
-		text = i18n.Plain("p" + strings.TrimRight(strings.TrimRight(formatMillionths(target.Percentile), "0"), "."))
-	}
-	if limit != nil {
-		text = i18n.New("report.pair", "First", text, "Second", i18n.New("report.bound", "Sign", "≤", "Value", describeMillis(*limit)))
-	}
-	if target.DuringFailure {
-		text = i18n.List(text, i18n.New("report.during-failure"))
-	}
-	return text
-}
-
-// DescribeFinding returns the cell with its measure and its target, and why it is open if it is.
-func (c *Cell) DescribeFinding() i18n.Message {
-	finding := i18n.New("report.finding", "Measure", c.heading, "Value", c.describeValue(), "Target", c.describeTarget())
-	return i18n.Sentences(finding, c.Doubt)
-}
+// noticeableMillis is the time from which the page marks a lock or half a transfer as a cost.
+const noticeableMillis = 3000

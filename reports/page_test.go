@@ -27,9 +27,9 @@ func plotsOf(t *testing.T, ids ...string) []plot {
 	return r.drawPlots()
 }
 
-// countWords counts the words that a page shows at first outside its table. Two Chinese characters count as a word.
+// countWords counts the words that a page shows at first outside its tables and findings. Two Chinese characters count as a word.
 func countWords(page string) int {
-	for _, hidden := range []string{`<head>.*</head>`, `<table id="answer">.*?</table>`, `</summary>.*?</details>`, `<[^>]*>`} {
+	for _, hidden := range []string{`<head>.*</head>`, `<table[^>]*answer.*?</table>`, `<ul class="findings">.*?</ul>`, `</summary>.*?</details>`, `<[^>]*>`} {
 		page = regexp.MustCompile("(?s)"+hidden).ReplaceAllString(page, " ")
 	}
 	return len(regexp.MustCompile(`\p{Han}{1,2}|[^\s\p{Han}\p{P}]\S*`).FindAllString(html.UnescapeString(page), -1))
@@ -43,8 +43,10 @@ func checkFirstScreen(t *testing.T, m *Measurements) {
 		if err := r.writePage(&page, r.sections(nil)); err != nil {
 			t.Fatal(err)
 		}
-		if words := countWords(page.String()); words > 120 || words < 40 {
-			t.Errorf("%s in %s has %d words outside its table", r.Inputs.Title, lang, words)
+		for screen := range strings.SplitSeq(strings.Replace(page.String(), "</article>\n<article", "\x00<article", 1), "\x00") {
+			if words := countWords(screen); words > 120 || words < 40 {
+				t.Errorf("%s in %s has %d words outside its tables", r.Inputs.Title, lang, words)
+			}
 		}
 	}
 }
@@ -53,7 +55,7 @@ func TestFirstScreen(t *testing.T) {
 	full := fullComparison(t)
 	checkFirstScreen(t, full.measurements)
 	r := full.report
-	if table := r.Table(); len(table.Rows) != len(r.Rows) || !r.Answer.Has("report.answer.both") {
+	if table := r.Questions[0].Table(); len(table.Rows)+len(r.Questions[1].Table().Rows) != len(r.Rows) || !r.Answer.Has("report.answer.both") {
 		t.Fatalf("%d of %d rows, and the answer %s", len(table.Rows), len(r.Rows), r.Answer)
 	}
 	if blocked, brief := mustFindRow(t, r, "2pc").cell(measureInDoubt), mustFindRow(t, r, "paxos-commit").cell(measureInDoubt); *blocked.Value < 10_000 || *brief.Value > 2000 {
@@ -169,7 +171,7 @@ func TestPlotsFollowTheChoiceOfProtocols(t *testing.T) {
 // A linearizable protocol shows every write at once, and an asynchronous backup a little later.
 func TestVisibilityCurves(t *testing.T) {
 	r := fullComparison(t).report
-	stores, _ := r.groups()
+	stores, _ := groupByJob(r.Rows)
 	for _, row := range stores {
 		curve := row.Visibility
 		if len(curve) != visibilityPoints || curve[0].Reads < 15*r.Seeds.N {

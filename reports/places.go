@@ -33,6 +33,8 @@ type place struct {
 	shares []measure.SideShare
 	// waits holds how long each request has taken, which is history.Never if it was not served.
 	waits map[waitKey][]int64
+	// slowest holds the first of the longest of those waits.
+	slowest map[waitKey]wait
 	// load counts the requests before the faults, and those that were processed at all. To be refused for a conflict is
 	// not a matter of load.
 	load map[history.Kind]measure.Share
@@ -46,13 +48,28 @@ type place struct {
 	isOutageOver bool
 	// resolution is the length below which its requests are too far apart to notice an outage.
 	resolution int64
+	// lastFailed is the ID of its last request that was not answered in time, or 0.
+	lastFailed int
+	// retries holds the IDs under which a longer run repeats that request.
+	retries []int
+	// lastingOutage is the time for which its last outage has lasted in a longer run, without an end, or 0.
+	lastingOutage int64
+	// errors counts, by period, the reasons for which its requests have failed.
+	errors [2]map[string]int
+	// isInLargestSide is true unless a partition leaves more nodes on another side than on its own.
+	isInLargestSide bool
 }
 
 // waitKey selects requests by their kind, and by when they were due.
 type waitKey struct {
 	period period
 	kind   history.Kind
+	// isAcross selects only the transactions that span several databases, and that are not declined for lack of funds.
+	isAcross bool
 }
+
+// wait is how long a request has taken, and when its client stopped waiting.
+type wait struct{ length, at int64 }
 
 // period says whether a request was due before a run's first fault or during its faults.
 type period int
@@ -89,6 +106,9 @@ func findPlaces(result *runner.Result) (places []place, indexes []int) {
 			if !c.Outside {
 				p.home = run.Cluster.Nodes[c.Nodes[0]-1].Name
 			}
+			p.isInLargestSide = c.Outside || !slices.ContainsFunc(result.Faults, func(f faultlog.FaultSpan) bool {
+				return splitsCluster(f) && len(f.Groups[max(0, sideOf(f, p.home))]) < len(f.Groups[0])
+			})
 			places, reaches, homes = append(places, p), append(reaches, reach), append(homes, nil)
 		}
 		if home := run.Cluster.Nodes[c.Nodes[0]-1].Name; !slices.Contains(homes[i], home) {
@@ -108,8 +128,7 @@ func findPlaces(result *runner.Result) (places []place, indexes []int) {
 	return places, indexes
 }
 
-// describeReach returns a text that is the same for two clients if the faults affect them alike. In a partial partition,
-// each node may reach different ones.
+// describeReach returns a text that is the same for two clients if the faults affect them alike.
 func describeReach(result *runner.Result, c *spec.Client) string {
 	if c.Outside {
 		return ""
@@ -118,18 +137,23 @@ func describeReach(result *runner.Result, c *spec.Client) string {
 	if run := &result.Run; run.Regions == nil && run.Targets != (spec.ServiceTargets{}) && (len(result.Faults) == 0 || len(run.Links.Between) > 0) {
 		return home // A target holds at each node, and no region says which are near each other.
 	}
-	var effects []string
-	for _, f := range result.Faults {
+	return describeEffects(result.Faults, home)
+}
+
+// describeEffects returns a text that is the same for two nodes if the faults affect them alike. In a partial partition,
+// each node may reach different ones.
+func describeEffects(faults []faultlog.FaultSpan, node string) (effects string) {
+	for _, f := range faults {
 		switch {
 		case splitsCluster(f):
-			effects = append(effects, fmt.Sprint(sideOf(f, home)))
+			effects += fmt.Sprint(" ", sideOf(f, node))
 		case f.Kind == sim.FaultPartition:
-			effects = append(effects, home)
-		case f.Node == home:
-			effects = append(effects, fmt.Sprint(f.Kind, f.From, f.To))
+			effects += " " + node
+		case f.Node == node:
+			effects += fmt.Sprint(" ", f.Kind, f.From, f.To)
 		}
 	}
-	return strings.Join(effects, " ")
+	return effects
 }
 
 // sideOf returns the index of the group in which a partition leaves a node.
@@ -167,7 +191,7 @@ func (s *sample) measurePlace(p *place, requests []measure.Operation) {
 		}
 	}
 	p.shares = measure.Availability(slices.Values(requests), s.faultWindows, s.deadline, s.end)
-	p.waits, p.load = map[waitKey][]int64{}, map[history.Kind]measure.Share{}
+	p.waits, p.slowest, p.load = map[waitKey][]int64{}, map[waitKey]wait{}, map[history.Kind]measure.Share{}
 	healthy := s.healthyPeriod(requests)
 	for i := range requests {
 		op := &requests[i]
@@ -192,10 +216,13 @@ func (s *sample) measurePlace(p *place, requests []measure.Operation) {
 				load.Answered++
 			}
 			p.load[op.Kind] = load
-			p.waits[waitKey{beforeFault, op.Kind}] = append(p.waits[waitKey{beforeFault, op.Kind}], op.Wait())
+			p.addWait(beforeFault, op, s.isAcross(op))
 		}
 		if isInFault && (p.isGivenUp() || !contains(p.givenUp, op.Intended)) {
-			p.waits[waitKey{duringFault, op.Kind}] = append(p.waits[waitKey{duringFault, op.Kind}], op.Wait())
+			p.addWait(duringFault, op, s.isAcross(op))
+		}
+		if op.Wait() > s.deadline {
+			p.lastFailed = op.ID
 		}
 	}
 	requests = slices.DeleteFunc(requests, func(op measure.Operation) bool {
@@ -207,6 +234,25 @@ func (s *sample) measurePlace(p *place, requests []measure.Operation) {
 		isDue := func(op measure.Operation) bool { return int64(f.From) <= op.Intended && op.Intended <= int64(f.To) }
 		return int64(f.To-f.From) > s.deadline && !slices.ContainsFunc(requests, isDue)
 	})
+}
+
+// addWait records how long a request has taken, or why it has failed.
+func (p *place) addWait(in period, op *measure.Operation, isAcross bool) {
+	own := wait{op.Wait(), op.Intended}
+	if op.Started && op.Return != history.Never {
+		own.at = op.Return
+	}
+	for _, key := range slices.Compact([]waitKey{{in, op.Kind, false}, {in, op.Kind, isAcross}}) {
+		if p.waits[key] = append(p.waits[key], own.length); own.length > p.slowest[key].length {
+			p.slowest[key] = own
+		}
+	}
+	if own.length == history.Never {
+		if p.errors[in] == nil {
+			p.errors[in] = map[string]int{}
+		}
+		p.errors[in][cmp.Or(op.Error, sim.TimedOut)]++
+	}
 }
 
 // healthyPeriod returns the time in which the requests of a place were due that no fault can have affected. It ends with
@@ -241,46 +287,4 @@ func (s *sample) longestPause(requests []measure.Operation) (longest int64) {
 		longest = max(longest, (requests[len(requests)-1].Intended-requests[0].Intended)/count)
 	}
 	return max(longest, s.during.To-previous)
-}
-
-// outage returns for how long the place has lacked service since the faults began, except while it was given up.
-func (s *sample) outage(p *place) int64 {
-	total := measure.Overlap(p.strip.Outages, measure.Window{From: s.during.From, To: s.end})
-	if p.isGivenUp() {
-		return total
-	}
-	return total - measure.Overlap(p.strip.Outages, p.givenUp...)
-}
-
-// outlastsFault reports whether the outages of a place take up over two thirds of one of the given faults. The service
-// has then hardly come back by itself. Beside a longer fault, one that is shorter than the deadline does not count.
-func (s *sample) outlastsFault(p *place, faults []faultlog.FaultSpan) bool {
-	var windows []measure.Window
-	var longest int64
-	for _, f := range faults {
-		w := measure.Window{From: int64(f.From), To: min(int64(f.To), s.workloadEnd)}
-		windows = append(windows, w)
-		longest = max(longest, w.To-w.From)
-	}
-	return slices.ContainsFunc(windows, func(w measure.Window) bool {
-		return w.To-w.From >= min(longest, s.deadline) && 3*measure.Overlap(p.strip.Outages, w) > 2*(w.To-w.From)
-	})
-}
-
-// hasOnlyBriefFaults reports whether the faults have lasted so briefly that requests may just have waited for their end.
-func (s *sample) hasOnlyBriefFaults() bool {
-	longest := slices.MaxFunc(s.faults, func(a, b faultlog.FaultSpan) int { return cmp.Compare(a.To-a.From, b.To-b.From) })
-	return longest.To > longest.From && int64(longest.To-longest.From) < 2*s.deadline
-}
-
-// failsLate reports whether an outage of a place has begun while nodes were away, but over the given time after the last
-// fault had. A few keys may then have lacked service all along, and have rarely been requested.
-func (s *sample) failsLate(p *place, after int64) bool {
-	return slices.ContainsFunc(p.strip.Outages, func(outage measure.Window) bool {
-		at := time.Duration(outage.From)
-		isRecent := func(change time.Duration) bool { return change <= at && at-change <= time.Duration(after) }
-		return slices.ContainsFunc(p.faultsToSurvive, func(f faultlog.FaultSpan) bool {
-			return separatesReplicas(f) && f.From <= at && outage.From+s.deadline < int64(f.To)
-		}) && !slices.ContainsFunc(s.faults, func(f faultlog.FaultSpan) bool { return isRecent(f.From) || isRecent(f.To) })
-	})
 }

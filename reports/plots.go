@@ -22,7 +22,7 @@ type plot struct {
 // drawPlots returns all plots of the report r in its language. It omits those that would show
 // nothing.
 func (r *Report) drawPlots() (plots []plot) {
-	stores, commit := r.groups()
+	stores, commit := groupByJob(r.Rows)
 	overTime := stores
 	if len(stores) == 0 {
 		overTime = commit

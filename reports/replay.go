@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -21,50 +22,89 @@ import (
 )
 
 // A stream has too many requests to follow. So a row's replay puts the same design, failure and leader to a few: each
-// place writes one key during the failure, and then reads it. A script is replayed as it stands.
+// place writes one key during the failure, and then reads it. A script is replayed as it stands, and of transfers one is.
 
 // replayedPlacesMax limits the places that send requests in a replay.
 const replayedPlacesMax = 3
 
-// writeReplay writes the experiment that shows the row with the given index beside the best other one, as a scenario
-// and as a page, and records the path of that.
-func (m *Measurements) writeReplay(ctx context.Context, w *rowWriter, r *Report, index int) error {
-	shown, report := r.shownPhase(), &r.Rows[index]
-	if miss := find(report.Cells, func(c *Cell) bool { return c.isMissed() && c.Phase != "" }); miss != nil {
-		if i := slices.IndexFunc(w.row.Phases, func(p Phase) bool { return p.Name == miss.Phase }); i >= 0 && w.row.Phases[i].hasFaults() {
-			shown = i
-		}
-	}
-	rows := []*Row{w.row}
-	if other := r.bestOther(report); other != nil {
-		rows = append(rows, find(m.rows, func(row *Row) bool { return row.ID == other.ID }))
-	}
+// writeReplay writes the experiment that shows a row beside the best other one, and records the path of its page.
+func (m *Measurements) writeReplay(ctx context.Context, w *rowWriter, q *Question, report *RowReport) (err error) {
+	shown, stage := q.chooseReplay(report)
 	worst := worstSample(w.row.Phases[shown].samples)
 	var runs []spec.Run
-	for _, row := range rows {
+	for _, design := range slices.DeleteFunc([]*RowReport{report, q.bestOther(report)}, func(row *RowReport) bool { return row == nil }) {
+		row := find(m.rows, func(row *Row) bool { return row.ID == design.ID })
 		run := row.withNamedLeader(w.lab, *row.Phases[shown].Run, worst.leader)
-		run.Name, run.Title, run.Level, run.Beside = row.ID, render.In(r.Lang, row.Title), spec.Values, ""
+		if o := design.outcome(row.Phases[shown].Name, stage); o != nil {
+			run = *o.worst.Run
+		} else if p, isKnown := row.somePlacement(); isKnown && len(run.Random) > 0 && q.Name == questionTransfers {
+			run = newProbe(run, p)
+		}
+		run.Name, run.Title = row.ID, render.In(w.lang, row.Title)
 		runs = append(runs, run)
-	}
-	if runs[0].Beside = runs[len(runs)-1].Name; len(runs) == 1 {
-		runs[0].Beside = ""
 	}
 	if len(runs[0].Random) > 0 && !slices.ContainsFunc(runs, func(run spec.Run) bool { return !isKeyValue(&run) }) {
 		if err := replaceStreams(ctx, w.lab, runs, worst); err != nil {
 			return err
 		}
 	}
-	scenario := scenarioOf(spec.Heading{Name: w.row.Scenario.Name, Title: render.In(r.Lang, r.Inputs.Title)}, runs...)
-	scenario.Seed = &worst.seed
-	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: scenario, Seed: worst.seed}, 0)
+	seed := worst.seed
+	if stage != "" {
+		seed = m.seeds[0]
+	}
+	_, report.ReplayPage, err = w.writeExperiment(ctx, "replay", q.Inputs.Title, seed, runs...)
+	return err
+}
+
+// chooseReplay returns the index of the phase that shows best what a design gives up. If failures were aimed at its
+// transfers, it also returns the stage at which that one does the most harm.
+func (q *Question) chooseReplay(report *RowReport) (phase int, stage string) {
+	name := report.Phases[q.shownPhase()].Name
+	if miss := find(report.Cells, func(c *Cell) bool { return c.isMissed() && c.moment.phase != nil && c.moment.phase.hasFaults() }); miss != nil {
+		name = miss.Phase
+	}
+	if report.Outcomes != nil {
+		worst := slices.MaxFunc(report.Outcomes, func(a, b Outcome) int { return cmp.Compare(gravity(a.Result), gravity(b.Result)) })
+		name, stage = worst.Failure, worst.Stage
+	}
+	if phase = slices.IndexFunc(report.Phases, func(p PhaseReport) bool { return p.Name == name }); phase < 0 {
+		return q.shownPhase(), stage
+	}
+	return phase, stage
+}
+
+// writeOutcomes writes the experiment for each cell of the table of outcomes, and records its paths.
+func (w *rowWriter) writeOutcomes(ctx context.Context, report *RowReport) (err error) {
+	for _, o := range pointersTo(report.Outcomes) {
+		run := *o.worst.Run
+		run.Name, run.Title = w.row.ID, render.In(w.lang, report.Title)
+		title := i18n.New("report.finding.cause", "Where", i18n.List(w.row.describeFailure(o.Failure), i18n.New("report.stage."+o.Stage)), "Cause", o.tableCell().Text)
+		if o.ScenarioFile, o.ReplayPage, err = w.writeExperiment(ctx, o.Failure+"-"+o.Stage, title, o.worst.samples[0].seed, run); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeExperiment writes one run, or two side by side, as a scenario and as a page with the given name. It returns their paths.
+func (w *rowWriter) writeExperiment(ctx context.Context, name string, title i18n.Message, seed uint64, runs ...spec.Run) (file, page string, err error) {
+	for i := range runs {
+		runs[i].Level, runs[i].Beside = spec.Values, ""
+	}
+	if len(runs) > 1 {
+		runs[0].Beside = runs[1].Name
+	}
+	scenario := scenarioOf(spec.Heading{Name: w.row.Scenario.Name, Title: render.In(w.lang, title)}, runs...)
+	scenario.Seed = &seed
+	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: scenario, Seed: seed}, 0)
 	if err != nil {
-		return err
+		return "", "", err
 	}
-	if err := w.create(path.Join(w.row.ID, "replay.yaml"), textWriter(scenario.YAML())); err != nil {
-		return err
+	file, page = path.Join(w.row.ID, name+".yaml"), path.Join(w.row.ID, name+".html")
+	if err := w.create(file, textWriter(scenario.YAML())); err != nil {
+		return "", "", err
 	}
-	report.ReplayPage = path.Join(w.row.ID, "replay.html")
-	return w.create(report.ReplayPage, func(out io.Writer) error { return site.WriteReplay(tree, r.Lang, out) })
+	return file, page, w.create(page, func(out io.Writer) error { return site.WriteReplay(tree, w.lang, out) })
 }
 
 // withNamedLeader returns a copy of one of the row's runs in which the named node leads, if the report may choose that.

@@ -1,15 +1,14 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"quorumlab/checker/faultlog"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
-	"quorumlab/checker/property"
 	"quorumlab/checker/record"
-	"quorumlab/checker/verdict"
-	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -105,74 +104,23 @@ func (s *sample) earlierConvergence(replicas *measure.Replicas) (longest int64) 
 func (s *sample) hasCountedAllLosses(result *runner.Result) bool {
 	truth := result.GroundTruth
 	_, hasConverged := truth.ConvergenceTime(s.during.To)
-	if s.promises.durability && guaranteesOf(result).WaitsForAllNodes {
+	if s.promise.keepsWrites && (s.promise.WaitsForAllNodes || s.isSharded) || len(truth.Running) == 0 && truth.BeyondSurvivors != nil {
 		return true
 	}
-	return !truth.HasHalted && (hasConverged && !truth.HasUntracedWrites || s.promises.durability)
+	return !truth.HasHalted && (hasConverged && !truth.HasUntracedWrites || s.promise.keepsWrites)
 }
 
-// promises says what a design guarantees with its parameters.
-type promises struct {
-	linearizability, durability, convergence bool
-	// waivesLinearizability is true if it says that it is not linearizable, whatever happens in the run.
-	waivesLinearizability bool
-}
-
-// guaranteesOf returns what the protocol of a run declares for its parameters.
-func guaranteesOf(result *runner.Result) protocols.Guarantees {
-	setup := result.World.Setup()
-	if setup.Protocol.Lab.Guarantees == nil {
-		return protocols.Guarantees{}
-	}
-	config := protocols.Config{Self: 1, Nodes: result.Run.Cluster.IDs(), Tick: setup.Tick, Parameters: setup.ParametersWith(nil)}
-	return setup.Protocol.Lab.Guarantees(config)
-}
-
-// breaksAssumptions reports whether a run may lack what its design needs for safety: intact disks, exact clocks
-// for leases, and tombstones that outlast every outage.
-func breaksAssumptions(result *runner.Result) bool {
-	losesData := len(result.Health.DiskLosses) > 0
-	g := guaranteesOf(result)
-	hasWrongClocks := hasFault(result.Faults, sim.FaultClock) || len(result.Run.Cluster.Clocks) > 0
-	hasDeletes := slices.ContainsFunc(result.Run.Script, func(op spec.Operation) bool { return op.Kind == spec.Delete })
-	mayForgetDeletes := hasDeletes && g.TombstoneAge > 0 && (g.TombstoneAge <= result.Duration || hasWrongClocks)
-	return losesData || g.NeedsClocks && hasWrongClocks || mayForgetDeletes
-}
-
-func hasFault(faults []faultlog.FaultSpan, kind sim.FaultClass) bool {
-	return slices.ContainsFunc(faults, func(f faultlog.FaultSpan) bool { return f.Kind == kind })
-}
-
-// findPromises returns the promises of a run's design. There are none if it declares none, if a node's parameters
-// are edited, or if it has violated an invariant.
-func findPromises(result *runner.Result) promises {
-	if result.World.Setup().Protocol.Lab.Guarantees == nil || hasFault(result.Faults, sim.FaultEdit) {
-		return promises{}
-	}
-	g := guaranteesOf(result)
-	p := promises{
-		linearizability: !slices.Contains(g.Waived, property.Linearizable),
-		durability:      g.KeepsWrites,
-		convergence:     !slices.Contains(g.Waived, property.Convergence),
-	}
-	if breaksAssumptions(result) {
-		return promises{convergence: p.convergence, durability: g.WaitsForAllNodes && len(result.Health.DiskLosses) < len(result.Run.Servers())}
-	}
-	for _, v := range result.Verdicts {
-		if v.Invariant && v.Status == verdict.Violated {
-			return promises{}
-		}
-		if v.Property == "durability" || v.Property == property.Linearizable && v.Status == verdict.Holds {
-			p.durability = p.durability || !slices.Contains(g.Waived, v.Property)
+// softState returns the longest time for which a read has missed a write that was not lost, or nil if no read could tell.
+func softState(ops history.History, lostIDs []int) *float64 {
+	ops = slices.Clone(ops)
+	for i := range ops {
+		if _, isLost := slices.BinarySearch(lostIDs, ops[i].ID); isLost {
+			ops[i].Outcome = history.Info
 		}
 	}
-	return p
-}
-
-// isModelPromised reports whether the design guarantees a consistency model, and the replicas in the run of s agree with that.
-func (s *sample) isModelPromised(model string) bool {
-	if s.promises.linearizability && len(s.lostIDs) == 0 {
-		return true
+	reads := measure.Staleness(ops)
+	if len(reads) == 0 {
+		return nil
 	}
-	return model == property.Eventual && s.promises.convergence && (s.convergenceMillis != nil || !s.hasHealed())
+	return new(toMillis(slices.MaxFunc(reads, func(a, b measure.ReadStaleness) int { return cmp.Compare(a.Age, b.Age) }).Age))
 }

@@ -38,12 +38,10 @@ type Report struct {
 	Runs int `json:"runs"`
 	// Models lists the consistency models and isolation levels that were checked, strongest first.
 	Models []Model `json:"models"`
-	// Answer says in one sentence what the report has found.
-	Answer i18n.Message `json:"answer"`
-	// Price says what the best design gives up. It may be empty.
-	Price i18n.Message `json:"price,omitzero"`
-	// Inputs says what was assumed. It is nil for recorded histories.
-	Inputs *Inputs `json:"inputs,omitempty"`
+	// Conclusion is that of the first question.
+	Conclusion
+	// Questions holds the one question of a scenario, or the two of the built-in comparison.
+	Questions []*Question `json:"questions"`
 	// Rows holds the results of each configuration.
 	Rows []RowReport `json:"rows"`
 	// Partition puts real servers beside the simulated stores. It is empty unless some were measured.
@@ -84,6 +82,10 @@ type RowReport struct {
 	Leaders []string `json:"leaders,omitempty"`
 	// CAP is "CP", "AP" or "neither", or "" if the runs do not show it.
 	CAP string `json:"cap"`
+	// Family is "ACID" if transactions are meant to be isolated, and "BASE" if they are not. It is "" in the question on replicas.
+	Family string `json:"family,omitempty"`
+	// Outcomes says what happens to one transfer if each failure comes at each of its stages.
+	Outcomes []Outcome `json:"outcomes,omitempty"`
 	// PACELC is the classification that follows from the measurements.
 	PACELC PACELC `json:"pacelc"`
 	// Cells holds the worst figure of all runs for each measure.
@@ -350,6 +352,8 @@ type Counterexample struct {
 	HistoryPage string `json:"history_page,omitempty"`
 	// Command is the command line that opens the trace at Step.
 	Command string `json:"command,omitempty"`
+
+	phase *Phase
 }
 
 // CostReport holds the average number of messages, bytes and fsyncs that one successful read, or

@@ -31,7 +31,10 @@ type sample struct {
 	leader string
 	// isLeaderMisplaced is true if that was another node than placedLeader.
 	isLeaderMisplaced bool
-	steps             uint64
+	// electedAt is when another node first led after the faults had begun, or 0.
+	electedAt int64
+	servers   []string
+	steps     uint64
 	// faults lists the faults that took effect, without the set-up.
 	faults []faultlog.FaultSpan
 	// hasPlayedAllFaults is false if a fault of the timeline was skipped, or cut short by the end of the run.
@@ -62,8 +65,17 @@ type sample struct {
 	// lostIDs holds the IDs of the acknowledged writes that were lost, in order.
 	lostIDs    []int
 	lostWrites LostWritesReport
-	promises   promises
+	// lostAt is when the first of them was acknowledged.
+	lostAt int64
+	// isCopyGone is true if some of them are lost because no running node has a copy.
+	isCopyGone bool
+	// softStateMillis is the longest time for which a read has missed a write that was not lost.
+	softStateMillis *float64
+	promise         promise
+	// isSharded is true if each key is on one node.
+	isSharded bool
 	replicaFigures
+	transferFigures
 	inDoubt *record.InDoubt
 	// decidedTxns counts the transactions that some node committed or aborted, and mixedTxns those
 	// that one node committed and another aborted.
@@ -115,7 +127,12 @@ func newSample(result *runner.Result, seed uint64) *sample {
 	}
 	s.setWindows(int64(ready))
 	s.markUnsupported()
-	s.leader = leaderAt(result, time.Duration(s.before.To)).Node
+	s.leader, s.servers = leaderAt(result, time.Duration(s.before.To)).Node, runner.NodeNames(&result.Run)[:len(result.Run.Servers())]
+	if note := find(result.Notes, func(n *record.Note) bool {
+		return n.Kind == protocols.Leading && int64(n.At) > s.before.To && n.Node != s.leader
+	}); note != nil {
+		s.electedAt = int64(note.At)
+	}
 	return s
 }
 
@@ -137,8 +154,10 @@ func (s *sample) markUnsupported() {
 // measureRun returns the measurements of a run, such as availability and latency.
 func measureRun(result *runner.Result, seed uint64) *sample {
 	s := newSample(result, seed)
+	s.promise, s.isSharded = findPromise(result), result.World.Setup().Protocol.Sharded
 	s.measureHistory()
 	s.measureNodes(result)
+	s.softStateMillis, s.lostAt = softState(result.History, s.lostIDs), firstLossTime(result.History, s.lostIDs)
 	failed, _ := withoutSetUp(result)
 	places, indexes := findPlaces(failed)
 	s.measurePlaces(places, func(op *measure.Operation) int { return indexes[clientOf(&result.Run, &op.Operation).ID-1] })
@@ -173,20 +192,19 @@ func (s *sample) isAnomaly(op *measure.Operation) bool {
 // replicas are seen to converge later.
 const settleTime = 3 * time.Second
 
-// check records the verdicts on a run, whose history is ops.
-func (s *sample) check(ctx context.Context, result *runner.Result, ops history.History, models []Model) {
+// check records the verdicts on a run, whose history is ops. maxSteps limits the search for a linearization, unless it is 0.
+func (s *sample) check(ctx context.Context, result *runner.Result, ops history.History, models []Model, maxSteps int) {
 	single, transactions := ops.SplitTransactions()
 	h := checker.MixedHistory{
-		History: single, Initial: record.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
+		History: single, Initial: record.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds, MaxSteps: maxSteps},
 		SettleTime: int64(settleTime), FaultsEnd: result.FaultsEnd(),
 		Transactions: transactions, TxnModel: history.ListAppend(),
 	}
 	if s.convergenceMillis != nil {
 		h.SettleTime = max(h.SettleTime, int64(*s.convergenceMillis*1e6))
 	}
-	isOutsideDesign := breaksAssumptions(result)
 	for _, v := range result.Verdicts {
-		v.AsExpected = v.AsExpected || v.Invariant && isOutsideDesign
+		v.AsExpected = v.AsExpected || v.Invariant && s.promise.excuses(v.Property)
 		if v.Property == property.Linearizable && v.Status == verdict.Holds {
 			h.Linearizable = &checker.ModelResult{Status: v.Status, Exercised: int(v.Exercised)}
 		}
@@ -303,15 +321,14 @@ func (s *sample) measureNodes(result *runner.Result) {
 		s.lostIDs = truth.Lost    // A last read that misses a write may only be stale.
 		if s.hasPlayedAllFaults { // No node is still to return.
 			s.lostIDs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(truth.Lost, truth.BeyondSurvivors))))
+			s.isCopyGone = len(truth.BeyondSurvivors) > 0
 		}
 		s.lostWrites.Lost, s.lostWrites.InspectedRuns = len(s.lostIDs), 1
 	}
-	s.promises = findPromises(result)
-	s.promises.waivesLinearizability = slices.Contains(guaranteesOf(result).Waived, property.Linearizable)
 	if !s.hasCountedAllLosses(result) {
 		s.lostWrites.UnsettledRuns = 1
 	}
-	s.replicaFigures = s.measureReplicas(truth)
+	s.replicaFigures, s.transferFigures = s.measureReplicas(truth), s.measureTransfers(result)
 }
 
 func windowOf(f faultlog.FaultSpan) measure.Window {

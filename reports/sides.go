@@ -109,20 +109,16 @@ func hasNamedClients(run *spec.Run) bool {
 }
 
 // givenUpPeriods returns when a failure affects a client itself, so that no design is expected to serve it: all its nodes are
-// down, or the scenario cuts it off from the rest. It also returns the faults that are active at any other time.
+// down while others run, or the scenario cuts it off from the rest. It also returns the faults that are active at any other time.
 func givenUpPeriods(result *runner.Result, client *spec.Client) (periods []measure.Window, otherFaults []faultlog.FaultSpan) {
-	names := result.Run.Cluster.Names()
+	all := result.Run.Cluster.IDs()
+	if servers := len(result.Run.Servers()); servers > 0 {
+		all = all[:servers]
+	}
 	for _, fault := range result.Faults {
-		downUntil := result.Duration
-		for _, id := range client.Nodes {
-			crash := find(result.Faults, func(f *faultlog.FaultSpan) bool {
-				return f.Kind == sim.FaultCrash && f.Node == names[id-1] && f.From <= fault.From && fault.From < f.To
-			})
-			if crash == nil {
-				downUntil = fault.From
-				break
-			}
-			downUntil = min(downUntil, crash.To)
+		downUntil := fault.From
+		if allDownUntil(result, all, fault.From) == fault.From {
+			downUntil = allDownUntil(result, client.Nodes, fault.From)
 		}
 		if isolatesNode(&result.Run, fault, client.Nodes[0]) {
 			downUntil = max(downUntil, fault.To)
@@ -138,6 +134,21 @@ func givenUpPeriods(result *runner.Result, client *spec.Client) (periods []measu
 	return periods, slices.DeleteFunc(slices.Clone(result.Faults), func(f faultlog.FaultSpan) bool {
 		return slices.ContainsFunc(periods, func(w measure.Window) bool { return w.Contains(int64(f.From)) && w.Contains(int64(f.To)) })
 	})
+}
+
+// allDownUntil returns the time at which the first of the given nodes runs, from the given time on.
+func allDownUntil(result *runner.Result, nodes []protocols.NodeID, from time.Duration) time.Duration {
+	until := result.Duration
+	for _, id := range nodes {
+		crash := find(result.Faults, func(f *faultlog.FaultSpan) bool {
+			return f.Kind == sim.FaultCrash && f.Node == result.Run.Cluster.Nodes[id-1].Name && f.From <= from && from < f.To
+		})
+		if crash == nil {
+			return from
+		}
+		until = min(until, crash.To)
+	}
+	return until
 }
 
 // isolatesNode reports whether a fault cuts a node off from "the rest". A partition into named groups isolates none of them.

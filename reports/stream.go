@@ -48,6 +48,18 @@ func withStream(lab *scenarios.Lab, run spec.Run, seed uint64) *streamedRun {
 	return addStream(run, stream)
 }
 
+// withPools returns a copy of a run in which each client that may use several nodes has a pool, which all its sessions
+// share. A story stays as it is told.
+func withPools(run spec.Run) spec.Run {
+	run.Clients = slices.Clone(run.Clients)
+	for i := range run.Clients {
+		if c := &run.Clients[i]; len(c.Nodes) > 1 && !c.IsFinalReader && !run.IsAnchored() {
+			c.Pool = cmp.Or(c.Pool, c.Name)
+		}
+	}
+	return run
+}
+
 // isKeyValue reports whether the clients of a run use a key-value store.
 func isKeyValue(run *spec.Run) bool {
 	return !run.Capabilities().HasOwnWorkload && run.Service == nil && len(run.Applications) == 0

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"quorumlab/checker/measure"
@@ -88,6 +90,61 @@ func (s *sample) timeline() Timeline {
 		}
 	}
 	return t
+}
+
+// alignStrips lets the strips of all designs under one failure cover the same period, so that one axis serves them.
+func (q *Question) alignStrips() {
+	for i := range q.rows[0].Phases {
+		shown := measure.Window{From: math.MaxInt64}
+		for _, row := range q.rows {
+			if t := &row.Phases[i].Timeline; len(t.Strips) > 0 {
+				shown = measure.Window{From: min(shown.From, t.Shown.From), To: max(shown.To, t.Shown.To)}
+			}
+		}
+		for _, row := range q.rows {
+			if shown.To > shown.From {
+				row.Phases[i].Timeline.Shown = shown
+			}
+		}
+	}
+}
+
+// tick is a mark on the axis of time. Its position is from 0 to 1.
+type tick struct {
+	position float64
+	label    string
+}
+
+// ticks returns at most count marks at round times since the start of the run.
+func (t *Timeline) ticks(count int64) (ticks []tick) {
+	length, step := t.Shown.To-t.Shown.From, int64(1)
+	for i := 0; step*count <= length; i++ {
+		step = step * []int64{4, 5, 4}[i%3] / 2
+	}
+	for at := (t.Shown.From + step - 1) / step * step; at <= t.Shown.To && length > 0; at += step {
+		ticks = append(ticks, tick{float64(at-t.Shown.From) / float64(length), strconv.FormatFloat(float64(at)/1e9, 'f', -1, 64) + "\u00a0s"})
+	}
+	return ticks
+}
+
+// axisText returns the axis of the strips as a line of characters.
+func (t *Timeline) axisText() string {
+	var line []rune
+	for _, tick := range t.ticks(3) {
+		if gap := int(tick.position*stripColumns) - len(line); gap >= 0 {
+			line = append(line, []rune(strings.Repeat("\u00a0", gap)+"╷"+tick.label)...)
+		}
+	}
+	return string(line) + strings.Repeat("\u00a0", max(0, stripColumns-len(line)))
+}
+
+// axisSVG returns that axis as a picture that is as wide as the strips.
+func (t *Timeline) axisSVG() template.HTML {
+	var b strings.Builder
+	for _, tick := range t.ticks(5) {
+		fmt.Fprintf(&b, `<text x="%.1f%%" y="9">%s</text><line x1="%.1[1]f%%" x2="%.1[1]f%%" y1="10" y2="13"/>`, 100*tick.position, tick.label)
+	}
+	return template.HTML(`<svg class="axis">` + b.String() + "</svg>")
 }
 
 // These characters stand for the states of a strip in a text.

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/network/version"
 	"quorumlab/protocols/i18n"
@@ -33,15 +34,22 @@ func (m *Measurements) Summarize(commandLine, lang string) *Report {
 	for i := range r.Rows {
 		r.Bugs = append(r.Bugs, r.findBugs(&r.Rows[i])...)
 	}
-	if !r.Recorded {
-		r.Inputs = describeInputs(m.rows)
-	}
-	r.Answer, r.Price = r.answer()
+	r.Questions = m.askQuestions(r.Rows)
+	r.Conclusion = r.Questions[0].Conclusion
 	return r
 }
 
 // connectedReadsMin is the number of reads that a linearizable run needs to say anything about a design without faults.
 const connectedReadsMin = 100
+
+// countCheckedReads returns the number of reads that could have shown that they are stale. Those of balances rarely meet a
+// transfer, so they count only together with the design's promise.
+func (s *sample) countCheckedReads() int {
+	if s.hasTransactions && s.promise.covers(property.Linearizable) {
+		return sumOf(s.places, func(p place) int { return p.load[history.Read].Answered })
+	}
+	return len(s.reads)
+}
 
 // summarize aggregates the measurements of all runs of this protocol configuration, with a verdict
 // on each of the given consistency models.
@@ -72,7 +80,7 @@ func (r *Row) summarize(models []Model) RowReport {
 		case status == verdict.Violated:
 			row.Connected.Violated++
 			row.Connected.Runs++
-		case status == verdict.Holds && len(s.reads) >= connectedReadsMin:
+		case status == verdict.Holds && s.countCheckedReads() >= connectedReadsMin:
 			row.Connected.Runs++
 		}
 	}
@@ -82,6 +90,9 @@ func (r *Row) summarize(models []Model) RowReport {
 		row.Verdicts = append(row.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases))
 	}
 	row.CAP, row.PACELC = r.classify(&row)
+	if r.question == questionTransfers {
+		row.Family, row.Outcomes = r.Phases[0].samples[0].promise.family(), r.summarizeOutcomes()
+	}
 	row.Cells, row.Targets = r.checkTargets(&row)
 	row.explain()
 	return row
@@ -104,10 +115,10 @@ func (r *Row) summarizePhase(phase *Phase, models []Model) PhaseReport {
 	samples := phase.samples
 	p := PhaseReport{
 		samples: samples, Name: phase.Name, Runs: len(samples), Sides: summarizePlaces(samples), Timeline: worstSample(samples).timeline(),
-		Staleness: summarizeStaleness(samples), InDoubt: summarizeInDoubt(samples), Replicas: summarizeReplicas(samples),
+		Staleness: summarizeStaleness(samples), InDoubt: summarizeInDoubt(append(r.aimedSamples(phase.Name), samples...)), Replicas: summarizeReplicas(samples),
 	}
 	if r.isInComparison() {
-		p.Title = i18n.New("report.phase-title." + p.Name)
+		p.Title = i18n.New("report.phase-title." + r.question + "." + p.Name)
 	}
 	for i := range samples {
 		s := &samples[i]
@@ -173,7 +184,7 @@ func summarizeKinds(places []*place) (kinds []KindReport) {
 	for _, kind := range slices.Sorted(maps.Keys(isRequested)) {
 		kinds = append(kinds, KindReport{
 			Kind: kind, Availability: newAvailability(places, kind),
-			Latency: newLatency(places, waitKey{duringFault, kind}), LatencyBefore: newLatency(places, waitKey{beforeFault, kind}),
+			Latency: newLatency(places, waitKey{period: duringFault, kind: kind}), LatencyBefore: newLatency(places, waitKey{period: beforeFault, kind: kind}),
 		})
 	}
 	return kinds
@@ -332,16 +343,16 @@ func summarizeVerdicts(modelIndex int, model string, phases []Phase) VerdictRepo
 				whyVacuous = result.Explanation
 				continue
 			}
-			phase := phases[p].Name
+			phase := phases[p].failure()
 			count := findOrAppend(&v.ViolatedIn, func(c *PhaseCount) bool { return c.Phase == phase }, PhaseCount{Phase: phase})
 			v.Runs, v.Exercised, count.Runs = v.Runs+1, v.Exercised+result.Exercised, count.Runs+1
 			switch result.Status {
 			case verdict.Violated:
 				v.Violated, count.Violated = v.Violated+1, count.Violated+1
-				if best := v.Counterexample; best == nil || best.Phase == phase && len(result.Counterexample) < len(best.Operations) {
+				if best := v.Counterexample; best == nil || best.Phase == phase && (best.phase.aim == nil || phases[p].aim != nil) && len(result.Counterexample) < len(best.Operations) {
 					v.Counterexample = &Counterexample{
 						Phase: phase, Seed: s.seed, Leader: s.placedLeader,
-						Explanation: result.Explanation, Key: result.Key, Operations: result.Counterexample.IDs(),
+						Explanation: result.Explanation, Key: result.Key, Operations: result.Counterexample.IDs(), phase: &phases[p],
 					}
 				}
 			case verdict.Unknown:

@@ -2,7 +2,6 @@ package reports
 
 import (
 	"cmp"
-	"fmt"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
@@ -40,36 +39,19 @@ func (r *Report) modelTable() section {
 	return t
 }
 
-// findingTable returns a table of the targets that were missed or left open, each with the run that shows it.
-func (r *Report) findingTable() section {
-	t := section{Level: 3, Title: i18n.New("report.heading.findings"), Columns: columns("design", "finding", "failure", "clients", "leader", "seed")}
-	for _, row := range r.Rows {
-		for _, c := range row.Cells {
-			if c.Status == "" || c.Status == verdict.Holds {
-				continue
-			}
-			cells := []i18n.Message{row.Title, verdictCell(c.Status, c.DescribeFinding()), {}, {}, {}, {}}
-			if c.Status == verdict.Violated && c.Phase != "" {
-				copy(cells[2:], []i18n.Message{phaseName(c.Phase), {}, i18n.Plain(c.Leader), i18n.Plain(fmt.Sprint(c.Seed))})
-			}
-			if c.Status == verdict.Violated && c.Place != "" {
-				cells[3] = sideName(c.Place)
-			}
-			t.Rows = append(t.Rows, cells)
-		}
-	}
-	return t
-}
-
 // placeTables returns a table for each phase, with the worst figures of each design at each place.
-func (r *Report) placeTables() (tables []section) {
-	for i, phase := range r.Rows[0].Phases {
+func (q *Question) placeTables() (tables []section) {
+	write, writeColumn := history.Write, "write-before-during"
+	if q.Name == questionTransfers {
+		write, writeColumn = history.Transfer, "transfer-before-during"
+	}
+	for i, phase := range q.rows[0].Phases {
 		t := section{Level: 3, Text: phase.Title, Class: "compact"}
-		t.Columns = columns("design", "clients", "answered", "outage", "read-before-during", "write-before-during", "lost-per-run")
+		t.Columns = columns("design", "clients", "answered", "outage", "read-before-during", writeColumn, "lost-per-run")
 		if phase.Name != phaseMain {
 			t.Title = phaseName(phase.Name)
 		}
-		for _, row := range r.Rows {
+		for _, row := range q.rows {
 			name := row.Title
 			for _, side := range row.Phases[i].Sides {
 				answered := noValue
@@ -78,7 +60,7 @@ func (r *Report) placeTables() (tables []section) {
 				}
 				t.Rows = append(t.Rows, []i18n.Message{
 					name, sideName(side.Side), answered, side.Outage.describeTime(),
-					side.findKind(history.Read).describeLatencies(), side.findKind(history.Write).describeLatencies(), side.LostWrites.describe(),
+					side.findKind(history.Read).describeLatencies(), side.findKind(write).describeLatencies(), side.LostWrites.describe(),
 				})
 				name = i18n.Message{}
 			}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
@@ -15,53 +14,6 @@ import (
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
-
-// A run can show that a design loses writes or violates a model, but not that it never does: that may need another key or
-// another instant. So those two targets are met only if the design promises them, and no run contradicts it.
-
-// These are the values of Cell.Measure, in the order of the table's columns.
-const (
-	measureLoad        = "load"
-	measureRead        = "read-latency"
-	measureWrite       = "write-latency"
-	measureOutage      = "outage"
-	measureInDoubt     = "in-doubt"
-	measureLost        = "lost-writes"
-	measureStale       = "stale-reads"
-	measureConsistency = "consistency"
-	measureSoftState   = "soft-state"
-	measureConvergence = "convergence"
-)
-
-// Cell is the worst figure of a design for one measure, over all failures, places, leaders and seeds.
-type Cell struct {
-	// Measure is the key of a target, or "load", "in-doubt", "stale-reads" or "soft-state".
-	Measure string `json:"measure"`
-	// Value is in milliseconds for a time, and counts writes or violating runs. It is a percentage of the requests that
-	// fail for the load, of the reads for stale reads, and of the keys for the soft state. It is nil if nothing was measured.
-	Value *float64 `json:"value"`
-	// IsLowerBound is true if the true figure may be higher. A latency is then that of requests without an answer.
-	IsLowerBound bool `json:"lower_bound,omitempty"`
-	// Limit is the target, in the unit of Value, or nil.
-	Limit *float64 `json:"limit,omitempty"`
-	// Status says whether the target was met. It is "" if there is none.
-	Status verdict.Status `json:"status,omitempty"`
-	// Doubt says why the figure does not show that a target is met.
-	Doubt i18n.Message `json:"doubt,omitzero"`
-	// Phase names the failure from which the figure comes.
-	Phase string `json:"phase,omitempty"`
-	// Place names the clients, if the figure is that of some.
-	Place string `json:"place,omitempty"`
-	// Leader names the node that led when the failure began, or is "".
-	Leader string `json:"leader,omitempty"`
-	// Seed is that of the run, or of the first of those whose latencies were pooled.
-	Seed uint64 `json:"seed,omitempty"`
-
-	// heading names the measure, and target says which requests or what limit it is about.
-	heading, target i18n.Message
-	// resolution is the value below which figures cannot be told apart.
-	resolution float64
-}
 
 // TargetReport says whether a design has met its scenario's targets in every run.
 type TargetReport struct {
@@ -74,43 +26,6 @@ type TargetReport struct {
 // Describe returns the findings as one text.
 func (t *TargetReport) Describe() i18n.Message { return i18n.Clauses(t.Findings...) }
 
-// offer makes a figure of one run the cell's, if it is the worst so far.
-func (c *Cell) offer(value float64, isLowerBound bool, phase *Phase, s *sample, place string) {
-	if c.Value == nil || value > *c.Value {
-		c.Value, c.IsLowerBound = &value, isLowerBound
-		c.Phase, c.Place, c.Leader, c.Seed = phase.Name, place, s.leader, s.seed
-	}
-}
-
-// doubt records why the figure cannot be relied on, if isDoubtful is true and there is no earlier reason.
-func (c *Cell) doubt(isDoubtful bool, reason string) {
-	if isDoubtful && c.Doubt.IsZero() {
-		c.Doubt = i18n.New("report.doubt." + reason)
-	}
-}
-
-// setStatus compares the cell with its limit.
-func (c *Cell) setStatus() {
-	c.doubt(c.Value == nil, "requests")
-	switch {
-	case c.Limit == nil:
-		c.Doubt = i18n.Message{}
-	case c.Value != nil && *c.Value > *c.Limit:
-		c.Status, c.Doubt = verdict.Violated, i18n.Message{}
-	case !c.Doubt.IsZero():
-		c.Status = verdict.Unknown
-	default:
-		c.Status = verdict.Holds
-	}
-}
-
-func millisOf(d *time.Duration) *float64 {
-	if d == nil {
-		return nil
-	}
-	return new(toMillis(int64(*d)))
-}
-
 // checkTargets returns the worst figures of the row's runs, which report summarizes, and what they say about its targets.
 // That is nil if it has none.
 func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
@@ -120,15 +35,21 @@ func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
 	}
 	cells := []Cell{
 		r.loadCell(report, targets != spec.ServiceTargets{}),
-		r.latencyCell(measureRead, []history.Kind{history.Read}, targets.ReadLatency),
-		r.latencyCell(measureWrite, r.writeKinds(), targets.WriteLatency),
+		r.latencyCell(report, measureRead, targets.ReadLatency, history.Read),
+		r.latencyCell(report, measureWrite, targets.WriteLatency, r.writeKinds()...),
 		r.outageCell(millisOf(targets.Outage)),
 		r.inDoubtCell(report),
 		r.lostCell(targets.LostWrites),
-		r.worstCell(measureStale, (*sample).stalePercent),
+		r.worstCell(measureStale, r.eachSample, (*sample).stalePercent),
 		r.consistencyCell(report, targets.Consistency),
-		r.worstCell(measureSoftState, func(s *sample) *float64 { return s.divergentPercent }),
+		r.worstCell(measureSoftState, r.eachRun, func(s *sample) *float64 { return s.softStateMillis }),
 		r.convergenceCell(millisOf(targets.Convergence)),
+		r.latencyCell(report, measureTransfer, targets.TransferLatency, r.transferKind()),
+		r.allOrNothingCell(targets.AllOrNothing),
+		r.halfVisibleCell(millisOf(targets.HalfVisible)),
+		r.lockedCell(millisOf(targets.Locked)),
+		r.isolationCell(report, targets.Isolation),
+		r.servedCell(targets.Served),
 	}
 	t := &TargetReport{Status: verdict.Holds, Findings: []i18n.Message{}}
 	for i := range cells {
@@ -142,7 +63,7 @@ func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
 		if c.setStatus(); c.Status == "" || c.Status == verdict.Holds {
 			continue
 		}
-		if t.Findings = append(t.Findings, c.DescribeFinding()); t.Status != verdict.Violated {
+		if t.Findings = append(t.Findings, c.describeFinding()); t.Status != verdict.Violated {
 			t.Status = c.Status
 		}
 	}
@@ -161,12 +82,20 @@ func (r *Row) eachSample(visit func(*Phase, *sample)) {
 	}
 }
 
-// worstCell returns the highest figure of any run.
-func (r *Row) worstCell(name string, figureOf func(*sample) *float64) Cell {
+// eachRun is like eachSample, and begins with the runs in which a failure is aimed at one transfer.
+func (r *Row) eachRun(visit func(*Phase, *sample)) {
+	for p := range r.aimed {
+		visit(&r.aimed[p], &r.aimed[p].samples[0])
+	}
+	r.eachSample(visit)
+}
+
+// worstCell returns the highest figure of the runs that each visits.
+func (r *Row) worstCell(name string, each func(func(*Phase, *sample)), figureOf func(*sample) *float64) Cell {
 	c := newCell(name, nil)
-	r.eachSample(func(phase *Phase, s *sample) {
-		if figure := figureOf(s); figure != nil {
-			c.offer(*figure, false, phase, s, "")
+	each(func(phase *Phase, s *sample) {
+		if value := figureOf(s); value != nil {
+			c.offer(figure{value: *value, moment: moment{phase: phase, sample: s}})
 		}
 	})
 	return c
@@ -176,7 +105,7 @@ func (r *Row) worstCell(name string, figureOf func(*sample) *float64) Cell {
 // because every commit protocol may block in a partition.
 func (r *Row) inDoubtCell(report *RowReport) Cell {
 	hasCrash := report.crashPhase().HasCrash
-	c := r.worstCell(measureInDoubt, func(s *sample) *float64 {
+	c := r.worstCell(measureInDoubt, r.eachRun, func(s *sample) *float64 {
 		if s.inDoubt == nil || hasCrash && !hasFault(s.faults, sim.FaultCrash) {
 			return nil
 		}
@@ -198,32 +127,79 @@ func (r *Row) loadCell(report *RowReport, hasTargets bool) Cell {
 	c, phase := newCell(measureLoad, optional(failingPercentMax, hasTargets)), r.healthyPhase()
 	type pool struct {
 		first *sample
-		place string
+		place *place
 		kind  history.Kind
 		measure.Share
 	}
 	var pools []pool
 	for i := range phase.samples {
 		s := &phase.samples[i]
-		for _, p := range s.places {
+		for k, p := range s.places {
 			for _, kind := range p.kinds {
 				isSame := func(other *pool) bool {
-					return other.first.leader == s.leader && other.place == p.name && other.kind == kind
+					return other.first.leader == s.leader && other.place.name == p.name && other.kind == kind
 				}
-				findOrAppend(&pools, isSame, pool{first: s, place: p.name, kind: kind}).Add(p.load[kind])
+				findOrAppend(&pools, isSame, pool{first: s, place: &s.places[k], kind: kind}).Add(p.load[kind])
 			}
 		}
 	}
 	for _, p := range pools {
+		f := figure{place: p.place.name, cause: p.place.describeErrors(beforeFault), moment: moment{phase, p.first, p.place.slowest[waitKey{kind: p.kind}].at}}
 		if failed := p.Total - p.Answered; failed == 1 && p.Answered > 0 {
-			c.offer(0, false, phase, p.first, p.place)
+			c.offer(f)
 		} else if p.Total > 0 {
-			c.offer(*mean(100*failed, p.Total), false, phase, p.first, p.place)
+			f.value = *mean(100*failed, p.Total)
+			c.offer(f)
 		}
 	}
 	if report.Unsupported != nil {
-		c.Value, c.Phase = new(100.0), ""
+		c.Value, c.Phase, c.Place, c.Leader, c.moment = new(100.0), "", "", "", moment{}
+		c.Cause = i18n.New("report.cause.unsupported", "Kinds", i18n.And(mapOf(report.Unsupported, kindName)...))
 	}
+	return c
+}
+
+// servedRequestsMin is the number of requests from which a share says something.
+const servedRequestsMin = 10
+
+// servedCell returns the lowest percentage of a place's requests that have succeeded during a partition that has not cut it off.
+// In the question on transfers only those count. limit may be nil.
+func (r *Row) servedCell(limit *network.Probability) Cell {
+	c := newCell(measureServed, nil)
+	if limit != nil {
+		c.Limit = new(100 * float64(*limit) / float64(network.Certain))
+	}
+	type pool struct {
+		moment
+		place *place
+		measure.Share
+	}
+	var pools []pool
+	r.eachSample(func(phase *Phase, s *sample) {
+		for k := range s.places {
+			p := &s.places[k]
+			if !hasFault(s.faults, sim.FaultPartition) || !p.isInLargestSide || p.isGivenUp() {
+				continue
+			}
+			isSame := func(other *pool) bool {
+				return other.phase == phase && other.sample.leader == s.leader && other.place.name == p.name
+			}
+			all := findOrAppend(&pools, isSame, pool{moment: moment{phase, s, s.during.From}, place: p})
+			for _, share := range p.shares {
+				if r.question != questionTransfers || share.Kind == r.transferKind() {
+					all.Add(share.Share)
+					all.at = max(all.at, min(all.place.slowest[waitKey{period: duringFault, kind: share.Kind}].at, all.sample.during.To))
+				}
+			}
+		}
+	})
+	for _, p := range pools {
+		if p.Total > 0 {
+			c.offer(figure{value: *mean(100*p.Answered, p.Total), place: p.place.name, cause: p.sample.explainUnserved(p.place, p.at), moment: p.moment})
+			c.doubt(p.Total < servedRequestsMin, "requests")
+		}
+	}
+	c.doubt(pools == nil, "no-partition")
 	return c
 }
 
@@ -251,22 +227,22 @@ func (r *Row) writeKinds() []history.Kind {
 }
 
 // latencyCell returns the highest percentile of the latency of one of the kinds at any place. target may be nil.
-func (r *Row) latencyCell(name string, kinds []history.Kind, target *spec.LatencyTarget) Cell {
+func (r *Row) latencyCell(report *RowReport, name string, target *spec.LatencyTarget, kinds ...history.Kind) Cell {
 	c, goal := newCell(name, nil), *cmp.Or(target, &spec.LatencyTarget{Percentile: spec.Median})
 	if target != nil {
 		c.Limit = millisOf(&goal.Limit)
 	}
 	c.target = describeLatencyTarget(goal, c.Limit)
 	for _, kind := range kinds {
-		c.offerLatency(r.healthyPhase(), waitKey{beforeFault, kind}, goal.Percentile)
+		c.offerLatency(report, r.healthyPhase(), waitKey{beforeFault, kind, name == measureTransfer}, goal.Percentile)
 		for p := range r.Phases {
 			if goal.DuringFailure && r.Phases[p].hasFaults() {
-				c.offerLatency(&r.Phases[p], waitKey{duringFault, kind}, goal.Percentile)
+				c.offerLatency(report, &r.Phases[p], waitKey{duringFault, kind, name == measureTransfer}, goal.Percentile)
 			}
 		}
 	}
 	r.eachSample(func(_ *Phase, s *sample) {
-		c.doubt(goal.DuringFailure && !slices.ContainsFunc(s.places, func(p place) bool { return !p.isGivenUp() }), "requests")
+		c.doubt(goal.DuringFailure && s.isEveryPlaceGivenUp(), "given-up")
 	})
 	c.doubt(goal.DuringFailure && !slices.ContainsFunc(r.Phases, Phase.hasFaults), "no-failure")
 	return c
@@ -277,29 +253,32 @@ const ownPercentileFactor = 5
 
 // offerLatency offers a percentile of the selected requests at each place: of all runs with the same leader together,
 // and of each single run that has enough of them.
-func (c *Cell) offerLatency(phase *Phase, key waitKey, percentile network.Probability) {
+func (c *Cell) offerLatency(report *RowReport, phase *Phase, key waitKey, percentile network.Probability) {
 	type pool struct {
 		first *sample
-		place string
+		place *place
 		waits []int64
 	}
 	offer := func(p pool) {
 		sorted := slices.Sorted(slices.Values(p.waits))
 		rank := (int64(len(sorted))*int64(percentile) + int64(network.Certain) - 1) / int64(network.Certain)
-		c.offer(toMillis(sorted[rank-1]), sorted[rank-1] == history.Never, phase, p.first, p.place)
+		f := figure{value: toMillis(sorted[rank-1]), isLowerBound: sorted[rank-1] == history.Never, place: p.place.name}
+		f.cause, f.moment = p.first.explainLatency(report, p.place, key, f.isLowerBound), moment{phase, p.first, p.place.slowest[key].at}
+		c.offer(f)
 	}
 	needed := int(math.Ceil(float64(network.Certain) / float64(cmp.Or(network.Certain-percentile, network.Certain))))
 	var pools []pool
 	for i := range phase.samples {
 		s := &phase.samples[i]
-		for _, p := range s.places {
+		for k := range s.places {
+			p := &s.places[k]
 			if key.period == duringFault && p.isGivenUp() || !slices.Contains(p.kinds, key.kind) {
 				continue
 			}
 			c.doubt(key.period == duringFault && p.missesFault, "requests")
-			all := findOrAppend(&pools, func(other *pool) bool { return other.place == p.name && other.first.leader == s.leader }, pool{first: s, place: p.name})
+			all := findOrAppend(&pools, func(other *pool) bool { return other.place.name == p.name && other.first.leader == s.leader }, pool{first: s, place: p})
 			if all.waits = append(all.waits, p.waits[key]...); len(p.waits[key]) >= ownPercentileFactor*needed {
-				offer(pool{s, p.name, p.waits[key]})
+				offer(pool{s, p, p.waits[key]})
 			}
 		}
 	}
@@ -310,53 +289,22 @@ func (c *Cell) offerLatency(phase *Phase, key waitKey, percentile network.Probab
 	}
 }
 
-// outageCell returns the longest outage of a place that is not given up.
-func (r *Row) outageCell(limit *float64) Cell {
-	c := newCell(measureOutage, limit)
-	c.doubt(!slices.ContainsFunc(r.Phases, Phase.hasFaults), "no-failure")
-	r.eachSample(func(phase *Phase, s *sample) {
-		isMeasured := false
-		for k := range s.places {
-			p := &s.places[k]
-			if p.isGivenUp() || p.strip.Place == "" {
-				continue
-			}
-			isMeasured, c.resolution = true, toMillis(s.deadline)
-			c.offer(toMillis(s.outage(p)), !p.isOutageOver, phase, s, p.name)
-			if len(s.faults) > 0 && limit != nil {
-				c.doubt(toMillis(p.resolution) > *limit, "resolution")
-				c.doubt(!p.isOutageOver || s.outlastsFault(p, p.faultsToSurvive) || s.hasOnlyBriefFaults(), "short-failure")
-				c.doubt(hasUntestedKind(phase.samples, p), "requests")
-				c.doubt(s.failsLate(p, int64(*limit*1e6)), "late")
-			}
-		}
-		c.doubt(!isMeasured, "requests")
-	})
-	return c
-}
-
-// hasUntestedKind reports whether a place has sent some kind of request in the second half of the faults of no run.
-func hasUntestedKind(samples []sample, p *place) bool {
-	return slices.ContainsFunc(p.kinds, func(kind history.Kind) bool {
-		return !slices.ContainsFunc(samples, func(s sample) bool {
-			return slices.ContainsFunc(s.places, func(other place) bool { return other.name == p.name && slices.Contains(other.lateKinds, kind) })
-		})
-	})
-}
-
 // lostCell returns the most writes that one run has lost.
 func (r *Row) lostCell(limit *int) Cell {
 	c := newCell(measureLost, nil)
 	if limit != nil {
 		c = newCell(measureLost, new(float64(*limit)))
 	}
-	r.eachSample(func(phase *Phase, s *sample) {
-		isOpen := s.lostWrites.InspectedRuns == 0 || s.lostWrites.UnsettledRuns > 0
-		if count := s.lostCount(); count != nil {
-			c.offer(*count, isOpen, phase, s, "")
+	r.eachRun(func(phase *Phase, s *sample) {
+		isOpen, count := s.lostWrites.InspectedRuns == 0 || s.lostWrites.UnsettledRuns > 0, s.lostCount()
+		if phase.aim != nil && s.lostIDs == nil { // One transfer can refute, and no more.
+			return
+		}
+		if count != nil {
+			c.offer(figure{value: *count, isLowerBound: isOpen, cause: s.explainLoss(), moment: moment{phase, s, max(s.lostAt, s.during.From)}})
 		}
 		c.doubt(isIdle(phase.samples), "requests")
-		c.doubt(limit != nil && *limit == 0 && !s.promises.durability, "unpromised")
+		c.requirePromise(s, limit == nil || *limit > 0 || s.promise.keepsWrites)
 		c.doubt(isOpen, "unsettled")
 	})
 	return c
@@ -376,16 +324,22 @@ func (r *Row) consistencyCell(report *RowReport, model string) Cell {
 		v = strict // The workload has only transactions.
 	}
 	c.heading = i18n.New("report.column.model", "Model", modelName(v.Model))
-	if v.Status != verdict.Unknown {
+	if v.Status == verdict.Holds {
+		c.Value = new(0.0)
+	}
+	if v.Model == property.Linearizable || v.Model == history.StrictSerializable {
+		r.eachRun(func(phase *Phase, s *sample) {
+			if s.isSplit {
+				c.offerHarm("split", moment{phase, s, s.brokenAt})
+			}
+		})
+	}
+	if c.offerCounterexample(v.Counterexample); v.Violated > 0 {
 		c.Value = new(float64(v.Violated))
 	}
-	if example := v.Counterexample; example != nil {
-		c.Phase, c.Seed = example.Phase, example.Seed
-	}
-	c.IsLowerBound = v.Status == verdict.Holds && r.waivesLinearizability() && v.Model == property.Linearizable
 	c.doubt(v.Unknown > 0, "undecided")
 	c.doubt(!report.hasWrites(), "requests")
-	r.eachSample(func(_ *Phase, s *sample) { c.doubt(!s.isModelPromised(v.Model), "unpromised") })
+	r.eachSample(func(_ *Phase, s *sample) { c.requirePromise(s, s.isModelPromised(v.Model)) })
 	return c
 }
 
@@ -397,23 +351,15 @@ func (r *Row) convergenceCell(limit *float64) Cell {
 		if !phase.hasFaults() {
 			return
 		}
-		if s.convergenceMillis != nil {
-			c.offer(*s.convergenceMillis, false, phase, s, "")
+		if at := (moment{phase, s, s.during.To}); s.convergenceMillis != nil {
+			c.offer(figure{value: *s.convergenceMillis, cause: i18n.New("report.cause.catching-up"), moment: at})
 		} else if s.divergenceMillis != nil && s.hasHealed() { // The run has ended first.
-			c.offer(toMillis(s.end-s.during.To), true, phase, s, "")
+			c.offer(figure{value: toMillis(s.end - s.during.To), isLowerBound: true, cause: i18n.New("report.cause.diverged"), moment: at})
 		}
 		c.doubt(isIdle(phase.samples), "requests")
 		c.doubt(s.convergenceMillis == nil, "unsettled")
-		c.doubt(!s.promises.convergence, "unpromised")
+		c.requirePromise(s, !s.promise.waives(property.Convergence))
 	})
-	return c
-}
-
-func newCell(name string, limit *float64) Cell {
-	c := Cell{Measure: name, Limit: limit}
-	if name != measureConsistency {
-		c.heading = i18n.New("report.measure." + name)
-	}
 	return c
 }
 
@@ -425,11 +371,4 @@ func (r *RowReport) cell(name string) *Cell {
 // findVerdict returns the row's verdict on the named model, or nil if it was not checked.
 func (r *RowReport) findVerdict(model string) *VerdictReport {
 	return find(r.Verdicts, func(v *VerdictReport) bool { return v.Model == model })
-}
-
-func (c *Cell) isMissed() bool { return c.Status == verdict.Violated }
-
-// OpenTargets returns the cells that keep it from being known whether the design meets its targets. There are none if it misses one.
-func (r *RowReport) OpenTargets() []Cell {
-	return slices.DeleteFunc(slices.Clone(r.Cells), func(c Cell) bool { return c.Status != verdict.Unknown || r.Targets.Status != verdict.Unknown })
 }

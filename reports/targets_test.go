@@ -1,13 +1,17 @@
 package reports
 
 import (
+	"bytes"
 	"fmt"
+	"html"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/yuin/goldmark/v2/parser"
+	goldmarkhtml "github.com/yuin/goldmark/v2/renderer/html"
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/history"
@@ -215,7 +219,7 @@ func TestStreamSendsEveryRequestWhenItIsDue(t *testing.T) {
 func TestNothingHidesAMiss(t *testing.T) {
 	r := summarizeScenario(t, `{name: hidden, protocol: raft, regions: {a: 1, b: 1, c: 1}, round-trips: {a <-> b: 20ms, a <-> c: 400ms, b <-> c: 400ms},
 		clients: [{at: a}], workload: {random: {from: 4s, rate: 4/s}}, until: 22s, targets: {lost-writes: 0}, runs: {
-		client-that-retries: {clients: [{at: a}, {at: a, retry: all}], targets: {outage: 5s}, timeline: [{at: 3s, lead: b}, {at: 8s, crash: a, power: true, for: 9s}]},
+		client-that-retries: {clients: [{at: a}, {at: a, retry: all, timeout: 6s}], targets: {outage: 5s}, timeline: [{at: 3s, lead: b}, {at: 8s, crash: a, power: true, for: 9s}]},
 		early-handover: {targets: {write-latency: 100ms}, timeline: [{at: 100ms, lead: c}]},
 		added-voter: {targets: {write-latency: 100ms}, cluster: {members: [a, b]}, timeline: [{at: 3s, reconfigure: {add: c1}}]},
 		early-failure: {targets: {write-latency: 1s}, links: {bandwidth: 50kB/s}, workload: {random: {rate: 40/s, size: 2000, mix: {write: 1}}},
@@ -251,6 +255,30 @@ func TestScenarioCannotAddMarkup(t *testing.T) {
 	markdown, _, _ := strings.Cut(string(files["report.md"]), "```")
 	if regexp.MustCompile(`(^|[^\\])(<img|\]\(javascript)`).MatchString(markdown) || strings.Contains(string(files["report.html"]), "<img") {
 		t.Error(markdown)
+	}
+}
+
+func TestNamesStayWhole(t *testing.T) {
+	const long, chinese, marked = "Three replicas in three zones, with Raft and leases for the reads of all regions", "北京与上海之间的三个副本", "a*b* _c_ `d` [e] &amp; ~f~"
+	lab, m := collectScenario(t, fmt.Sprintf(`{name: names, protocol: raft, regions: {北京: 2, europe-west-frankfurt-am-main-2: 1}, until: 9s,
+		round-trips: {北京 <-> europe-west-frankfurt-am-main-2: 30ms}, workload: {random: {from: 3s, rate: 4/s}}, failures: {光缆中断: {at: 5s, partition: {isolate: 北京}, for: 3s}, none: []},
+		runs: {a: {title: %q}, 乙: {title: %q, protocol: zab}, c: {title: %q, protocol: quorumstore}}}`, long, chinese, marked), 1)
+	files := memoryFiles{}
+	if err := m.Write(t.Context(), lab, m.Summarize("", ""), files.create); err != nil {
+		t.Fatal(err)
+	}
+	var rendered bytes.Buffer
+	if err := goldmarkhtml.New().Render(&rendered, files["report.md"], parser.New().Parse(files["report.md"])); err != nil {
+		t.Fatal(err)
+	}
+	files["report.md"] = rendered.Bytes()
+	for _, file := range []string{"report.md", "report.html", "cost.svg", "latency.svg"} {
+		text := strings.Join(strings.Fields(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(files[file]), ""))), "")
+		for _, name := range []string{long, chinese, marked} {
+			if !strings.Contains(text, strings.ReplaceAll(name, " ", "")) {
+				t.Errorf("%s lacks %s", file, name)
+			}
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -54,17 +55,20 @@ func newPartitionRun(design spec.Run) *spec.Run {
 // classify returns what the runs of a row say about it in the terms of CAP and PACELC. report must have its verdicts.
 func (r *Row) classify(report *RowReport) (class string, pacelc PACELC) {
 	isAvailable, isKnown := isAvailableInPartition(samplesOf(r.Phases), r.Scenario == nil || len(r.Phases[0].Run.Random) == 0)
-	if !isKnown || isAvailable && r.Phases[0].samples[0].promises.linearizability { // Then no request has needed the other side.
+	if !isKnown || isAvailable && r.Phases[0].samples[0].promise.covers(property.Linearizable) { // Then no request has needed the other side.
 		isAvailable, isKnown = isAvailableInPartition(samplesOf(r.experiments), false)
 	}
 	pacelc = PACELC{Partition: "?", Else: "?"}
+	isAny := func(matches func(*promise) bool) bool {
+		return slices.ContainsFunc(samplesOf(r.everyPhase()), func(s sample) bool { return matches(&s.promise) })
+	}
 	switch status := report.linearizability().Status; {
 	case !isKnown:
 	case isAvailable:
 		class, pacelc.Partition = capAP, "A"
-	case status == verdict.Violated || r.waivesLinearizability():
+	case status == verdict.Violated || isAny(func(p *promise) bool { return p.waives(property.Linearizable) }):
 		class, pacelc.Partition = capNeither, "–"
-	case status == verdict.Holds:
+	case status == verdict.Holds && !isAny(func(p *promise) bool { return !p.covers(property.Linearizable) }):
 		class, pacelc.Partition = capCP, "C"
 	}
 	// A quick answer alone decides nothing: a read under a lease is both quick and consistent.
@@ -75,11 +79,6 @@ func (r *Row) classify(report *RowReport) (class string, pacelc PACELC) {
 	}
 	pacelc.Label = "P" + pacelc.Partition + "/E" + pacelc.Else
 	return class, pacelc
-}
-
-// waivesLinearizability reports whether the design says itself that it is not linearizable. The runs may have been lucky.
-func (r *Row) waivesLinearizability() bool {
-	return r.Phases[0].samples[0].promises.waivesLinearizability
 }
 
 // isAvailableInPartition reports whether the service went on or came back at every place, in every partition that split the
@@ -101,7 +100,7 @@ func isAvailableInPartition(samples []sample, isScript bool) (isAvailable, isKno
 				if s.isUnservedDuring(p, fault) {
 					return false, true
 				}
-				if p.home != "" && (isScript && p.shares != nil || p.waits[waitKey{duringFault, history.Write}] != nil) {
+				if p.home != "" && (isScript && p.shares != nil || p.waits[waitKey{period: duringFault, kind: history.Write}] != nil) {
 					sides[sideOf(fault, p.home)] = true
 				}
 			}
@@ -117,7 +116,7 @@ func isAvailableInPartition(samples []sample, isScript bool) (isAvailable, isKno
 func (r *Report) findBugs(row *RowReport) []i18n.Message {
 	var bugs []i18n.Message
 	p := row.partitionPhase()
-	isConclusive := row.isInComparison() && p != nil && p.RunsWithFault == p.Runs // Another workload may never read across the partition.
+	isConclusive := row.isInComparison() && row.question == questionReplicas && p != nil && p.RunsWithFault == p.Runs // Another workload may never read across the partition.
 	if isConclusive && findGroup(p.Sides, sideMinority).isFullyWritable() && findGroup(p.Sides, sideMajority).isFullyWritable() {
 		for i, m := range r.Models {
 			if !m.StickyAvailable && p.Verdicts[i] == verdict.Holds {
@@ -140,8 +139,12 @@ func (s *SideReport) isFullyWritable() bool {
 func (r *RowReport) hasWrites() bool {
 	return slices.ContainsFunc(r.Phases, func(p PhaseReport) bool {
 		return p.LostWrites.Acknowledged > 0 || slices.ContainsFunc(p.Sides, func(s SideReport) bool {
-			k := s.findKind(history.Txn)
-			return k != nil && k.Latency.N+k.LatencyBefore.N > 0
+			return s.hasServed(history.Txn)
 		})
 	})
+}
+
+func (s *SideReport) hasServed(kind history.Kind) bool {
+	k := s.findKind(kind)
+	return k != nil && k.Latency.N+k.LatencyBefore.N > 0
 }

@@ -27,7 +27,7 @@ func newTestRow(minority, majority [2]int, verdicts ...verdict.Status) (*Report,
 	}
 	r := &Report{Models: []Model{{Name: property.Linearizable}, {Name: "read-your-writes", StickyAvailable: true}}}
 	row := RowReport{
-		ID: "sketch", Title: i18n.Plain("Sketch"), FaultTarget: leaderRole,
+		ID: "sketch", Title: i18n.Plain("Sketch"), FaultTarget: leaderRole, question: questionReplicas,
 		Phases: []PhaseReport{{
 			Name: phasePartition, Runs: 3, RunsWithFault: 3, HasPartition: true, Verdicts: verdicts,
 			Sides: []SideReport{side(sideMinority, minority), side(sideMajority, majority)},

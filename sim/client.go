@@ -23,6 +23,12 @@ type Client struct {
 	Place protocols.NodeID
 	// Contacts holds the nodes that the client tries, in order.
 	Contacts []protocols.NodeID
+	// Pool, if not 0, is the client whose Preferred this one shares. It may be its own ID.
+	Pool protocols.ClientID
+	// Preferred is the node at which the clients of this one's pool begin, or 0 for the first of their Contacts.
+	Preferred protocols.NodeID
+	// First is the index in Contacts at which the operation in flight has begun.
+	First int
 	// RetriesOnlyRefusals is true if the client gives up once an attempt may have been executed.
 	RetriesOnlyRefusals bool
 	// Timeout is how long the client waits for a reply from each node that it tries.

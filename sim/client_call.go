@@ -17,6 +17,9 @@ func (w *World) invoke(id protocols.ClientID, step *Step) {
 	}
 	client.Next++
 	client.Open, client.Attempt, client.Unknown = true, 0, false
+	if client.Pool != 0 {
+		client.First = w.preferredContact(client)
+	}
 	step.Done = true
 	w.sendRequest(client, step)
 	step.Client.Invoked = true
@@ -26,8 +29,8 @@ func (w *World) invoke(id protocols.ClientID, step *Step) {
 // carries the same request number, so that the nodes can recognize it.
 func (w *World) sendRequest(client *Client, step *Step) {
 	operation := client.Script[client.Next-1]
-	node := client.Contacts[client.Attempt%len(client.Contacts)]
 	client.Attempt++
+	node := w.contact(client)
 	w.LastCall++
 	client.Call = w.LastCall
 	w.Calls = append(w.Calls, Call{
@@ -155,6 +158,9 @@ func (w *World) deliverReply(client *Client, call Call, step *Step) {
 		return
 	}
 	if call.Refusal == "" {
+		if client.Pool != 0 && client.Unknown {
+			w.client(client.Pool).Preferred = call.Node
+		}
 		w.finish(client, OK, step)
 		step.Client.Result = call.Result
 		return
@@ -181,6 +187,9 @@ func (w *World) expire(c Choice, step *Step) {
 	}
 	step.Done = true
 	client.Unknown = true
+	if client.Pool != 0 {
+		w.leaveSilentNode(client)
+	}
 	w.Calls = slices.DeleteFunc(w.Calls, func(call Call) bool {
 		return call.ID == c.ID && (call.Waiting || call.Answered)
 	})
@@ -228,5 +237,17 @@ func (w *World) finish(client *Client, outcome Outcome, step *Step) {
 
 // contact returns the node to which the client sent its latest request.
 func (w *World) contact(client *Client) protocols.NodeID {
-	return client.Contacts[(client.Attempt-1)%len(client.Contacts)]
+	return client.Contacts[(client.First+client.Attempt-1)%len(client.Contacts)]
+}
+
+// preferredContact returns the index in Contacts at which a client with a pool begins its next operation.
+func (w *World) preferredContact(client *Client) int {
+	return max(0, slices.Index(client.Contacts, w.client(client.Pool).Preferred))
+}
+
+// leaveSilentNode moves a client's pool on to the next node, unless it has already left the one that has not answered.
+func (w *World) leaveSilentNode(client *Client) {
+	if at := w.preferredContact(client); client.Contacts[at] == w.contact(client) {
+		w.client(client.Pool).Preferred = client.Contacts[(at+1)%len(client.Contacts)]
+	}
 }

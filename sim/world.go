@@ -279,6 +279,14 @@ func (s *Setup) Capabilities() protocols.Capabilities {
 	return s.Protocol.Capabilities(s.ServerConfig(nil))
 }
 
+// Guarantees returns what the protocol promises with the shared parameters.
+func (s *Setup) Guarantees() protocols.Guarantees {
+	if s.Protocol.Lab.Guarantees == nil {
+		return protocols.Guarantees{}
+	}
+	return s.Protocol.Lab.Guarantees(s.ServerConfig(nil))
+}
+
 // ServerConfig returns the configuration of the first server, without a state machine. own overrides
 // the shared parameters, and may be nil.
 func (s *Setup) ServerConfig(own map[string]string) protocols.Config {

@@ -52,12 +52,12 @@ func (m *Model) findingLines(width int, followsText bool) (lines []string) {
 	v := m.controller.Values()
 	if !m.showsValues() {
 		own := slices.DeleteFunc(slices.Clone(v.Actions), func(a stepper.Action) bool { return a.IsLater || !a.IsOwn && !t.IsPlayground() })
-		return m.actionTable(own, width, maxActions)
+		return append(m.actionTable(own, width, maxActions), m.failureLines()...)
 	}
 	if !followsText {
 		lines = ApplyStyle(m.theme.strong, m.wrapMessages(width, v.Explanation))
 	}
-	return append(lines, m.wrapMessages(width, v.Hint)...)
+	return slices.Concat(lines, m.wrapMessages(width, v.Hint), m.failureLines())
 }
 
 // questionLines draws a question with its numbered choices. Once the user has answered, it marks the

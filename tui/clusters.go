@@ -79,6 +79,9 @@ func (m *Model) clusterLines(width, height int) []string {
 		if !c.Cuts.IsZero() {
 			lines = append(lines, m.theme.fault.Render(" ╳ "+m.render(c.Cuts)))
 		}
+		if !c.Money.IsZero() && len(lines) < height {
+			lines = append(lines, lipgloss.PlaceHorizontal(width, lipgloss.Center, m.render(c.Money)))
+		}
 		if len(lines) > height && height > 0 {
 			lines = append(lines[:height-1], m.theme.faint.Render(" "+m.render(i18n.New("terminal.picture.more"))))
 		}

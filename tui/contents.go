@@ -23,17 +23,23 @@ func (m *Model) showContents() {
 
 // ShowContents shows a menu of the playground and the entries. cursor is an index into entries, or -1 for the playground.
 func (m *Model) ShowContents(entries []Entry, cursor int) {
-	contents := &menu{title: i18n.New("terminal.contents.title"), cursor: 1 + cursor, extraHint: i18n.New("terminal.hint.contents")}
-	contents.items = []Entry{{
-		Text: "  " + m.render(i18n.New("terminal.contents.playground")), Heading: m.render(i18n.New("page.playground.title")),
-		Choose: func() tea.Cmd {
-			tasks := m.controller.OpenPlayground(stepper.DefaultPlayground())
+	contents := &menu{title: i18n.New("terminal.contents.title"), extraHint: i18n.New("terminal.hint.contents")}
+	open := func(p stepper.Playground) func() tea.Cmd {
+		return func() tea.Cmd {
+			tasks := m.controller.OpenPlayground(p)
 			if tasks == nil { // The notice says why.
 				m.overlay = contents
 			}
 			return RunTasks(tasks)
-		},
-	}}
+		}
+	}
+	contents.items = []Entry{
+		{Text: "  " + m.render(i18n.New("terminal.contents.playground")), Heading: m.render(i18n.New("page.playground.title")), Choose: open(stepper.DefaultPlayground())},
+		{Text: "  " + m.render(i18n.New("terminal.contents.transfers")), Choose: open(stepper.TransfersPlayground())},
+	}
+	if cursor >= 0 {
+		contents.cursor = len(contents.items) + cursor
+	}
 	contents.items = append(contents.items, entries...)
 	quit := func() tea.Cmd { return tea.Quit } // There is no screen behind the contents to return to.
 	contents.extraKeys = map[string]func() tea.Cmd{"q": quit, "esc": quit, "/": func() tea.Cmd {

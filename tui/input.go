@@ -201,12 +201,15 @@ func (m *Model) choiceCount() int {
 }
 
 // handleDigit handles the press of a digit key. While a lesson shows a multiple-choice question, it
-// picks the answer with that number. Otherwise it moves the focus to the screen's panel with that
-// number.
+// picks the answer with that number, and in the playground of transfers the failure. Otherwise it moves the
+// focus to the screen's panel with that number.
 func (m *Model) handleDigit(digit string) tea.Cmd {
 	number := int(digit[0] - '0')
 	if m.choiceCount() > 0 {
 		return m.do(stepper.Command{Name: stepper.Predict, Number: number})
+	}
+	if m.isSimple && m.tree().IsAboutTransfers() {
+		return m.do(stepper.Command{Name: stepper.AimFailure, Number: number})
 	}
 	m.focusPanel(panel(number))
 	return nil

@@ -86,7 +86,7 @@ func interventionKeys() []binding {
 		{"r", "read", sendRequest(1)},
 		{"a", "request", openOverlay(newRequestMenu)},
 		{"p", "partition", changeScreen((*Model).askForSides)},
-		{"h", "heal", sendCommand(stepper.HealLinks)},
+		{"h", "heal", runCmd((*Model).heal)},
 		{"c", "crash", changeScreen(func(m *Model) { m.askForNode(i18n.New("terminal.menu.crash"), stepper.Command{Name: stepper.Crash}) })},
 		{"d", "settings", changeScreen((*Model).openSettingsMenu)},
 		{"X", "prevent", sendCommand(stepper.PreventFault)},

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"strconv"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -41,6 +42,30 @@ func newRequestMenu(m *Model) *menu {
 	return requests
 }
 
+// heal heals all links. In the playground of transfers it also restarts the nodes.
+func (m *Model) heal() tea.Cmd {
+	if m.tree().IsAboutTransfers() {
+		return m.do(stepper.Command{Name: stepper.Repair})
+	}
+	return m.do(stepper.Command{Name: stepper.HealLinks})
+}
+
+// failureLines lists the keys that send a transfer and let a failure meet it, if there are any.
+func (m *Model) failureLines() (lines []string) {
+	all, width := m.tree().AimedFailures(), 0
+	for _, failures := range all {
+		width = max(width, Columns(m.render(failures.Title)))
+	}
+	for _, failures := range all {
+		line := Fit(m.render(failures.Title), width)
+		for _, step := range failures.Steps {
+			line += " " + m.keyHint(strconv.Itoa(step.Command.Number), step.Label)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
 func (m *Model) openTimerMenu() {
 	entries := m.tree().TimerMenu()
 	if len(entries) == 0 {
@@ -56,7 +81,7 @@ func (m *Model) openSettingsMenu() {
 	for _, setting := range m.controller.Settings() {
 		values := m.newEntryMenu(setting.Label, setting.Choices)
 		for i, item := range values.items {
-			if setting.Name == "size" && i != values.cursor {
+			if (setting.Name == "size" || setting.Name == "question") && i != values.cursor {
 				values.items[i].Choose = func() tea.Cmd { return m.confirmDiscard(item.Choose) }
 			}
 		}

@@ -34,6 +34,13 @@ func TestPlaygroundScreens(t *testing.T) {
 	s.press("left", "left", "m").golden("playground_messages")
 }
 
+// One key lets 2PC block beside a 3PC that does not, and the next splits 3PC.
+func TestTransfersInTwoKeys(t *testing.T) {
+	s := showPlayground(t, stepper.TransfersPlayground()).press("2")
+	s.golden("playground_blocked")
+	s.press("5").says(`<playground.verdict.transfer.blocked>.*<playground.verdict.transfer.split>`)
+}
+
 // TestLostWriteStaysOnTheScreen makes more requests than the table has lines.
 func TestLostWriteStaysOnTheScreen(t *testing.T) {
 	s := showPlayground(t, stepper.DefaultPlayground()).press(keysToStaleRead...).press("w", "5", "h", strings.Repeat("r1", 8))

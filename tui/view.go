@@ -233,6 +233,8 @@ func (m *Model) usefulKeys() []string {
 		keys = "n N i"
 	case m.focus == panelNodes:
 		keys = "s " + keys
+	case t.IsAboutTransfers():
+		keys = "h r d w z right m e"
 	case t.IsPlayground() && len(t.Branch().Interventions) == 0:
 		keys = "p w r c d m"
 	case t.IsPlayground() && len(t.Branch().FaultsAt(t.Step()).Down) > 0:
@@ -249,8 +251,10 @@ func (m *Model) usefulKeys() []string {
 	if m.isSimple && !t.IsPlayground() && t.Branch().Parent != nil {
 		keys += " z"
 	}
+	faults := t.Branch().FaultsAt(t.Step())
+	isHealable := len(faults.Cut) > 0 || t.IsAboutTransfers() && len(faults.Down) > 0
 	return slices.DeleteFunc(strings.Fields(keys), func(key string) bool {
-		return key == "X" && !m.controller.CanPreventFault() || key == "m" && !t.HasValues() || key == "h" && len(t.Branch().FaultsAt(t.Step()).Cut) == 0
+		return key == "X" && !m.controller.CanPreventFault() || key == "m" && !t.HasValues() || key == "h" && !isHealable
 	})
 }
 
@@ -265,6 +269,10 @@ func (m *Model) keyHints() string {
 			name = "messages"
 		case key == "c" && len(m.tree().Branch().FaultsAt(m.tree().Step()).Down) > 0:
 			name = "restart"
+		case key == "w" && m.tree().IsAboutTransfers():
+			name = "transfer"
+		case key == "h" && m.tree().IsAboutTransfers():
+			name = "repair"
 		case key == "right":
 			key = "←→"
 		}

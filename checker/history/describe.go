@@ -191,6 +191,9 @@ func (m Model) describeRead(key string, elements []string) i18n.Message {
 
 // ClientName returns the name of the operation's client, or "client 3" if it has only a session number.
 func (o *Operation) ClientName() i18n.Message {
+	if o.ID < 0 && o.Client == initialClient {
+		return i18n.New("history.initial-client")
+	}
 	if o.Client != "" {
 		return i18n.Plain(o.Client)
 	}

@@ -417,12 +417,15 @@ func InitialWrites(values map[string]Value, history History) History {
 	var writes History
 	for i, key := range slices.Sorted(maps.Keys(values)) {
 		writes = append(writes, Operation{
-			ID: -1 - i, Client: "the initial state", Key: key, Kind: Write, In: values[key],
+			ID: -1 - i, Client: initialClient, Key: key, Kind: Write, In: values[key],
 			Invoke: began - 2, Return: began - 1, Outcome: OK,
 		})
 	}
 	return writes
 }
+
+// initialClient is the client of the InitialWrites.
+const initialClient = "the initial state"
 
 // Precedes reports whether the operation had succeeded before another one began.
 func (o *Operation) Precedes(other *Operation) bool {

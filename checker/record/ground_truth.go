@@ -23,20 +23,22 @@ type GroundTruth struct {
 	Requests []measure.Request
 	// Decisions lists the nodes' decisions to commit or abort transactions, in order.
 	Decisions []measure.Decision
+	// Transactions lists the transactions with several participants, in the order in which they began.
+	Transactions []measure.Transaction
 	// Lost lists the IDs of the acknowledged writes that no node has at the end, although no other
 	// write can have overwritten them, and of those that measure.Replicas.DiscardedWrites finds.
 	Lost []int
 	// UndoneAt adds to Lost, by their IDs, the acknowledged operations of any kind whose log entries were undone by all
 	// nodes that had applied them. It says when the last did so.
 	UndoneAt map[int]time.Duration
-	// LostKnown is true if Lost could be computed, which requires that at least one replica is running at the end of the run.
+	// LostKnown is true if Lost could be computed, which requires that the nodes can be inspected.
 	LostKnown bool
 	// HasUntracedWrites is true if Lost may lack writes because their values do not identify them, as with deletes and transfers.
 	HasUntracedWrites bool
-	// HasHalted is true if the cluster, or one of its shards, has not gone on after a crash. What its disks hold is then unknown, so
-	// Lost has only the writes that were lost before.
+	// HasHalted is true if the cluster, or one of its shards, has not gone on after a crash, or does not show its data. What its
+	// disks hold is then unknown, so Lost has only the writes that were lost before.
 	HasHalted bool
-	// BeyondSurvivors lists, for a cluster that has halted, acknowledged writes that no running node has. They are lost
+	// BeyondSurvivors lists, for a cluster that has halted, acknowledged changes that no running node has. They are lost
 	// if the other nodes never return.
 	BeyondSurvivors []int
 }
@@ -57,7 +59,8 @@ type truthRecorder struct {
 	// entries follows the log entry of each request. The node of its keys is 0.
 	entries map[requestAtNode]*appliedEntry
 	// undone lists those of them that some node has discarded.
-	undone []*appliedEntry
+	undone       []*appliedEntry
+	transactions transactionMeter
 }
 
 // appliedEntry is a client's log entry that some node has applied.
@@ -87,6 +90,7 @@ func newTruthRecorder(nodes, clients int) *truthRecorder {
 // Observe records the client requests, replies, commit or abort decisions and changes of replica
 // data in a simulator step.
 func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
+	t.transactions.observe(w, step)
 	if step.Stopped != 0 {
 		maps.DeleteFunc(t.unanswered, func(key requestAtNode, _ int) bool { return key.node == step.Stopped })
 	}
@@ -168,6 +172,15 @@ func (t *truthRecorder) findUndoneWrites(ops history.History) {
 	}
 }
 
+// findSplitTransactions records as lost the acknowledged transactions that some node has aborted.
+func (t *truthRecorder) findSplitTransactions(ops history.History) {
+	for _, txn := range t.truth.Transactions {
+		if txn.SplitAt > 0 && slices.ContainsFunc(ops, func(op history.Operation) bool { return op.ID == txn.Operation && op.Outcome == history.OK }) {
+			t.truth.Lost = append(t.truth.Lost, txn.Operation)
+		}
+	}
+}
+
 // recordValues inspects the node that acted in the given simulator step, and records the keys whose
 // values have changed since its last inspection.
 func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
@@ -218,23 +231,25 @@ func appliedValues(step *sim.Step) map[string][]history.Value {
 // adds those that depend on the final state: which replicas store each key, and which acknowledged
 // writes are missing.
 func (t *truthRecorder) finish(r *Recording) *GroundTruth {
-	replicas, writes := r.Replicas(), IndexWrites(r.History)
-	if t.truth.LostKnown = len(replicas) > 0; !t.truth.LostKnown {
+	replicas, writes, isSharded := r.Replicas(), IndexWrites(r.History), r.World.Setup().Protocol.Sharded
+	t.truth.Transactions, t.truth.BeyondSurvivors = t.transactions.transactions(), changesWithoutCopy(r)
+	t.truth.HasUntracedWrites, t.truth.HasHalted = true, t.truth.BeyondSurvivors != nil
+	if t.truth.LostKnown = len(replicas) > 0 || isSharded || t.truth.HasHalted; !t.truth.LostKnown {
 		return &t.truth
 	}
 	for _, replica := range replicas {
 		t.truth.Running = append(t.truth.Running, replica.Name)
 	}
 	halt := t.haltTime(r)
-	t.truth.HasHalted = halt != history.Never || r.World.Setup().Protocol.Sharded && len(replicas) < len(r.World.Nodes)
-	t.truth.HasUntracedWrites = true
-	if !r.World.Setup().Protocol.Sharded {
+	t.truth.HasHalted = t.truth.HasHalted || halt != history.Never || isSharded && len(replicas) < len(r.World.Nodes)
+	if !isSharded && len(replicas) > 0 {
 		t.truth.Owners = t.owners(replicas)
 		t.findDiscardedWrites(r, halt)
 		if t.truth.HasHalted {
 			t.truth.BeyondSurvivors = writesBeyondSurvivors(r, replicas)
 		}
 	}
+	t.findSplitTransactions(r.History)
 	t.findUndoneWrites(r.History)
 	for i := range r.History {
 		if op := &r.History[i]; !t.truth.HasHalted && op.Outcome == history.OK && op.MayWrite() && writes.IsLast(op) && !AnyReplicaHas(replicas, op.Key, op.In) {

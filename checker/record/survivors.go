@@ -4,8 +4,33 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
+	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
+
+// changesWithoutCopy returns the IDs of the acknowledged changes to keys that no running server stores. That is so for all keys
+// if none runs, and for those of a shard that is down or has lost its disk.
+func changesWithoutCopy(r *Recording) (ids []int) {
+	setup := r.World.Setup()
+	isLeft := func(machine sim.Machine) bool {
+		_, isShard := protocols.As[commit.Participant](machine.Node)
+		return machine.Up && (!isShard || invariant.ResourceOf(machine.Node) != nil)
+	}
+	isAnyLeft, owner := slices.ContainsFunc(r.World.Nodes[:setup.Servers()], isLeft) || setup.Servers() == 0, setup.Guarantees().Owner
+	isGone := func(key string) bool { return !isAnyLeft || owner != nil && !isLeft(r.World.Nodes[owner(key)-1]) }
+	for i := range r.History {
+		op := &r.History[i]
+		isAppendGone := func(m history.MicroOp) bool { return !m.Read && isGone(m.Key) }
+		isChangeGone := op.MayWrite() && isGone(op.Key) || op.Kind == history.Transfer && op.Swapped && (isGone(op.Key) || isGone(op.To))
+		if op.Outcome == history.OK && (isChangeGone || slices.ContainsFunc(op.MicroOps, isAppendGone)) {
+			ids = append(ids, op.ID)
+		}
+	}
+	return ids
+}
 
 // writesBeyondSurvivors returns the IDs of the acknowledged writes that began after the last one that any of the given
 // replicas has applied or logged. It returns nil unless the replicas keep logs and each change is a write of a value,

@@ -29,6 +29,14 @@ type Resource interface {
 	Pending(transaction uint64) int64
 }
 
+// Unisolated is a Resource that shows each step of a transaction at once. What Resource.Locked counts there are
+// reservations, for which no reader waits.
+type Unisolated interface {
+	Resource
+	// IsApplied reports whether the values include this participant's part of the transaction.
+	IsApplied(transaction uint64) bool
+}
+
 // BalancePreserving is implemented by client commands that can say whether they preserve the sum of
 // all integer values (account balances). The invariant that this sum stays constant is checked only
 // while all commands do.

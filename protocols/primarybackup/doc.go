@@ -39,6 +39,8 @@
 //	             committed, and answers when it has got as far.
 //	takeover     off: the primary stays the primary. timeout: a backup that
 //	             has not heard from it for takeover_after claims a term.
+//	             promote: it does so without an election, and stops waiting for the
+//	             nodes that do not follow it, as PostgreSQL's operators do.
 //	empty_disk   ask: see below. new: a node whose disk was lost starts again from the
 //	             empty disk and, if it is the primary, erases the backups, as Redis does.
 //
@@ -46,10 +48,10 @@
 // write is ever lost, in either mode, but while a link is cut a backup's reads (and with
 // sync all writes) wait. With local reads every node always answers, sometimes with
 // outdated values. With sync, wait=all and takeover, acknowledged writes still survive.
-// With async or wait=alive a takeover may lose them, and a primary that is cut off rather
+// With async, wait=alive or promote a takeover may lose them, and a primary that is cut off rather
 // than dead continues to lead: no timeout can tell the two apart.
 //
-// With wait=k, acknowledged writes survive a takeover, because it needs all but k nodes and picks
+// With wait=k and takeover=timeout, acknowledged writes survive a takeover, because it needs all but k nodes and picks
 // the most recent of their logs. So a smaller k lets writes bear more failures, and a takeover fewer.
 // A deposed primary commits nothing, but unless k is all backups it may confirm stale reads. There
 // is no pre-vote: a backup that was cut off deposes the primary when it returns, which costs a takeover.

@@ -27,7 +27,7 @@ func configure(settings map[string]string, nodes int) protocols.Quorums {
 	if k > 0 {
 		q.Write = k + 1
 	}
-	if settings["takeover"] == takeoverTimeout {
+	if settings["takeover"] != takeoverOff {
 		q.Election = 1
 		if k > 0 {
 			q.Election = nodes - k

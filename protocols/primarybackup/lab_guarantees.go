@@ -14,7 +14,7 @@ func sweepValues() map[string]string {
 		"replication":    "sync sync sync sync sync sync async async none",
 		"wait":           "all all all all alive alive 1 1 1 2 3",
 		"reads":          "confirmed confirmed confirmed confirmed local",
-		"takeover":       "off timeout timeout",
+		"takeover":       "off off off timeout timeout timeout timeout timeout promote",
 		"takeover_after": "2 3 5",
 		"snapshot_every": "0 1 2 3 20 1000",
 	}
@@ -39,13 +39,13 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	value := config.Parameters
 	g.ForwardsRequests = value["replication"] != replicationNone
 	s := readSettings(config.ReadParameters(nil))
-	g.KeepsWrites = s.Replication == replicationSync && s.Wait != waitAlive && !s.IgnoreDiskLoss
+	g.KeepsWrites = s.keepsWrites() && !s.IgnoreDiskLoss
 	g.WaitsForAllNodes = g.KeepsWrites && s.waitsForAll()
 	switch {
 	case value["replication"] == replicationNone:
 		g.Waived = []string{"linearizable", "strict-serializable", "convergence"}
 		g.ServesOnlyAtLeader = true
-	case value["reads"] == readsLocal, value["takeover"] == takeoverTimeout && !s.waitsForAll(), value["empty_disk"] == emptyNew:
+	case value["reads"] == readsLocal, value["takeover"] == takeoverTimeout && !s.waitsForAll(), value["takeover"] == takeoverPromote, value["empty_disk"] == emptyNew:
 		g.Waived = []string{"linearizable", "strict-serializable"}
 	}
 	return g

@@ -140,11 +140,11 @@ func (o *observer) checkLog(s *steprule.Step, n *Node, after *observedState) {
 func quorumIndex(n *Node, limit uint64, indexOf func(Backup) uint64) uint64 {
 	var reached []uint64
 	for _, backup := range n.Backups {
-		if n.Settings.Replication == replicationSync && (!backup.Silent || n.Settings.Wait != waitAlive) {
+		if n.Settings.Replication == replicationSync && (!backup.Silent || n.Settings.keepsWrites()) {
 			reached = append(reached, indexOf(backup))
 		}
 	}
-	if k := n.Settings.WaitCount; k > 0 {
+	if k := min(n.Settings.WaitCount, len(reached)); k > 0 {
 		slices.Sort(reached)
 		reached = reached[len(reached)-k:]
 	}

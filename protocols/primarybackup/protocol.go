@@ -26,6 +26,7 @@ const (
 
 	takeoverOff     = "off"     // The primary never changes.
 	takeoverTimeout = "timeout" // A backup takes over when the primary has been silent.
+	takeoverPromote = "promote" // It does so even if it may lack acknowledged writes, and gives up the nodes that do not follow it.
 
 	emptyAsk = "ask" // A node that lost its disk first recovers its log from a primary.
 	emptyNew = "new" // A node that lost its disk acts as if the cluster were new.
@@ -142,8 +143,8 @@ func parameters() []protocols.Parameter {
 			Help: "a backup answers reads from its own state at once, or once it has caught up with the position that the primary reports",
 		},
 		{
-			Name: "takeover", Default: takeoverOff, Fixed: true, Choices: []string{takeoverOff, takeoverTimeout},
-			Help: "a backup never takes over, or when it has not heard from the primary for takeover_after",
+			Name: "takeover", Default: takeoverOff, Fixed: true, Choices: []string{takeoverOff, takeoverTimeout, takeoverPromote},
+			Help: "a backup never takes over, or when it has not heard from the primary for takeover_after, or then even if it lags and no other node answers (promote)",
 		},
 		{
 			Name: "takeover_after", Default: "10",
@@ -168,7 +169,7 @@ func canProgress(parameters map[string]string, members, healthy []protocols.Node
 	if parameters["replication"] == replicationSync && parameters["wait"] == waitAll {
 		return len(healthy) == len(members)
 	}
-	takesOver := parameters["takeover"] == takeoverTimeout
+	takesOver := parameters["takeover"] != takeoverOff
 	if k := waitCount(parameters); k > 0 && (len(healthy) <= k || takesOver && len(healthy) < len(members)-k) {
 		return false
 	}

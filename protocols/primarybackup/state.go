@@ -122,7 +122,7 @@ type Settings struct {
 	// catching up with the primary's commit index ("confirmed").
 	Reads string
 	// Takeover says whether a backup becomes the primary when the primary falls silent ("timeout"),
-	// or never ("off").
+	// then even at the cost of acknowledged writes ("promote"), or never ("off").
 	Takeover string
 	// TakeoverAfter is the length of silence after which a node is presumed dead.
 	TakeoverAfter time.Duration

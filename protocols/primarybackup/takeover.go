@@ -24,7 +24,7 @@ func (n *Node) watchPrimary(out *protocols.Effects) {
 // multiplier times Settings.TakeoverAfter, plus a random part. It does nothing if automatic
 // takeover is turned off.
 func (n *Node) scheduleTakeover(multiplier uint64, out *protocols.Effects) {
-	if s := n.Settings; s.Takeover == takeoverTimeout {
+	if s := n.Settings; s.Takeover != takeoverOff {
 		delay := time.Duration(multiplier) * s.TakeoverAfter
 		out.SetTimer(protocols.Timer{Name: timerTakeover}, delay, delay+s.TakeoverAfter/2)
 	}
@@ -82,7 +82,9 @@ func (n *Node) startTerm(out *protocols.Effects) {
 	n.Backups = nil
 	for _, node := range n.Settings.peers() {
 		n.Backups = append(n.Backups, Backup{Node: node})
-		n.watchBackup(node, out)
+		if n.Settings.waitsForAlive() || n.Settings.Takeover == takeoverPromote {
+			n.watchBackup(node, out)
+		}
 	}
 	n.sendHeartbeats(out)
 	n.handleDeferred(out)
@@ -110,7 +112,7 @@ func (n *Node) sendHeartbeats(out *protocols.Effects) {
 	for _, backup := range n.Backups {
 		n.sendHeartbeat(backup, out)
 	}
-	if n.Settings.Takeover == takeoverTimeout || n.Settings.waitsForAlive() {
+	if n.Settings.Takeover != takeoverOff || n.Settings.waitsForAlive() {
 		out.SetTimer(protocols.Timer{Name: timerHeartbeat}, n.Settings.Tick, n.Settings.Tick)
 	}
 }
@@ -126,20 +128,21 @@ func (s Settings) waitsForAlive() bool {
 	return s.Replication == replicationSync && s.Wait == waitAlive
 }
 
-// watchBackup restarts the timeout after which a semi-synchronous primary stops waiting for a
-// backup.
+// watchBackup restarts the timeout after which the primary stops waiting for a backup.
 func (n *Node) watchBackup(node protocols.NodeID, out *protocols.Effects) {
-	if s := n.Settings; s.waitsForAlive() {
-		out.SetTimer(protocols.Timer{Name: timerSilence, Key: uint64(node)}, s.TakeoverAfter, s.TakeoverAfter*3/2)
-	}
+	out.SetTimer(protocols.Timer{Name: timerSilence, Key: uint64(node)}, n.Settings.TakeoverAfter, n.Settings.TakeoverAfter*3/2)
 }
 
 // markAlive records at the primary that a message from the given backup has arrived. If the primary
 // had given up on that backup after a timeout, writes wait for the backup's acknowledgement again
-// from now on.
+// from now on. A promoted primary gives up only the backups of which it has never heard.
 func (n *Node) markAlive(backup protocols.NodeID, out *protocols.Effects) {
 	n.backup(backup).Silent = false
-	n.watchBackup(backup, out)
+	if n.Settings.waitsForAlive() {
+		n.watchBackup(backup, out)
+	} else if n.Settings.Takeover == takeoverPromote {
+		out.CancelTimer(protocols.Timer{Name: timerSilence, Key: uint64(backup)})
+	}
 }
 
 // onBackupSilent makes the primary stop waiting for a backup that has timed out.

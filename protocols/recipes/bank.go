@@ -43,8 +43,7 @@ type Bank struct {
 	Broker protocols.NodeID
 }
 
-// TransferID identifies a money transfer by its client and request number, so a retry has the same
-// ID.
+// TransferID identifies a money transfer by its client, its request number and its teller, so a retry at that teller has the same ID.
 type TransferID uint64
 
 // String formats the ID as client.request, such as "1.2" for the first client's second request.
@@ -153,7 +152,7 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 			m.From = e.From
 			b.Queue = append(b.Queue, m)
 		case PostingResponse: // The other bank or the broker acknowledges an outbox message.
-			if at := b.find(m.Transfer, m.Account, true); at >= 0 && b.Postings[at].State == Booked {
+			if at := b.find(m.Transfer, m.Account, true); at >= 0 && b.Postings[at].Outbox && b.Postings[at].State == Booked {
 				b.Queue = append(b.Queue, PostingRequest{Posting: b.Postings[at].withState(Delivered), AssumedState: Booked})
 			}
 		case Audit:
@@ -167,7 +166,7 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 // lost. It also reports the last log record to the invariant checkers, because the bank may have
 // crashed after syncing that record and before reporting it.
 func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
-	if disk.Serial != 0 || disk.DescribeDamage() != "" {
+	if hasLostData(disk) {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the bank has lost its journal"})
 		b.Writing = true // This blocks the queue for good.
 		return
@@ -180,6 +179,8 @@ func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 	}
 	b.sendOutbox(out)
 }
+
+func hasLostData(disk *protocols.Disk) bool { return disk.Serial != 0 || disk.DescribeDamage() != "" }
 
 // apply stores the new state of a debit or credit, and adjusts the account's balance to match.
 func (b *Bank) apply(p Posting) {
@@ -353,6 +354,11 @@ func (b *Bank) reservations(transfer uint64) []Posting {
 	return slices.DeleteFunc(slices.Clone(b.Postings), func(p Posting) bool { return p.State != Reserved || uint64(p.Transfer) != transfer })
 }
 
+// IsApplied implements commit.Unisolated.
+func (b *Bank) IsApplied(transfer uint64) bool {
+	return slices.ContainsFunc(b.Postings, func(p Posting) bool { return p.Transfer == TransferID(transfer) && p.Change != 0 })
+}
+
 // Balance returns the sum of all balances at this bank.
 func (b *Bank) Balance() int64 {
 	return ordered.Sum(b.Balances, func(balance int64) int64 { return balance })
@@ -367,20 +373,34 @@ func (b *Bank) Pending(transfer uint64) (sum int64) {
 	return sum
 }
 
-// accounts returns two maps from an account's name: to the bank that stores it, and to its initial
-// balance. The accounts are the keys of the simulation's initial key-value data. They are assigned
-// to the banks round-robin, in the order of their names.
-func (env *Environment) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
-	banks = map[string]protocols.NodeID{}
-	balances = map[string]int64{}
-	store, ok := env.Machine.(*kv.KV)
-	if all := env.Applications["bank"]; ok && len(all) > 0 {
-		for i, account := range slices.Sorted(maps.Keys(store.Values)) {
+// initialValues returns the simulation's initial key-value data, whose keys are the accounts.
+func (env *Environment) initialValues() map[string]string {
+	if store, ok := env.Machine.(*kv.KV); ok {
+		return store.Values
+	}
+	return nil
+}
+
+// assignAccounts returns the bank that stores each account. The banks take turns, in the order of the accounts' names.
+func (env *Environment) assignAccounts() map[string]protocols.NodeID {
+	banks, all := map[string]protocols.NodeID{}, env.Applications["bank"]
+	for i, account := range slices.Sorted(maps.Keys(env.initialValues())) {
+		if len(all) > 0 {
 			banks[account] = all[i%len(all)]
-			balances[account], _ = strconv.ParseInt(store.Values[account], 10, 64)
 		}
 	}
-	return banks, balances
+	return banks
+}
+
+// newBank returns a bank with those of the accounts that banks assigns to it.
+func (env *Environment) newBank(banks map[string]protocols.NodeID) Bank {
+	balances := map[string]int64{}
+	for _, account := range slices.Sorted(maps.Keys(banks)) {
+		if banks[account] == env.Self {
+			balances[account], _ = strconv.ParseInt(env.initialValues()[account], 10, 64)
+		}
+	}
+	return Bank{Self: env.Self, Idempotent: env.Parameters["guards"] == "on", Balances: balances, RetryInterval: 3 * env.Tick, Broker: env.firstNode("broker")}
 }
 
 // bankRecipe returns the definition of the example program "bank", which scenarios can run on
@@ -402,10 +422,6 @@ func bankRecipe() Recipe {
 		},
 		Invariants: append(protocols.StandardInvariants("ac1", "conservation"), transferInvariants()...),
 		Notes:      []protocols.NoteKind{protocols.Voted, protocols.Decided},
-		New: func(p *Environment) protocols.Node {
-			banks, balances := p.accounts()
-			maps.DeleteFunc(balances, func(account string, _ int64) bool { return banks[account] != p.Self })
-			return &Bank{Self: p.Self, Idempotent: p.Parameters["guards"] == "on", Balances: balances, RetryInterval: 3 * p.Tick, Broker: p.firstNode("broker")}
-		},
+		New:        func(p *Environment) protocols.Node { return new(p.newBank(p.assignAccounts())) },
 	}
 }

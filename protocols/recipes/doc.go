@@ -15,6 +15,7 @@
 // A [Teller] moves money between accounts at different [Bank] nodes: in two plain steps, with TCC
 // (try, confirm, cancel), as a saga, or through an outbox and a [Broker]. An [Auditor] repairs
 // transfers that were left half done. settled.go defines the invariants that replace atomicity.
+// A [Database] is a bank and a teller in one node, so that they can take the place of a commit protocol.
 //
 // # Operators
 //

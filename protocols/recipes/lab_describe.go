@@ -20,6 +20,12 @@ func (b *Bank) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 	for _, account := range slices.Sorted(maps.Keys(b.Balances)) {
 		d.Facts = append(d.Facts, display.Fact{Name: i18n.Plain(account), Value: i18n.Plain(fmt.Sprint(b.Balances[account]))})
 	}
+	d.Facts = append(d.Facts, b.unfinishedFacts()...)
+	return d
+}
+
+// unfinishedFacts describes the reservations and the outbox, unless they are empty.
+func (b *Bank) unfinishedFacts() []display.Fact {
 	var reserved, outbox []Posting
 	for _, p := range b.Postings {
 		switch {
@@ -29,9 +35,8 @@ func (b *Bank) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 			outbox = append(outbox, p.counterRequest(b.Self).Posting)
 		}
 	}
-	d.Facts = append(d.Facts, postingsFact("reserved", reserved), postingsFact("outbox", outbox))
-	d.Facts = slices.DeleteFunc(d.Facts, func(f display.Fact) bool { return f.Value.Text == "" })
-	return d
+	facts := []display.Fact{postingsFact("reserved", reserved), postingsFact("outbox", outbox)}
+	return slices.DeleteFunc(facts, func(f display.Fact) bool { return f.Value.Text == "" })
 }
 
 // DescribeNode returns what the picture of the cluster shows for this message broker: the messages

@@ -103,6 +103,12 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 		p.Lab.Applications = count
 		p.SupportsLearners = true
 	}
+	if service.New == nil && counts["bank"] > 0 {
+		p.Sharded = true // Each account is stored at one bank.
+		p.Lab.Guarantees = func(config protocols.Config) protocols.Guarantees {
+			return transferGuarantees(config.Parameters, counts["auditor"] > 0)
+		}
+	}
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		return newNode(service, servesZooKeeper, recipes, counts, count, config)
 	}
@@ -187,7 +193,7 @@ func Types() protocols.Types {
 	for _, r := range All() {
 		types = types.With(r.Types)
 	}
-	return types
+	return types.With(databaseTypes())
 }
 
 // newClient returns the client through which a node of an example program, such as a user of a

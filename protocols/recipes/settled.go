@@ -111,3 +111,20 @@ func (s *SettlementWatcher) Pending() (missing i18n.Message, since time.Duration
 	}
 	return i18n.Message{}, 0
 }
+
+// transferGuarantees returns what tellers and banks promise with the given parameters.
+func transferGuarantees(parameters map[string]string, hasAuditor bool) protocols.Guarantees {
+	g := protocols.Guarantees{Waived: []string{"linearizable", "strict-serializable", "conservation", "ac1"}, Extra: []string{"read-uncommitted"}}
+	strategy := strategyOf(parameters["transfers"])
+	switch {
+	case parameters["guards"] != "on":
+		g.Waived = append(g.Waived, "booked-once", "settled")
+	case strategy.Reserves || strategy.Outbox: // Nothing that a reader can see is ever undone.
+		g.Extra, g.KeepsWrites = []string{"read-committed"}, true
+	case strategy.Durable || hasAuditor && !strategy.CreditFirst:
+		g.KeepsWrites = true
+	default:
+		g.Waived = append(g.Waived, "settled")
+	}
+	return g
+}

@@ -22,6 +22,8 @@ type Teller struct {
 	// Broker is the message broker through which the teller sends the credit of each transfer, or 0
 	// to send it straight to the bank. It is not used if Strategy.Durable is true.
 	Broker protocols.NodeID
+	// Tellers is the number of tellers, and Index is this one's place among them, from 0.
+	Tellers, Index uint64
 
 	// Transfers holds the transfers in progress.
 	Transfers []Transfer
@@ -60,6 +62,8 @@ type Transfer struct {
 	// Outcome is Booked once the teller has decided to complete the transfer, Cancelled once it has
 	// decided to abort it, and Unknown before.
 	Outcome PostingState
+	// LacksFunds is true if a bank has refused the debit.
+	LacksFunds bool
 	// Mark is the sequence number of the disk write that the transfer waits for, or 0 if there is
 	// none.
 	Mark uint64
@@ -127,7 +131,9 @@ func (t *Teller) begin(e *protocols.Requested, out *protocols.Effects) {
 		out.Refuse(e.Client, e.Request, protocols.Unsupported)
 		return
 	}
-	x := Transfer{ID: TransferID(uint64(e.Client)<<48 | e.Request), Client: e.Client, Request: e.Request}
+	// If a client takes a refused request to another teller, the first one's cancellation must not apply to that transfer.
+	number := (e.Request-1)*t.Tellers + t.Index + 1
+	x := Transfer{ID: TransferID(uint64(e.Client)<<48 | number), Client: e.Client, Request: e.Request}
 	if t.find(x.ID) >= 0 {
 		return
 	}
@@ -186,7 +192,11 @@ func (t *Teller) proceed(id TransferID, out *protocols.Effects) {
 		out.Note(protocols.Note{Kind: protocols.TxnStarted, Slot: uint64(id), Value: protocols.TxnInfo{Client: x.Client, Request: x.Request, Participants: slices.Compact(banks)}})
 	case Cancelled:
 		out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(id), Text: protocols.Abort})
-		out.Refuse(x.Client, x.Request, protocols.Aborted)
+		if x.LacksFunds {
+			out.Reply(x.Client, x.Request, kv.TransactionResult{Results: []kv.Result{{}}, Aborted: true})
+		} else {
+			out.Refuse(x.Client, x.Request, protocols.Aborted)
+		}
 	default:
 		out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(id), Text: protocols.Commit})
 		out.Reply(x.Client, x.Request, kv.TransactionResult{Results: []kv.Result{{Swapped: true}, {Swapped: true}}})
@@ -271,6 +281,7 @@ func (t *Teller) onResponse(m PostingResponse, out *protocols.Effects) {
 	}
 	switch {
 	case x.Outcome == Unknown && m.Refused:
+		x.LacksFunds = true
 		t.decide(x, Cancelled, out)
 	case x.Outcome == Unknown && (done || t.Strategy.Outbox):
 		t.decide(x, Booked, out)
@@ -308,10 +319,20 @@ func tellerRecipe() Recipe {
 			"recipes.TellerRecord": TellerRecord{},
 		}, Notes: []protocols.NoteKind{protocols.TxnStarted},
 		New: func(p *Environment) protocols.Node {
-			banks, _ := p.accounts()
-			how := p.Parameters["transfers"]
-			strategy := Strategy{Reserves: how == "tcc", Durable: how == "tcc" || how == "saga", Outbox: how == "outbox", CreditFirst: how == "credit-first"}
-			return &Teller{Strategy: strategy, Banks: banks, Timeout: 3 * p.Tick, Broker: p.firstNode("broker")}
+			return new(p.newTeller(p.assignAccounts(), p.Applications["teller"]))
 		},
 	}
+}
+
+// newTeller returns one of the given tellers. banks is Teller.Banks.
+func (env *Environment) newTeller(banks map[string]protocols.NodeID, tellers []protocols.NodeID) Teller {
+	return Teller{
+		Strategy: strategyOf(env.Parameters["transfers"]), Banks: banks, Timeout: 3 * env.Tick, Broker: env.firstNode("broker"),
+		Tellers: uint64(len(tellers)), Index: uint64(slices.Index(tellers, env.Self)),
+	}
+}
+
+// strategyOf translates a value of the parameter "transfers".
+func strategyOf(how string) Strategy {
+	return Strategy{Reserves: how == "tcc", Durable: how == "tcc" || how == "saga", Outbox: how == "outbox", CreditFirst: how == "credit-first"}
 }

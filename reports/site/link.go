@@ -360,7 +360,7 @@ func PlaygroundAddress(t *stepper.Tree) string {
 	link := linkTo(t)
 	var parts []string
 	for pair := range slices.Chunk([]string{
-		"nodes", strconv.Itoa(link.Nodes), "protocol", link.Protocol, "settings", link.Settings,
+		"question", link.Question, "nodes", strconv.Itoa(link.Nodes), "protocol", link.Protocol, "settings", link.Settings,
 		"versus", link.Versus, "versus-settings", link.VersusSettings, "time", link.Time,
 		"seed", strconv.FormatUint(link.Seed, 10), "step", strconv.Itoa(link.Step), "branch", link.Branch,
 	}, 2) {

@@ -45,6 +45,8 @@ type View struct {
 	IsStop bool
 	// IsIdle is true in the playground if nothing more will happen unless the user acts.
 	IsIdle bool
+	// AimedFailures lists the failures that can meet a transfer in the playground.
+	AimedFailures []stepper.AimedFailures
 	// ShowsRoutine is true if the picture includes routine messages, such as heartbeats.
 	ShowsRoutine bool
 	// StopsPlayback is true if automatic playback pauses at this step.
@@ -165,7 +167,7 @@ func (b *viewBuilder) view() *View {
 		for _, moment := range t.Moments() {
 			v.Stops = append(v.Stops, branch.StepAt(moment))
 		}
-		v.IsIdle = isIdle(t)
+		v.IsIdle, v.AimedFailures = isIdle(t), t.AimedFailures()
 		v.IsStop = v.IsIdle || slices.Contains(t.Moments(), t.Now())
 		v.StopsPlayback = v.IsIdle
 	}

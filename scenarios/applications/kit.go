@@ -14,7 +14,6 @@ import (
 	"quorumlab/protocols/zookeeper/fuzzer"
 	"quorumlab/scenarios/internal/plan"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -22,7 +21,7 @@ import (
 func Kit() runner.Kit {
 	a := &runner.Applications{
 		Names: recipes.Names(), Properties: []string{property.ZooKeeperModel}, Types: recipes.Types(),
-		Add: add, Users: map[string]int{"lock": 2}, NewMeter: newMeter, Actions: fuzzerActions,
+		Add: recipes.WithApplications, Standalone: []protocols.Protocol{recipes.Databases()}, Users: map[string]int{"lock": 2}, NewMeter: newMeter, Actions: fuzzerActions,
 	}
 	for _, recipe := range recipes.All() {
 		a.Invariants = append(a.Invariants, recipe.Invariants...)
@@ -34,13 +33,6 @@ func Kit() runner.Kit {
 		Catalog: registry.Catalog{OtherMutants: recipes.Mutants(), OtherTypes: a.Types}, Applications: a,
 		Monitors: zkmodel.Monitors(), Outliners: []plan.Outliner{{Draw: drawRecipeRun}},
 	}
-}
-
-func add(service protocols.Protocol, counts map[string]int) protocols.Protocol {
-	if service.Name == spec.NoProtocol {
-		service.Sharded = counts["bank"] > 0 // Each account is stored at one bank.
-	}
-	return recipes.WithApplications(service, counts)
 }
 
 func fuzzerActions(w *sim.World) (count int, selecting func([]int) map[string]string) {

@@ -6,7 +6,7 @@ chapters:
     track: Protocols and CAP
     lessons: [one-application, mysql-ab, primarybackup-failover, quorum-overlap, last-writer-wins, consistency-models]
   - title: Network partitions and CAP
-    lessons: [cap-partition, ca-without-p, alipay-cable, always-available, quorum-fallback]
+    lessons: [cap-partition, ca-without-p, alipay-cable, always-available, quorum-fallback, acid-and-base]
   - title: Two-phase and three-phase commit
     lessons: [2pc-commit, 2pc-abort, 2pc-blocking, 3pc-extra-phase, 3pc-split]
   - title: Paxos

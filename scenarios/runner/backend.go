@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -225,6 +226,9 @@ func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, 
 	}
 	if x.run.Service != nil {
 		return fmt.Errorf("the clients of a real cluster cannot send the requests of %s, which has a Service of its own", x.run.Protocol)
+	}
+	if slices.ContainsFunc(x.run.Clients, func(c spec.Client) bool { return c.Pool != "" }) {
+		return errors.New("only simulated clients can have a `pool`")
 	}
 	for i := range world.Clients {
 		world.Clients[i].Script = nil // The real clients keep track of their own scripts.

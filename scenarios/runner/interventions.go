@@ -56,10 +56,27 @@ func addRequest(run *spec.Run, at time.Duration, r *trace.Request) {
 		operation.Kind = spec.Write
 	case r.To != "":
 		operation.Kind = spec.Transfer
-		operation.Amount = 1
+		operation.Amount = cmp.Or(r.Amount, 1)
+	}
+	if r.Aim != nil {
+		run.Timeline = append(slices.Clip(run.Timeline), AimedEntry(at, r))
 	}
 	position := sort.Search(len(run.Script), func(i int) bool { return run.Script[i].At > at })
 	run.Script = slices.Insert(slices.Clone(run.Script), position, operation)
+}
+
+// AimedEntry returns the entry of a timeline for the failure that meets a transfer. r.Aim must not be nil.
+func AimedEntry(at time.Duration, r *trace.Request) spec.Entry {
+	entry := spec.Entry{At: at, Within: time.Second, Action: spec.Crash{Node: spec.Target{Node: r.Node}, Keep: spec.KeepNone}}
+	if r.Aim.Failure == trace.IsolatePayee {
+		entry.Action = spec.Partition{Shape: spec.ShapeGroups, Groups: [][]spec.Target{{{Node: r.Aim.Payee}}, {{Role: spec.Rest}}}}
+	}
+	entry.On = map[string]*spec.Event{
+		trace.BeforeVotes:   {Note: string(protocols.TxnStarted), Node: r.Node},
+		trace.AfterVotes:    {Receive: spec.AnyName, From: r.Aim.Payer, To: r.Node},
+		trace.AfterDecision: {Note: string(protocols.Decided), Node: r.Node},
+	}[r.Aim.Step]
+	return entry
 }
 
 // clientAt returns the client of run that has the given name and is at the node, and adds it if there is none.

@@ -1,7 +1,9 @@
 package runner
 
 import (
+	"cmp"
 	"io/fs"
+	"slices"
 	"time"
 
 	"quorumlab/checker/record"
@@ -42,6 +44,8 @@ type Applications struct {
 	Types      protocols.Types
 	// Add returns a protocol with the nodes of service, and the given number of nodes of each application.
 	Add func(service protocols.Protocol, counts map[string]int) protocols.Protocol
+	// Standalone holds the applications that a scenario may name as its protocol. All of its nodes then run them.
+	Standalone []protocols.Protocol
 	// Users gives the applications of a model of a service that does nothing unless it is used.
 	Users    map[string]int
 	NewMeter func() ApplicationMeter
@@ -56,6 +60,11 @@ type ApplicationMeter interface {
 	// ObserveNote returns a line for the log, or the zero Message.
 	ObserveNote(*sim.World, *sim.Step, *protocols.Note) i18n.Message
 	Summary(end time.Duration) []Event
+}
+
+// Protocols returns all that a scenario may name as its protocol.
+func (k *Kit) Protocols() []protocols.Protocol {
+	return slices.Concat(k.Catalog.Protocols, cmp.Or(k.Applications, &Applications{}).Standalone)
 }
 
 // ApplicationActions is Applications.Actions for a run that has ended.

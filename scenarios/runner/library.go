@@ -118,7 +118,7 @@ func (r *Runner) Parse(file string, reader io.Reader, overrides ...string) (*spe
 }
 
 func (r *Runner) newVocabulary() spec.Vocabulary {
-	v := spec.Vocabulary{Protocols: r.Catalog.Protocols, Programs: r.Programs, Patterns: swarm.PatternNames(), CheckPattern: swarm.CheckPattern}
+	v := spec.Vocabulary{Protocols: r.Protocols(), Programs: r.Programs, Patterns: swarm.PatternNames(), CheckPattern: swarm.CheckPattern}
 	if a := r.Applications; a != nil {
 		v.Applications, v.WithApplications, v.ApplicationTypes = a.Names, a.Add, a.Types
 	}

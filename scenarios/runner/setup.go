@@ -43,7 +43,7 @@ func (r *Runner) newSetup(run *spec.Run) (*sim.Setup, error) {
 	}
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
-		Links: run.Links.Kind, Codec: codec, Clients: newClients(run),
+		Links: run.Links.Kind, Codec: codec, Clients: newClients(run, protocol),
 		NewStateMachine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }
@@ -51,10 +51,14 @@ func (r *Runner) newSetup(run *spec.Run) (*sim.Setup, error) {
 // newClients returns the clients of a run, each with its list of operations, followed by the
 // clients that request membership changes and leadership transfers. The run's random operations
 // must already have been generated.
-func newClients(run *spec.Run) []sim.Client {
+func newClients(run *spec.Run, protocol protocols.Protocol) []sim.Client {
 	all := make([]sim.Client, 0, len(run.Clients))
 	for _, c := range run.Clients {
 		client := sim.Client{ID: c.ID, Name: c.Name, Side: c.Side, Place: run.PlaceOf(&c), Contacts: c.Nodes, Timeout: c.Timeout}
+		client.RetriesOnlyRefusals = protocol.Sharded && !protocol.SupportsRetries // It might execute a transfer twice.
+		if c.Pool != "" {
+			client.Pool = protocols.ClientID(1 + slices.IndexFunc(run.Clients, func(other spec.Client) bool { return other.Pool == c.Pool }))
+		}
 		if c.SameAs != "" {
 			client.SameAs = protocols.ClientID(1 + slices.IndexFunc(run.Clients, func(other spec.Client) bool { return other.Name == c.SameAs }))
 		}

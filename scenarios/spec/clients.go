@@ -32,6 +32,9 @@ type Client struct {
 	// SameAs names an earlier client that this one is, after a move to another node. Histories have both as one
 	// session, so that read-your-writes and monotonic reads span the move.
 	SameAs string `yaml:"same-as,omitempty" as:"name"`
+	// Pool names a pool of connections. Its clients leave a node that has let one of them time out, and begin their
+	// requests at the one that then answers. `report` gives each client a pool. Default: every request begins at the first node.
+	Pool string `yaml:"pool,omitempty" as:"name"`
 	// IsFinalReader marks a client that the lab has added to read all keys at the end; see the property final-reads. It repeats
 	// each read until the time for recovery is up, and the run waits for it. Default false.
 	IsFinalReader bool `yaml:"final-reader,omitempty"`

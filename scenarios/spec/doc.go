@@ -103,7 +103,7 @@
 //   - failures: {east-down: {at: 10s, crash: east, for: 10s}}
 //   - targets: {write-latency: 250ms, outage: 5s, lost-writes: 0}
 //
-// The folder reports/examples has complete files.
+// [ServiceTargets] has the targets for transfers, too. The folder reports/examples has complete files.
 //
 // # Events and claims
 //

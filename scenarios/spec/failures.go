@@ -55,7 +55,7 @@ func (d *decoder) startOf(failure *tree, end time.Duration) time.Duration {
 	return end
 }
 
-// ServiceTargets holds what a design must achieve with every seed and under every failure. Each number is an upper limit.
+// ServiceTargets holds what a design must achieve with every seed and under every failure. Each number but `served` is an upper limit.
 type ServiceTargets struct {
 	// ReadLatency limits the latency of reads at each place. A duration limits the median while nothing has failed.
 	ReadLatency *LatencyTarget `yaml:"read-latency,omitempty"`
@@ -70,6 +70,18 @@ type ServiceTargets struct {
 	Convergence *time.Duration `yaml:"convergence,omitempty"`
 	// Consistency names a model that no run may violate.
 	Consistency string `yaml:"consistency,omitempty" as:"linearizable|sequential|causal|read-your-writes|monotonic-reads|eventual"`
+	// Isolation names the level of isolation that transactions must have. Half a transfer may be visible only up to read-committed.
+	Isolation string `yaml:"isolation,omitempty" as:"strict-serializable|serializable|snapshot-isolation|repeatable-read|consistent-view|read-atomic|read-committed|read-uncommitted"`
+	// TransferLatency limits the latency of transfers between accounts in different databases, as read-latency does that of reads.
+	TransferLatency *LatencyTarget `yaml:"transfer-latency,omitempty"`
+	// AllOrNothing demands that in the end a transfer has changed both accounts or neither, as its client was told. Default false.
+	AllOrNothing bool `yaml:"all-or-nothing,omitempty"`
+	// HalfVisible limits the time for which clients can read one account with a transfer, and the other without it.
+	HalfVisible *time.Duration `yaml:"half-visible,omitempty"`
+	// Locked limits the time for which a transaction keeps keys locked at a database that is running.
+	Locked *time.Duration `yaml:"locked,omitempty"`
+	// Served is the least share of the requests that must succeed during a partition, for the clients that are not cut off.
+	Served *network.Probability `yaml:"served,omitempty"`
 }
 
 // LatencyTarget limits how long requests take from the time at which they are due. One that gets no answer takes for ever.

@@ -15,7 +15,7 @@ const libraryFolder = "../library"
 
 func libraryVocabulary() spec.Vocabulary {
 	return spec.Vocabulary{
-		Protocols: catalog.All().Protocols, Applications: recipes.Names(), WithApplications: recipes.WithApplications, ApplicationTypes: recipes.Types(),
+		Protocols: append(catalog.All().Protocols, recipes.Databases()), Applications: recipes.Names(), WithApplications: recipes.WithApplications, ApplicationTypes: recipes.Types(),
 		Properties: []string{
 			"linearizable", "causal", "read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads",
 			"read-uncommitted", "read-committed", "consistent-view", "serializable", "strict-serializable",

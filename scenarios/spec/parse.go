@@ -134,8 +134,8 @@ func Decode[T any](file string, data []byte) (value T, err error) {
 // scenario.
 const maxRuns = 32
 
-// kebabCase matches valid names of scenarios and runs.
-var kebabCase = lazyregexp.New(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+// kebabCase matches valid names of scenarios and runs. They name files, so two must not differ only in case.
+var kebabCase = lazyregexp.New(`^[0-9]*[\p{Ll}\p{Lo}][\p{Ll}\p{Lo}\p{Lm}\pM0-9]*(-[\p{Ll}\p{Lo}\p{Lm}\pM0-9]+)*$`)
 
 // decode fills s from the parsed YAML of a scenario file, in two passes. The first checks the
 // syntax of the whole file. The second resolves the names in each run and validates its values.

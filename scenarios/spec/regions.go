@@ -41,7 +41,10 @@ func (r *Regions) decode(d *decoder, t *tree) {
 			nodes = NumberedNames(e.key, count)
 		}
 		for _, name := range append([]string{e.key}, nodes...) {
-			if slices.Contains(taken, name) || !namePattern().MatchString(name) {
+			if !namePattern().MatchString(name) {
+				d.fail(e.position, quote(name), nameRule, "")
+				break
+			} else if slices.Contains(taken, name) {
 				d.fail(e.position, "the name "+quote(name), "a name that no other region, node or role has", "")
 			}
 			taken = append(taken, name)

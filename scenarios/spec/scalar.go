@@ -94,8 +94,11 @@ func hintAddUnit(units ...string) func(*tree) string {
 const maxDuration = int64(24 * time.Hour)
 
 // namePattern matches the valid names of nodes, of clients, and of the kinds of note (the
-// milestones that nodes report).
-var namePattern = lazyregexp.New(`^[A-Za-z][A-Za-z0-9_-]{0,39}$`)
+// milestones that nodes report). The letters may be of any script.
+var namePattern = lazyregexp.New(`^\pL[\pL\pM\p{Nd}_-]{0,39}$`)
+
+// nameRule says in an error what namePattern matches.
+const nameRule = "a name (at most 40 letters, digits, - and _, a letter first)"
 
 // parseInteger parses an unquoted decimal integer.
 func parseInteger(t *tree) (int64, bool) {
@@ -265,7 +268,7 @@ func (d *decoder) decodeScalar(t *tree, v reflect.Value, syntax string) {
 func (d *decoder) text(t *tree, syntax string) string {
 	expected, ok := "a text", t.kind < kindSequence && t.kind != kindNull
 	if syntax == asName {
-		expected = "a name (letters, digits, - and _, a letter first)"
+		expected = nameRule
 		ok = t.kind == kindText && namePattern().MatchString(t.text)
 	}
 	if ok {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
@@ -22,6 +23,8 @@ type action struct {
 	// request is nil for a fault.
 	request *finalOutcome
 	isOwn   bool // isOwn is true if the user has done it.
+	// aimedAt is the time of the user's transfer that a fault is aimed at, or 0.
+	aimedAt time.Duration
 	// consequence caches Branch.describeNewLeaders.
 	consequence *i18n.Message
 }
@@ -35,8 +38,11 @@ func (b *Branch) allActions() []*action {
 	b.actions = append(t.faultActions(), t.choiceActions()...)
 	for i := range b.result.OperationSteps {
 		op := &b.result.History[i]
-		f := b.outcomeOf(op.ID)
-		text := i18n.New("playground.request", "Client", op.Client, "Request", op.DescribeRequest(), "Node", b.firstContact(f))
+		f, request := b.outcomeOf(op.ID), op.DescribeRequest()
+		if op.Kind == history.Transfer && t.IsAboutTransfers() {
+			request = abbreviateTransfer(op)
+		}
+		text := i18n.New("playground.request", "Client", op.Client, "Request", request, "Node", b.firstContact(f))
 		b.actions = append(b.actions, &action{step: f.invokeStep, time: b.Time(f.invokeStep), text: text, request: f, isOwn: slices.Contains(own, op.ID)})
 	}
 	slices.SortStableFunc(b.actions, func(x, y *action) int { return cmp.Compare(x.step, y.step) })
@@ -71,6 +77,7 @@ func (t *Tree) faultActions() []*action {
 		}
 		if text := t.describeFaults(before, b.faultStates[i]); !text.IsZero() {
 			actions = append(actions, &action{step: first, time: b.Time(first), text: text})
+			b.markAimedFault(actions[len(actions)-1])
 		}
 	}
 	return actions

@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/record"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
@@ -52,6 +53,8 @@ type finalOutcome struct {
 	// appliedStep is the step in which a replica first takes the value of a write.
 	appliedStep int
 	isStale     bool
+	// isSplit is true for a transaction that is lost because one node has committed it, and another aborted it.
+	isSplit bool
 	// refusedBy names a node that refused the request before another one answered it, or is "".
 	refusedBy string
 	// deadline is the time after which an answer is late.
@@ -89,6 +92,12 @@ func (f *finalOutcome) answerAt(step int) Answer {
 	}
 	if outcome == Answered && f.refusedBy != "" {
 		return Answer{outcome, i18n.New("playground.answer.retried", "Value", op.DescribeResponse(), "Node", f.refusedBy)}
+	}
+	if outcome == Lost && f.isSplit {
+		return Answer{outcome, i18n.New("playground.answer.split")}
+	}
+	if outcome == Refused && op.Error == protocols.Aborted {
+		return Answer{outcome, i18n.New("playground.answer.aborted")}
 	}
 	if outcome == Unanswered && f.appliedStep > 0 && step >= f.appliedStep {
 		return Answer{outcome, i18n.New("playground.answer.applied")}
@@ -147,6 +156,11 @@ func (b *Branch) findOutcomes() map[int]*finalOutcome {
 		for _, id := range truth.Lost {
 			if f := outcomes[id]; f != nil {
 				f.lostStep = cmp.Or(b.findLoss(f), b.findMissingRead(f, outcomes))
+			}
+		}
+		for _, x := range truth.Transactions {
+			if f := outcomes[x.Operation]; f != nil && x.SplitAt > 0 {
+				f.isSplit, f.lostStep = true, b.StepAt(time.Duration(x.SplitAt+1))
 			}
 		}
 	}

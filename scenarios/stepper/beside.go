@@ -100,7 +100,9 @@ func (b *Branch) lastActionTime() (last time.Duration) {
 func (t *Tree) Moments() (moments []time.Duration) {
 	for b := t.Branch(); b != nil; b = b.beside {
 		for _, a := range b.allActions() {
-			moments = append(moments, max(a.time, time.Nanosecond))
+			if a.aimedAt == 0 {
+				moments = append(moments, max(a.time, time.Nanosecond))
+			}
 		}
 	}
 	slices.Sort(moments)
@@ -150,6 +152,8 @@ func (c *Controller) settle() {
 	t := c.Tree
 	switch b := t.Branch(); {
 	case !c.showsResultsAtOnce():
+	case len(b.Interventions) > 0 && isAimed(b.Interventions[len(b.Interventions)-1]): // Repairs may precede it.
+		t.GoToTime(slices.Max(t.Moments()))
 	case c.nextMoment() > 0:
 		t.GoToTime(c.nextMoment())
 	case len(b.Interventions) > 0 && b.Interventions[len(b.Interventions)-1].Request != nil:

@@ -84,6 +84,8 @@ const (
 	Write        CommandName = "write"      // Write sends a new value to Node, or to the leader if Node is 0.
 	Read         CommandName = "read"       // Read reads the key Text, or else the one that Write writes, at Node or the leader.
 	Transfer     CommandName = "transfer"   // Transfer sends a transfer between two accounts to Node or the leader.
+	AimFailure   CommandName = "aim"        // AimFailure sends a transfer, which meets failure Number of Source.AimedFailures, from 1.
+	Repair       CommandName = "repair"     // Repair heals all links, and lets all nodes run.
 )
 
 // The commands that choose the designs. They keep the user's requests and faults. Playground and Text refer to the fields of Command.

@@ -54,6 +54,9 @@ func (e *experiment) write(interventions []trace.Intervention, seed uint64) (fil
 				moved = append(moved, spec.Mapping{"name", client, "at", nodeName(r.Node), "timeout", runner.RequestTimeout, "same-as", r.Client})
 			}
 			script = append(script, slices.Concat(entry, spec.Mapping{"client", client}, describeOperation(r)))
+			if r.Aim != nil {
+				timeline = append(timeline, describeAim(in.At, r))
+			}
 		case in.InjectFault.Kind != sim.ResumeNode: // The entry of the pause has its length.
 			action := e.describeFault(interventions[i:])
 			if action == nil {
@@ -79,6 +82,9 @@ func (e *experiment) describeClusters(movedClients []spec.Mapping) spec.Mapping 
 	cluster := spec.Mapping{"nodes", e.Nodes, "tick", 100 * time.Millisecond}
 	links := spec.Mapping{"delay", spec.Mapping{"uniform", []time.Duration{8 * time.Millisecond, 12 * time.Millisecond}}}
 	initial := spec.Mapping{playgroundKey, "old", "a", 100, "z", 100}
+	if e.Question == QuestionTransfers {
+		links, initial = describeDatabases()
+	}
 	return spec.Mapping{"level", string(spec.Values), "cluster", cluster, "links", links, "clients", append(clients, movedClients...), "initial", initial}
 }
 
@@ -124,9 +130,39 @@ func describeOperation(r *trace.Request) spec.Mapping {
 	case r.Value != "":
 		return spec.Mapping{"write", r.Key, "value", r.Value}
 	case r.To != "":
-		return spec.Mapping{"transfer", spec.Mapping{"from", r.Key, "to", r.To, "amount", 1}}
+		return spec.Mapping{"transfer", spec.Mapping{"from", r.Key, "to", r.To, "amount", cmp.Or(r.Amount, 1)}}
 	}
 	return spec.Mapping{"read", r.Key}
+}
+
+// describeAim returns the failure that meets a transfer in the scenario language.
+func describeAim(at time.Duration, r *trace.Request) spec.Mapping {
+	entry := runner.AimedEntry(at, r)
+	event := spec.Mapping{"note", entry.On.Note, "node", nodeName(r.Node)}
+	if entry.On.Note == "" {
+		event = spec.Mapping{"receive", entry.On.Receive, "from", nodeName(entry.On.From), "to", nodeName(entry.On.To)}
+	}
+	when := spec.Mapping{"at", at, "on", event, "within", entry.Within}
+	if r.Aim.Failure == trace.IsolatePayee {
+		return append(when, "partition", spec.Mapping{"isolate", nodeName(r.Aim.Payee)})
+	}
+	return append(when, "crash", nodeName(r.Node), "keep", "none")
+}
+
+// readAim returns the failure that a run aims at the transfer r, which is sent at the given time, or nil.
+func readAim(run *spec.Run, at time.Duration, r trace.Request) *trace.Aim {
+	for _, failure := range aimedFailures {
+		for _, step := range aimedSteps {
+			r.Aim = &trace.Aim{Failure: failure, Step: step, Payer: payerNode, Payee: payeeNode}
+			aimed := runner.AimedEntry(at, &r)
+			if slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool {
+				return e.At == at && e.On != nil && e.On.Note == aimed.On.Note && e.Action.Kind() == aimed.Action.Kind()
+			}) {
+				return r.Aim
+			}
+		}
+	}
+	return nil
 }
 
 // describeFault returns the fault of interventions[0] in the scenario language, or nil if that has no words for it.
@@ -186,7 +222,11 @@ func OpenExperiment(lab *scenarios.Lab, scenario *spec.Scenario, seed uint64) *S
 		choices = append(choices, choice{c.id, d.changedSettings(run.Parameters)})
 	}
 	interventions := readInterventions(first)
-	source, refusal := Playground{Nodes: len(first.Cluster.Nodes)}.withChoices(choices...).Source(lab, seed, interventions...)
+	p := Playground{Nodes: len(first.Cluster.Nodes)}
+	if _, hasRegister := first.Initial[playgroundKey]; !hasRegister {
+		p.Question = QuestionTransfers
+	}
+	source, refusal := p.withChoices(choices...).Source(lab, seed, interventions...)
 	if !refusal.IsZero() {
 		return nil
 	}
@@ -194,6 +234,9 @@ func OpenExperiment(lab *scenarios.Lab, scenario *spec.Scenario, seed uint64) *S
 	again, err := lab.Parse(scenario.Name, strings.NewReader(file))
 	if err != nil {
 		return nil
+	}
+	for i := range again.Runs { // A design may have been renamed since.
+		again.Runs[i].Title = scenario.Runs[i].Title
 	}
 	if again.Heading = scenario.Heading; spec.Render(again) != spec.Render(scenario) {
 		return nil
@@ -206,12 +249,19 @@ func readInterventions(run *spec.Run) (interventions []trace.Intervention) {
 	for _, o := range run.Script {
 		client := &run.Clients[o.Client-1]
 		request := trace.Request{Client: cmp.Or(client.SameAs, client.Name), Node: client.Nodes[0], Key: o.Key, Value: o.Value, To: o.To}
+		if o.Amount > 1 {
+			request.Amount = o.Amount
+			request.Aim = readAim(run, o.At, request)
+		}
 		interventions = append(interventions, trace.Intervention{At: o.At, Request: &request})
 	}
 	add := func(at time.Duration, fault sim.Fault) {
 		interventions = append(interventions, trace.Intervention{At: at, InjectFault: &fault})
 	}
 	for i, entry := range run.Timeline {
+		if entry.On != nil {
+			continue
+		}
 		switch a := entry.Action.(type) {
 		case spec.Crash:
 			add(entry.At, sim.Fault{Kind: sim.CrashNode, Node: a.Node.Node})

@@ -258,7 +258,9 @@ func (t *Tree) explainRefusal(a *action) i18n.Message {
 		return !slices.Contains(stopped, holder) && !isCut
 	})
 	quorums := t.quorums()
-	switch reached := len(holders) - len(missing); {
+	switch reached, locker := len(holders)-len(missing), t.findLocker(a, op.Key, op.To); {
+	case len(missing) == 0 && locker != "":
+		return i18n.New("playground.cause.locked", "Node", locker)
 	case len(missing) == 0 && len(faults.Down) > 0:
 		return i18n.New("playground.cause.down", "Nodes", i18n.And(namesOf(t.NodeNames(), faults.Down)...), "Count", len(faults.Down))
 	case len(missing) == 0:

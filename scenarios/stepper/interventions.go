@@ -29,6 +29,13 @@ func (t *Tree) Translate(command Command) (at Position, interventions []trace.In
 	switch command.Name {
 	case Partition:
 		interventions, refusal = t.partition(command.Sides)
+	case AimFailure:
+		interventions, refusal = t.aimFailure(command.Number)
+		return t.at, interventions, refusal
+	case Repair:
+		if interventions = t.repairs(); interventions == nil {
+			refusal = i18n.New("stepper.refusal.no-fault-yet")
+		}
 	case MoveNode:
 		t, interventions, refusal = t.moveNode(command.Node, command.Peer)
 	default:
@@ -190,7 +197,7 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 // step. faultStep is 0 if there is no such fault.
 func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.Intervention, faultStep int) {
 	for _, state := range slices.Backward(b.faultStates) {
-		for i, entry := range b.Run.Timeline {
+		for i, entry := range b.source.Scenario.Runs[b.runIndex].Timeline {
 			before, time, takesPlace := b.plannedAt(i)
 			if state.Step > maxStep || !takesPlace || time != b.Time(state.Step) || entry.IsNarration() || spec.IsRepair(entry) || b.isCancelled(i+1) {
 				continue

@@ -17,6 +17,8 @@ import (
 
 // Playground describes one cluster or two in which nothing is planned: all requests and faults are the user's.
 type Playground struct {
+	// Question is QuestionTransfers, or "" for replicas in a partition.
+	Question string `json:"question,omitempty"`
 	// Nodes is the size of each cluster.
 	Nodes int `json:"nodes,string"`
 	// Protocol is the first design: the ID of a protocols.Variant, or else the name of a protocol.
@@ -50,10 +52,13 @@ func DefaultPlayground() Playground {
 	return Playground{Nodes: 5, Protocol: "async-primary-backup", Versus: "zab"}
 }
 
-// ContrastingPlayground returns the default playground with the given design in place of the one of its kind.
+// ContrastingPlayground returns the first playground of a design's question, with that design in place of the one that is most like it.
 func ContrastingPlayground(d Design) Playground {
 	p := DefaultPlayground()
-	if d.CAP == "AP" {
+	if d.Question() == QuestionTransfers {
+		p = TransfersPlayground()
+	}
+	if d.CAP == "AP" || d.ID == p.Protocol {
 		p.Protocol = d.ID
 	} else {
 		p.Versus = d.ID
@@ -68,21 +73,53 @@ type Design struct {
 	protocol protocols.Protocol
 }
 
-// Label names the design in menus, with its class in the terms of CAP.
+// Question returns the value of Playground.Question under which the design is offered.
+func (d *Design) Question() string {
+	if d.protocol.Sharded {
+		return QuestionTransfers
+	}
+	return ""
+}
+
+const familyACID, familyBASE = "ACID", "BASE"
+
+// family says whether a design for transfers commits them atomically. It is "" for any other design.
+func (d *Design) family() string {
+	switch {
+	case d.Question() != QuestionTransfers:
+		return ""
+	case d.protocol.HasInvariant("ac1"):
+		return familyACID
+	}
+	return familyBASE
+}
+
+// Label names the design in menus, with its family or its class in the terms of CAP.
 func (d *Design) Label() i18n.Message {
-	return i18n.New("playground.design", "Title", d.name(), "Settings", d.CAP)
+	return i18n.New("playground.design", "Title", d.name(), "Settings", cmp.Or(d.family(), d.CAP))
 }
 
 func (d *Design) name() i18n.Message { return i18n.Lookup("report.variant."+d.ID+".title", d.Title) }
 
 // Designs returns the designs that the playground offers, which are the variants that a report compares.
 func Designs(lab *scenarios.Lab) (designs []Design) {
-	for _, protocol := range lab.Catalog.Protocols {
+	for _, protocol := range lab.Protocols() {
 		for _, v := range protocol.Lab.Variants {
 			designs = append(designs, Design{v, protocol})
 		}
 	}
+	slices.SortStableFunc(designs, func(a, b Design) int { return cmp.Compare(a.Question(), b.Question()) })
 	return designs
+}
+
+// QuestionFor returns the value of Playground.Question that suits all the given designs or protocols.
+func QuestionFor(lab *scenarios.Lab, ids ...string) string {
+	for _, id := range ids {
+		if d, _ := (choice{id: id}).resolve(lab, len(transferAccounts)); id != "" && d.Question() != QuestionTransfers {
+			return ""
+		}
+	}
+	return QuestionTransfers
 }
 
 // choice is a design with the user's settings, as a Playground has it.
@@ -98,7 +135,7 @@ func (p Playground) choices() []choice {
 // withChoices returns p with one design or two.
 func (p Playground) withChoices(choices ...choice) Playground {
 	choices = append(slices.Clone(choices), choice{})
-	return Playground{p.Nodes, choices[0].id, choices[0].settings, choices[1].id, choices[1].settings}
+	return Playground{p.Question, p.Nodes, choices[0].id, choices[0].settings, choices[1].id, choices[1].settings}
 }
 
 // withChoice returns p with another design at the given index, which may be that of a second design to add.
@@ -120,15 +157,17 @@ type chosenDesign struct {
 	// parameters holds the values of the design and of the user, and changed names those of the user that differ.
 	parameters map[string]string
 	changed    []string
+	// isBare is true if the user has named the protocol, and none of its variants.
+	isBare bool
 }
 
 // resolve looks up a design, and combines its parameters with the user's.
 func (c choice) resolve(lab *scenarios.Lab, nodes int) (d chosenDesign, refusal i18n.Message) {
-	designs := Designs(lab)
+	designs, all := Designs(lab), lab.Protocols()
 	if at := slices.IndexFunc(designs, func(d Design) bool { return d.ID == c.id }); at >= 0 {
 		d.Design = designs[at]
-	} else if protocol, err := lab.Catalog.Lookup(c.id); err == nil {
-		d.Design = Design{protocols.Variant{ID: c.id, Title: c.id}, protocol}
+	} else if at := slices.IndexFunc(all, func(p protocols.Protocol) bool { return p.Name == c.id }); at >= 0 {
+		d.Design, d.isBare = Design{protocols.Variant{ID: c.id, Title: c.id}, all[at]}, true
 	} else {
 		return d, i18n.New("playground.no-protocol", "Protocol", c.id, "Protocols", i18n.List(lab.Catalog.Names()...))
 	}
@@ -161,22 +200,29 @@ func (d *chosenDesign) valueOf(name string) string {
 
 // title names the design. With changed settings, the variant's name might contradict them.
 func (d *chosenDesign) title() i18n.Message {
-	if d.changed == nil {
+	settings := d.changed
+	if d.isBare && d.Question() == QuestionTransfers {
+		settings = slices.Compact(slices.Concat(d.protocol.Lab.Settings, settings))
+	} else if d.changed == nil {
 		return d.name()
 	}
 	name := i18n.Lookup("playground.protocol."+d.protocol.Name, d.protocol.Name)
-	return i18n.New("playground.design", "Title", name, "Settings", d.describeValues(d.changed))
+	return i18n.New("playground.design", "Title", name, "Settings", d.describeValues(settings))
 }
 
-// class returns the design's class in the terms of CAP, which is unknown once the user has changed it.
+// class returns the design's family, or else its class in the terms of CAP, which is unknown once the user has changed it.
 func (d *chosenDesign) class() string {
 	if d.changed != nil {
-		return ""
+		return d.family()
 	}
-	return d.CAP
+	return cmp.Or(d.family(), d.CAP)
 }
 
+// describeSettings returns Cluster.Settings. The title of a design for transfers says it all.
 func (d *chosenDesign) describeSettings() i18n.Message {
+	if d.Question() == QuestionTransfers {
+		return i18n.Message{}
+	}
 	return d.describeValues(d.protocol.Lab.Settings)
 }
 
@@ -198,6 +244,9 @@ func describeSetting(name, value string) i18n.Message {
 func (p Playground) Source(lab *scenarios.Lab, seed uint64, interventions ...trace.Intervention) (source *Source, refusal i18n.Message) {
 	if p.Nodes < minPlaygroundNodes || p.Nodes > maxPlaygroundNodes {
 		return nil, i18n.New("playground.size", "Min", minPlaygroundNodes, "Max", maxPlaygroundNodes)
+	}
+	if p.Question != "" && (p.Question != QuestionTransfers || p.Nodes != len(transferAccounts)) {
+		return nil, i18n.New("playground.no-question", "Transfers", QuestionTransfers, "Nodes", len(transferAccounts))
 	}
 	if p.Versus == "" && p.VersusSettings != "" {
 		return nil, i18n.New("playground.no-second-design")
@@ -233,7 +282,7 @@ func (s *Source) Playground() Playground {
 
 // Setting is one thing about the clusters that the user can choose.
 type Setting struct {
-	// Name is "protocol", "size", "beside" or the name of a parameter.
+	// Name is "protocol", "size", "question", "beside" or the name of a parameter.
 	Name string
 	// Cluster is the position of the cluster on the screen, from 1, or 0 if the setting is for both.
 	Cluster int
@@ -280,6 +329,13 @@ func (s *Source) listSettings() []Setting {
 	for i := range e.designs {
 		settings = append(settings, s.parameterSettings(i)...)
 	}
+	question := Setting{Name: "question", Label: i18n.New("playground.setting.question")}
+	for _, p := range []Playground{DefaultPlayground(), TransfersPlayground()} {
+		s.offer(&question, i18n.New("playground.question."+cmp.Or(p.Question, "replicas")), p, p.Question == e.Question)
+	}
+	if s.IsAboutTransfers() {
+		return append(settings, question)
+	}
 	size := Setting{Name: "size", Label: i18n.New("playground.setting.size")}
 	for nodes := minPlaygroundNodes; nodes <= maxPlaygroundNodes; nodes++ {
 		label, p := i18n.New("playground.nodes", "Nodes", nodes), e.Playground
@@ -287,12 +343,13 @@ func (s *Source) listSettings() []Setting {
 			s.offer(&size, label, Playground{Nodes: nodes, Protocol: p.Protocol, Versus: p.Versus}, false)
 		}
 	}
-	return append(settings, size)
+	return append(settings, size, question)
 }
 
 // designSetting returns the setting that chooses the design with the given index, or none if there is another.
 func (s *Source) designSetting(index int) Setting {
-	e, designs := s.experiment, Designs(s.Lab)
+	e := s.experiment
+	designs := slices.DeleteFunc(Designs(s.Lab), func(d Design) bool { return d.Question() != e.Question })
 	setting, current := Setting{Name: "protocol", Cluster: index + 1, Label: i18n.New("playground.setting.protocol")}, ""
 	if index < len(e.designs) {
 		current = e.designs[index].ID
@@ -361,7 +418,7 @@ func (c *Controller) changePlayground(p Playground) []Task {
 		c.Refuse(i18n.New("stepper.refusal.no-playground"))
 	case !refusal.IsZero():
 		c.Notice = refusal
-	case p.Nodes != t.experiment.Nodes: // The requests and faults name nodes.
+	case p.Nodes != t.experiment.Nodes || p.Question != t.experiment.Question: // The requests and faults name nodes and keys.
 		return c.replaceBranch(source.newRoot(0, source.Scenario.Runs[0].Beside, nil))
 	default:
 		if len(interventions) < len(own) {

@@ -101,9 +101,14 @@ func TestAnotherDesignKeepsTheExperiment(t *testing.T) {
 	}
 }
 
+// storeDesigns returns the designs that can hold the register of the playground of replicas. A bank has only balances.
+func storeDesigns() []stepper.Design {
+	return slices.DeleteFunc(stepper.Designs(lab()), func(d stepper.Design) bool { return strings.HasPrefix(d.Parameters, "transfers:") })
+}
+
 // TestClassesOfDesigns checks each declared class in a partition: an AP design serves both sides, and a CP design is never wrong.
 func TestClassesOfDesigns(t *testing.T) {
-	for _, design := range stepper.Designs(lab()) {
+	for _, design := range storeDesigns() {
 		c := openPlayground(t, stepper.Playground{Protocol: design.ID, Nodes: 5})
 		mustDo(t, c, twoAgainstThree, atNode(stepper.Write, 5), atNode(stepper.Read, 1), atNode(stepper.Write, 1), atNode(stepper.Read, 5), healAll)
 		got := outcomes(c)
@@ -265,7 +270,7 @@ func TestWriteInTheLogIsNotLost(t *testing.T) {
 // TestSavedExperimentRepeatsTheRun compares the histories, with their times, of each pair of designs and its scenario
 // file, and opens that file as a playground again.
 func TestSavedExperimentRepeatsTheRun(t *testing.T) {
-	for i, design := range stepper.Designs(lab()) {
+	for i, design := range storeDesigns() {
 		p := stepper.Playground{Protocol: design.ID, Nodes: 3, Versus: "zab", VersusSettings: "reads=local"}
 		if i%2 == 0 {
 			p = stepper.Playground{Protocol: "zab", Settings: "reads=local", Nodes: 3, Versus: design.ID}
@@ -299,9 +304,11 @@ func TestSavedExperimentRepeatsTheRun(t *testing.T) {
 
 // TestEveryChoiceWorks checks that each design is offered in every size, and answers a write with every setting.
 func TestEveryChoiceWorks(t *testing.T) {
-	for _, design := range stepper.Designs(lab()) {
+	for _, design := range storeDesigns() {
 		settings := openPlayground(t, stepper.Playground{Protocol: design.ID, Nodes: 3}).Settings()
-		if sizes := settings[len(settings)-1].Choices; len(settings[0].Choices) != len(stepper.Designs(lab())) || len(settings[1].Choices) != len(settings[0].Choices)+1 || len(sizes) != 6 {
+		settings = settings[:len(settings)-1] // The last chooses the question.
+		offered := slices.DeleteFunc(stepper.Designs(lab()), func(d stepper.Design) bool { return d.Question() != "" && d.ID != design.ID })
+		if sizes := settings[len(settings)-1].Choices; len(settings[0].Choices) != len(offered) || len(settings[1].Choices) < len(offered) || len(sizes) != 6 {
 			t.Errorf("%s offers %d designs and %d sizes", design.ID, len(settings[0].Choices), len(sizes))
 		}
 		for _, setting := range settings[2:] {

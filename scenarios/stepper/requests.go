@@ -64,12 +64,21 @@ func nthValue(index int) string {
 func (t *Tree) RequestMenu() (menu []MenuEntry) {
 	register, accounts := requestKeys(t.Branch().Run)
 	commands := []Command{{Name: Write}, {Name: Read, Text: register}}
-	if accounts != nil && !t.World().Setup().Protocol.Lab.LacksTransfers {
+	if t.IsAboutTransfers() {
+		commands = []Command{{Name: Transfer}, {Name: Read}}
+		for _, account := range transferAccounts {
+			commands = append(commands, Command{Name: Read, Text: account})
+		}
+	} else if accounts != nil && !t.World().Setup().Protocol.Lab.LacksTransfers {
 		commands = append(commands, Command{Name: Transfer}, Command{Name: Read, Text: accounts[0]}, Command{Name: Read, Text: accounts[1]})
 	}
 	for _, command := range commands {
 		request, refusal := t.newRequest(command)
-		menu = append(menu, MenuEntry{Label: describeRequest(&request), Command: command, Refusal: refusal})
+		entry := MenuEntry{Label: describeRequest(&request), Command: command, Refusal: refusal}
+		if command.Name == Read && command.Text == "" {
+			entry.Label = i18n.New("playground.read-own")
+		}
+		menu = append(menu, entry)
 	}
 	return menu
 }
@@ -79,6 +88,10 @@ func (t *Tree) newRequest(command Command) (request trace.Request, refusal i18n.
 	run := t.Branch().Run
 	register, accounts := requestKeys(run)
 	switch {
+	case t.IsAboutTransfers() && command.Name == Read:
+		request = trace.Request{Key: cmp.Or(command.Text, accountAt(command.Node))}
+	case t.IsAboutTransfers():
+		request = trace.Request{Key: accountAt(payerNode), To: accountAt(payeeNode), Amount: transferAmount}
 	case command.Name == Read:
 		request = trace.Request{Key: cmp.Or(command.Text, register)}
 	case command.Name == Write:
@@ -105,14 +118,19 @@ func (t *Tree) requestIntervention(command Command) (intervention trace.Interven
 	if t.IsPlayground() {
 		request.Client = cmp.Or(command.Client, t.clientAt(request.Node))
 	}
-	w := t.World()
-	switch isWaiting := func(c sim.Client) bool { return c.Open && w.Clients[c.Session()-1].Name == request.Client }; {
+	switch {
 	case command.Client != "" && !slices.Contains(t.MovableClients(), command.Client):
 		refusal = i18n.New("stepper.refusal.no-such-client", "Client", command.Client)
-	case slices.ContainsFunc(w.Clients, isWaiting):
+	case t.isWaiting(request.Client):
 		refusal = i18n.New("stepper.refusal.client-waits", "Client", request.Client)
 	}
 	return trace.Intervention{Request: &request}, refusal
+}
+
+// isWaiting reports whether the named client has a request open.
+func (t *Tree) isWaiting(client string) bool {
+	w := t.World()
+	return slices.ContainsFunc(w.Clients, func(c sim.Client) bool { return c.Open && w.Clients[c.Session()-1].Name == client })
 }
 
 // ownRequests returns the requests that the user has sent so far, the latest first.
@@ -175,7 +193,7 @@ func describeRequest(r *trace.Request) i18n.Message {
 	case r.Value != "":
 		return i18n.New("history.request.write", "Key", r.Key, "Value", r.Value)
 	case r.To != "":
-		return i18n.New("history.request.transfer", "Amount", 1, "From", r.Key, "To", r.To, "ReadKey", "")
+		return i18n.New("history.request.transfer", "Amount", cmp.Or(r.Amount, 1), "From", r.Key, "To", r.To, "ReadKey", "")
 	}
 	return i18n.New("history.request.read", "Key", r.Key)
 }

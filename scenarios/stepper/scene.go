@@ -214,6 +214,9 @@ func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 // shownKeys returns the keys whose values the pictures show.
 func (t *Tree) shownKeys() []string {
 	keys := summaryKeys(t.World())
+	if t.IsAboutTransfers() {
+		return transferAccounts
+	}
 	if t.IsPlayground() && len(keys) == 0 { // The user sees who holds a copy before the first request.
 		return []string{playgroundKey}
 	}

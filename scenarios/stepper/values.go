@@ -42,12 +42,14 @@ type Cluster struct {
 	Title i18n.Message
 	// Settings lists the settings of a playground's design.
 	Settings i18n.Message
-	// CAP is protocols.Variant.CAP, or "".
+	// CAP is protocols.Variant.CAP, "ACID", "BASE" or "".
 	CAP string
 	// Sides holds the groups of nodes that a partition separates, or else one group.
 	Sides []Side
 	// Cuts lists the cut links that separate no groups. It may be empty.
 	Cuts i18n.Message
+	// Money gives the sum of the accounts in databases, and the amount that is under way. It may be empty.
+	Money i18n.Message
 	// Verdict says what the cluster has given up so far.
 	Verdict Verdict
 }
@@ -168,8 +170,12 @@ func (c *Controller) describeValues(t *Tree, now time.Duration) *Values {
 		past--
 	}
 	v.Actions = listActions(views, shared, past, c.Tree.Moments())
-	v.Explanation = explain(v.Clusters, shared[:past])
-	if t.IsPlayground() && past == len(shared) {
+	if v.Explanation = explainTransfers(v.Clusters, shared[:past]); v.Explanation.IsZero() {
+		v.Explanation = explain(v.Clusters, shared[:past])
+	}
+	if t.IsAboutTransfers() && past == len(shared) {
+		v.Hint = views[0].suggestFailure()
+	} else if t.IsPlayground() && past == len(shared) {
 		v.Hint = views[0].suggestAction()
 	}
 	return v
@@ -197,7 +203,7 @@ func listActions(views []*Tree, shared []sharedAction, past int, moments []time.
 		}
 		first := s.first()
 		action := Action{
-			Time: first.time, End: moveAlong(moments, first.time, 1), Text: first.text, IsOwn: first.isOwn,
+			Time: cmp.Or(first.aimedAt, first.time), End: moveAlong(moments, first.time, 1), Text: first.text, IsOwn: first.isOwn,
 			IsCurrent: i == past-1, IsLater: i >= past,
 		}
 		for k, view := range views {
@@ -211,7 +217,7 @@ func listActions(views []*Tree, shared []sharedAction, past int, moments []time.
 // describeCluster returns the cluster at the step being viewed. key is Values.Key.
 func (t *Tree) describeCluster(key string) Cluster {
 	b, w := t.Branch(), t.World()
-	c := Cluster{Tree: t, Title: i18n.Plain(b.Run.Title), Verdict: t.Verdict()}
+	c := Cluster{Tree: t, Title: i18n.Plain(b.Run.Title), Money: t.describeMoney(), Verdict: t.Verdict()}
 	if t.IsPlayground() {
 		d := &t.experiment.designs[b.runIndex]
 		c.Title, c.Settings, c.CAP = d.title(), d.describeSettings(), d.class()
@@ -258,11 +264,17 @@ func (t *Tree) describeValueNode(id protocols.NodeID, key string) ValueNode {
 		n.Note = display.Word("in doubt")
 	case (state == display.Committed || state == display.Aborted) && !d.Leads && t.Branch().Run.HasNarration():
 		n.Note = display.Word(state)
+	case t.IsAboutTransfers():
+		if id == t.lastCoordinator() {
+			n.Note = display.Word("coordinator")
+		}
 	case d.Leads && !d.IsEstablishing && w.Setup().Servers() > 1:
 		n.Status, n.Note = NodeLeader, display.Word(d.Role)
 	}
 	if machine.Up {
-		if t.addValues(&n, key, d.Facts); n.Lines == nil && takesRequests(t.Branch().Run) {
+		if t.addValues(&n, key, d.Facts); w.Setup().Protocol.Sharded && takesRequests(t.Branch().Run) && !n.HasFacts {
+			t.addHolds(&n, d.Facts)
+		} else if n.Lines == nil && takesRequests(t.Branch().Run) {
 			n.Note = i18n.First(n.Note, i18n.New("playground.spare"))
 		}
 	}
@@ -365,6 +377,7 @@ func (t *Tree) addRequest(n *ValueNode) {
 			isRecent = false
 			continue
 		}
+		isLastTransfer := a.request.operation.Kind == history.Transfer && t.accountsOf() != nil && n.Client == ""
 		op, answer := a.request.operation, a.request.answerAt(t.Step())
 		switch {
 		case a.request.refusedBy == n.Name && answer.Outcome != Pending:
@@ -379,8 +392,10 @@ func (t *Tree) addRequest(n *ValueNode) {
 			n.Client = op.Client
 		}
 		isLastRefusal := answer.Outcome == Refused && op.Kind != history.Read && i == len(actions)-2
-		if isRecent || isLastRefusal || answer.Outcome == Lost || answer.Outcome == Pending {
-			n.Request, n.Answer, n.IsLatest = op.DescribeRequest(), answer, i == len(actions)-1
+		if isRecent || isLastTransfer || isLastRefusal || answer.Outcome == Lost || answer.Outcome == Pending {
+			if n.Request, n.Answer, n.IsLatest = op.DescribeRequest(), answer, i == len(actions)-1; op.Kind == history.Transfer {
+				n.Request = abbreviateTransfer(op)
+			}
 			return
 		}
 	}
@@ -399,7 +414,10 @@ func (t *Tree) Verdict() Verdict {
 		}
 	}
 	outcomes, unserved, cutOff := t.countOutcomes()
+	transfers, hasTransfers := t.verdictOnTransfers()
 	switch blocked := t.findBlockedNode(); {
+	case hasTransfers && (transfers.Outcome == Lost || transfers.Outcome == Stale || len(violated[false])+outcomes[Lost]+outcomes[Stale] == 0):
+		return transfers
 	case outcomes[Lost] > 0:
 		return Verdict{Lost, i18n.New("playground.verdict.lost")}
 	case outcomes[Stale] > 0:

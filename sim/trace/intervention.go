@@ -44,15 +44,47 @@ type Request struct {
 	Key string `json:"key"`
 	// Value, if not "", makes the request a write of that value.
 	Value string `json:"value,omitempty"`
-	// To, if not "", makes the request a transfer of the amount 1 to that key.
+	// To, if not "", makes the request a transfer to that key.
 	To string `json:"to,omitempty"`
+	// Amount is that of a transfer. 0 stands for 1.
+	Amount int64 `json:"amount,omitempty"`
+	// Aim, if not nil, makes a failure meet the transfer.
+	Aim *Aim `json:"aim,omitempty"`
+}
+
+// Aim is a failure that comes right after a step of a transfer, which the node of its request coordinates.
+type Aim struct {
+	// Failure is CrashCoordinator or IsolatePayee.
+	Failure string `json:"failure"`
+	// Step is BeforeVotes, AfterVotes or AfterDecision.
+	Step string `json:"step"`
+	// Payer is the node with the source account. Its answer must be the last vote.
+	Payer protocols.NodeID `json:"payer"`
+	// Payee is the node with the other account.
+	Payee protocols.NodeID `json:"payee"`
+}
+
+// These are the values of Aim.Failure and Aim.Step.
+const (
+	CrashCoordinator = "crash"
+	IsolatePayee     = "cut"
+
+	BeforeVotes   = "before-votes"
+	AfterVotes    = "after-votes"
+	AfterDecision = "after-decision"
+)
+
+func (a *Aim) isValid(nodeCount int) bool {
+	hasNodes := min(a.Payer, a.Payee) >= 1 && int(max(a.Payer, a.Payee)) <= nodeCount
+	return hasNodes && (a.Failure == CrashCoordinator || a.Failure == IsolatePayee) && (a.Step == BeforeVotes || a.Step == AfterVotes || a.Step == AfterDecision)
 }
 
 // isValid reports whether r is exactly one kind of request, to one of nodeCount nodes.
 func (r *Request) isValid(nodeCount int) bool {
 	hasNode := r.Node >= 1 && int(r.Node) <= nodeCount
 	isPrintable := !strings.ContainsFunc(r.Client+r.Key+r.Value+r.To, unicode.IsControl)
-	return hasNode && isPrintable && r.Client != "" && r.Key != "" && r.Key != r.To && (r.Value == "" || r.To == "")
+	fitsKind := r.Amount >= 0 && (r.Aim == nil || r.Aim.isValid(nodeCount)) && (r.To != "" || r.Amount == 0 && r.Aim == nil)
+	return hasNode && isPrintable && fitsKind && r.Client != "" && r.Key != "" && r.Key != r.To && (r.Value == "" || r.To == "")
 }
 
 // Delay is a user's action in the interactive debugger that postpones a scheduled event, such as

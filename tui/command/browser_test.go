@@ -191,6 +191,25 @@ func TestReportPageInABrowser(t *testing.T) {
 	sound(t, b, "witness")
 }
 
+// The answer on transfers fits one screen of a laptop, and a cell of its outcomes leads to the split.
+func TestTransfersReportInABrowser(t *testing.T) {
+	b := newBrowser(t)
+	folder := t.TempDir()
+	mustExit(t, cli.ExitOK, "report", "--protocols", "zab,twopc,threepc,paxoscommit,bank", "--seeds", "1", "--out", folder)
+	b.screen(1366, 768, false, "screen")
+	b.open("file://" + filepath.Join(folder, "report.html"))
+	b.click("#replicas .other")
+	b.expect(`document.querySelector(".outcomes").getBoundingClientRect().bottom <= innerHeight && document.querySelector("#transfers h1").getBoundingClientRect().top >= 0`)
+	b.keep("transfers-report")
+	suitsAllMedia(t, b, "transfers-report")
+	b.click(".outcomes .harm a")
+	for range 2 { // The transfer, and the partition.
+		b.clickAndWait("#next")
+	}
+	b.keep("transfers-replay")
+	b.shows("#values", `<playground.verdict.transfer.split>`)
+}
+
 func TestHistoryPageOpensAtItsWitnessInABrowser(t *testing.T) {
 	const operations, stale = 3000, 2001
 	var events strings.Builder

@@ -37,6 +37,7 @@ func TestSiteInABrowser(t *testing.T) {
 	b.part("keyboard", func() { worksByKeyboard(b) })
 	b.part("playground", func() { worksAsPlayground(b) })
 	b.part("experiment", func() { replaysPartition(b, page) })
+	b.part("transfers", func() { aimsFailures(b, page) })
 	b.part("leaving a lesson", func() { asksBeforeLeavingLesson(b) })
 	b.part("dragging", func() { partitionsByDragging(b) })
 	b.part("frame rate", func() { holdsFrameRate(b) })
@@ -311,6 +312,28 @@ func replaysPartition(b *browser, page string) {
 		b.shows("#actions", lostBesideKept)
 		b.openSite(page + link)
 		b.shows("#actions", lostBesideKept)
+	}
+}
+
+// aimsFailures goes from the home page to a 2PC that blocks in three clicks, and to a 3PC that splits in one more.
+func aimsFailures(b *browser, page string) {
+	defer b.screen(1366, 768, false, "screen")
+	for name, size := range map[string][2]int{"laptop": {1366, 768}, "phone": {390, 844}} {
+		b.screen(size[0], size[1], false, "screen")
+		b.goTo("")
+		b.click("#try")
+		b.shows("#caption", `<playground.hint.cut>`)
+		b.clickAndWait("#other-question")
+		b.keep("transfers-" + name)
+		b.clickAndWait("#aim2")
+		b.shows("#clusters", `<playground.locked>[\s\S]*<playground.verdict.transfer.blocked>[\s\S]*<playground.verdict.transfer.done>`)
+		b.keep("blocked-" + name)
+		b.clickAndWait("#aim5")
+		b.shows("#clusters", `<playground.answer.split>[\s\S]*<playground.money.lost>\s*<playground.verdict.transfer.split>`)
+		b.keep("split-" + name)
+		sound(b.t, b, "transfers")
+		b.openSite(page + ask[string](b, `saveAddress(); savedBranch = view.Work; return location.hash`))
+		b.shows("#clusters", `<playground.verdict.transfer.split>`)
 	}
 }
 

@@ -120,6 +120,9 @@ func (m *Model) selectClients() error {
 		} else if hasOperation {
 			m.omittedClients = append(m.omittedClients, c.Name)
 		}
+		if c.Pool != 0 && len(c.Contacts) > 1 {
+			return startErrorf("the client %s has a pool, and the model's clients always begin at their first node", c.Name)
+		}
 		client := Client{Name: c.Name, Contacts: c.Contacts, id: c.ID, earlierRequests: first, invokedAtStart: c.Next - first}
 		for _, operation := range c.Script[first:end] {
 			if sim.IsAdminCommand(operation.Command) {

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/support/steprule"
@@ -85,8 +85,7 @@ func Protocol() protocols.Protocol {
 			Mutants: mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
 				ID: "paxos-commit", Title: "Paxos Commit", CAP: "CP",
-				Parameters:  "faults: 2",
-				Description: "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
+				Description: "As two-phase commit, but the votes are chosen by consensus, so that a majority of the acceptors can finish a transaction.",
 			}},
 		},
 	}
@@ -127,7 +126,7 @@ func parameters() []protocols.Parameter {
 
 // resize gives every node a range of keys, and tolerates as many failed acceptors as the nodes allow.
 func resize(parameters map[string]string, nodes int) {
-	resource.AssignRanges(parameters, nodes)
+	commit.AssignRanges(parameters, nodes)
 	parameters["faults"] = strconv.Itoa((nodes - 1) / 2)
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/support/steprule"
@@ -69,7 +69,7 @@ func Protocol() protocols.Protocol {
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
 			CheckModels: checkModels(),
 			Settings:    []string{"termination"},
-			Resize:      resource.AssignRanges,
+			Resize:      commit.AssignRanges,
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),
@@ -79,12 +79,8 @@ func Protocol() protocols.Protocol {
 					{Name: "terminate only with a quorum", Parameters: "termination=quorum"},
 				},
 			},
-			Mutants: mutant.Of[mutantSet](),
-			Variants: []protocols.Variant{{
-				ID: "3pc-quorum", Title: "Three-phase commit", CAP: "CP",
-				Parameters:  "termination: quorum",
-				Description: "As two-phase commit, but a quorum of the participants can finish a transaction without its coordinator.",
-			}},
+			Mutants:  mutant.Of[mutantSet](),
+			Variants: variants(),
 		},
 	}
 }
@@ -104,6 +100,18 @@ func checkModels() []protocols.CheckModel {
 		{Name: "conflicts", Bounds: "rules=on nodes=2 clients=2 asks=swaps cuts=0 crashes=1 idle=1"},
 		{Name: "partition", Bounds: "rules=on"}, // It comes last, because it finds the known violation of ac1.
 	}
+}
+
+func variants() []protocols.Variant {
+	return []protocols.Variant{{
+		ID: "3pc", Title: "Classic 3PC",
+		Parameters:  "termination: simple",
+		Description: "Three-phase commit: a further round lets the nodes finish a transaction without its coordinator. They take every silent node for dead.",
+	}, {
+		ID: "3pc-quorum", Title: "3PC with quorums", CAP: "CP",
+		Parameters:  "termination: quorum",
+		Description: "Three-phase commit in which only a majority of a transaction's nodes may finish it.",
+	}}
 }
 
 // parameters describes the parameters of three-phase commit.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
@@ -83,7 +84,7 @@ func Protocol() protocols.Protocol {
 				{Name: "presumed-commit-fsync", Bounds: "rules=on nodes=2 presume=commit disks=any idle=1 contacts=own losses=0 edits=0"},
 			},
 			Settings:    []string{"inquiry"},
-			Resize:      resource.AssignRanges,
+			Resize:      commit.AssignRanges,
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),

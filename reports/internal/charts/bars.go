@@ -91,20 +91,23 @@ func (b *Bars) Draw(title string) []byte {
 	labelWidth = min(labelWidth, labelWidthMax)
 	left := labelWidth + 3*margin
 	columnWidth := (chartWidth - left) / vg.Length(len(b.Columns))
-	rowsTop := 2*lineHeight + margin + barRowHeight*vg.Length(len(b.Rows))
-	height := rowsTop
-	if slices.Max(b.Columns) != "" {
-		height += lineHeight
+	rowHeight, headingHeight := barRowHeight, vg.Length(0)
+	for _, row := range b.Rows {
+		rowHeight = max(rowHeight, barRowHeight+labelHeight(textFont, labelWidth, row.Label))
 	}
-	return drawChart(title, legend, height, func(c draw.Canvas) {
+	rowsTop := 2*lineHeight + margin + rowHeight*vg.Length(len(b.Rows))
+	if slices.Max(b.Columns) != "" {
+		headingHeight = lineHeight + labelHeight(textFont, columnWidth, b.Columns...)
+	}
+	return drawChart(title, legend, rowsTop+headingHeight, func(c draw.Canvas) {
 		for i, row := range b.Rows {
-			y := rowsTop - barRowHeight*(vg.Length(i)+0.5)
-			drawText(c, textFont, left-2*margin, y, alignRight, shorten(textFont, row.Label, labelWidth))
+			y := rowsTop - rowHeight*(vg.Length(i)+0.5)
+			drawLabel(c, textFont, left-2*margin, y, labelWidth, alignRight, row.Label)
 		}
 		for column, heading := range b.Columns {
 			box := area(c, left+columnWidth*vg.Length(column), 2*lineHeight, columnWidth-valueWidth-2*margin, rowsTop-2*lineHeight)
-			drawText(c, textFont, box.Min.X, rowsTop+lineHeight/2-2, alignLeft, shorten(textFont, heading, columnWidth))
-			b.drawColumn(box, column, step, count)
+			drawLabel(c, textFont, box.Min.X, rowsTop+headingHeight/2-2, columnWidth, alignLeft, heading)
+			b.drawColumn(box, column, rowHeight, step, count)
 		}
 		drawText(c, textFont, chartWidth-max(chartWidth-left, textWidth(textFont, b.X.Label)+2*margin)/2, lineHeight/2, alignCenter, b.X.Label)
 	})
@@ -112,7 +115,7 @@ func (b *Bars) Draw(title string) []byte {
 
 // drawColumn draws the bars of one column in the given box, and below it an axis with tickCount
 // steps of the length `step`.
-func (b *Bars) drawColumn(box draw.Canvas, column int, step float64, tickCount int) {
+func (b *Bars) drawColumn(box draw.Canvas, column int, rowHeight vg.Length, step float64, tickCount int) {
 	position := func(v float64) vg.Length { return box.X(v / (step * float64(tickCount))) }
 	axis := draw.LineStyle{Color: gray, Width: 0.8}
 	box.StrokeLine2(axis, box.Min.X, box.Min.Y, box.Max.X, box.Min.Y)
@@ -122,7 +125,7 @@ func (b *Bars) drawColumn(box draw.Canvas, column int, step float64, tickCount i
 		drawText(box, tickFont, x, box.Min.Y-11, alignCenter, formatTick(step*float64(i)))
 	}
 	for i, row := range b.Rows {
-		y, total := box.Max.Y-barRowHeight*(vg.Length(i)+0.5), 0.0
+		y, total := box.Max.Y-rowHeight*(vg.Length(i)+0.5), 0.0
 		for part, length := range row.Bars[column].Lengths {
 			if length > 0 {
 				drawPart(area(box, position(total), y-barHeight/2, position(total+length)-position(total), barHeight), part)

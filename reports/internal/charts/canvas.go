@@ -4,7 +4,6 @@ import (
 	"image/color"
 	"regexp"
 	"strings"
-	"unicode/utf8"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/font"
@@ -74,32 +73,48 @@ func textWidth(f font.Font, text string) (width vg.Length) {
 	return width + fallbackFontFactor*face.Width(narrow)
 }
 
-// shorten returns the text, with an ellipsis in place of its end if it is wider than widthMax.
-func shorten(f font.Font, text string, widthMax vg.Length) string {
-	if textWidth(f, text) <= widthMax {
-		return text
-	}
-	for text != "" && textWidth(f, text+"…") > widthMax {
-		_, size := utf8.DecodeLastRuneInString(text)
-		text = text[:len(text)-size]
-	}
-	return text + "…"
-}
+// TextWidth returns the width that a text may take in the charts' usual font, in units in which that is 12.5 high.
+func TextWidth(text string) int { return int(textWidth(textFont, text)) }
 
 // unbreakable matches a piece of text within which no line may end: a word or a Chinese character,
 // with the punctuation and the spaces after it.
 var unbreakable = regexp.MustCompile(`(?:[^\s\p{Han}]+|\p{Han})[，。；：、）]*\s*`)
 
-// wrap breaks a text into lines that fit the width of a chart.
-func wrap(f font.Font, text string) (lines []string) {
-	for _, piece := range unbreakable.FindAllString(text, -1) {
-		if last := len(lines) - 1; last >= 0 && textWidth(f, lines[last]+piece) <= chartWidth-6*margin {
-			lines[last] += piece
-		} else {
-			lines = append(lines, piece)
+// wrap divides a text into lines of at most the given width. It breaks a word only if that is wider than a line.
+func wrap(f font.Font, text string, width vg.Length) (lines []string) {
+	for _, word := range unbreakable.FindAllString(text, -1) {
+		pieces := []string{word}
+		if textWidth(f, strings.TrimSpace(word)) > width {
+			pieces = strings.Split(word, "")
+		}
+		for _, piece := range pieces {
+			if last := len(lines) - 1; last >= 0 && textWidth(f, strings.TrimSpace(lines[last]+piece)) <= width {
+				lines[last] += piece
+			} else {
+				lines = append(lines, piece)
+			}
 		}
 	}
 	return lines
+}
+
+// tightLineHeight is the distance between the lines of a label.
+const tightLineHeight vg.Length = 14
+
+// labelHeight returns by how much the highest of some labels exceeds one line.
+func labelHeight(f font.Font, width vg.Length, labels ...string) (extra vg.Length) {
+	for _, label := range labels {
+		extra = max(extra, tightLineHeight*vg.Length(len(wrap(f, label, width))-1))
+	}
+	return extra
+}
+
+// drawLabel is like drawText, with as many lines as the width needs. They are centered on y.
+func drawLabel(c draw.Canvas, f font.Font, x, y, width vg.Length, align alignment, text string) {
+	y += labelHeight(f, width, text) / 2
+	for i, line := range wrap(f, text, width) {
+		drawText(c, f, x, y-tightLineHeight*vg.Length(i), align, strings.TrimSpace(line))
+	}
 }
 
 // legendEntry is a name in a chart's legend, with the function that draws its sample in a box.
@@ -126,11 +141,15 @@ func layOutLegend(entries []legendEntry) (lefts []vg.Length, lines []int) {
 // drawChart returns an SVG image with a title and a legend. Below them, drawBody fills an area of
 // the given height.
 func drawChart(title string, legend []legendEntry, bodyHeight vg.Length, drawBody func(draw.Canvas)) []byte {
-	titleLines := wrap(titleFont, title)
+	titleLines := wrap(titleFont, title, chartWidth-6*margin)
 	lefts, lines := layOutLegend(legend)
-	legendTop := bodyHeight + margin
+	const nameWidth = chartWidth - symbolWidth - 3*margin
+	legendTop, entryHeight := bodyHeight+margin, lineHeight
+	for _, entry := range legend {
+		entryHeight = max(entryHeight, lineHeight+labelHeight(textFont, nameWidth, entry.name))
+	}
 	if len(lines) > 0 {
-		legendTop += lineHeight * vg.Length(lines[len(lines)-1]+1)
+		legendTop += entryHeight * vg.Length(lines[len(lines)-1]+1)
 	}
 	height := legendTop + (lineHeight+margin)*vg.Length(len(titleLines))
 	svg := vgsvg.New(chartWidth, height)
@@ -141,9 +160,9 @@ func drawChart(title string, legend []legendEntry, bodyHeight vg.Length, drawBod
 		drawText(c, titleFont, margin, height-lineHeight*vg.Length(i+1)+margin, alignLeft, line)
 	}
 	for i, entry := range legend {
-		y := legendTop - lineHeight*(vg.Length(lines[i])+0.5)
+		y := legendTop - entryHeight*(vg.Length(lines[i])+0.5)
 		entry.drawSymbol(area(c, lefts[i], y-6, symbolWidth, 12))
-		drawText(c, textFont, lefts[i]+symbolWidth+margin, y, alignLeft, shorten(textFont, entry.name, chartWidth-symbolWidth-3*margin))
+		drawLabel(c, textFont, lefts[i]+symbolWidth+margin, y, nameWidth, alignLeft, entry.name)
 	}
 	drawBody(area(c, 0, 0, chartWidth, bodyHeight))
 	var out strings.Builder

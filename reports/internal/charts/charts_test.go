@@ -90,15 +90,15 @@ func TestChartsShowTheirTitleLegendAndAxes(t *testing.T) {
 }
 
 func TestLongTextsFit(t *testing.T) {
-	for _, text := range []string{strings.Repeat("several words ", 20), strings.Repeat("没有空格的句子，", 20)} {
-		lines := wrap(titleFont, text)
+	for _, text := range []string{strings.Repeat("several words ", 20), strings.Repeat("没有空格的句子，", 20), strings.Repeat("unbroken", 20)} {
+		lines := wrap(titleFont, text, 100)
 		for _, line := range lines {
-			if textWidth(titleFont, line) > chartWidth {
+			if textWidth(titleFont, strings.TrimSpace(line)) > 100 {
 				t.Errorf("too wide: %s", line)
 			}
 		}
-		if short := shorten(textFont, text, 100); strings.Join(lines, "") != text || textWidth(textFont, short) > 100 {
-			t.Errorf("wrapped: %q; shortened: %q", lines, short)
+		if strings.Join(lines, "") != text {
+			t.Errorf("wrapped: %q", lines)
 		}
 	}
 	if got := textWidth(textFont, "一致"); math.Abs(float64(got-2*textFont.Size)) > 0.1 {

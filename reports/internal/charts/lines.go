@@ -242,7 +242,9 @@ func (l *Lines) Draw(title string) []byte {
 	panelHeight = max(panelHeight, 200/vg.Length(max(rows, 1))) // The label of the vertical axis must fit.
 	panelWidth := (chartWidth - lineHeight) / vg.Length(columns)
 	var xs, ys []float64
+	var titleHeight vg.Length
 	for _, panel := range l.Panels {
+		titleHeight = max(titleHeight, labelHeight(headingFont, panelWidth-2*margin, panel.Title))
 		panelHeight += bandRows(panel.Bands).size().Y
 		for _, s := range panel.Series {
 			for _, at := range l.drawablePoints(s) {
@@ -250,12 +252,13 @@ func (l *Lines) Draw(title string) []byte {
 			}
 		}
 	}
+	panelHeight += titleHeight
 	return drawChart(title, l.legend(), panelHeight*vg.Length(rows)+lineHeight, func(c draw.Canvas) {
 		for i, panel := range l.Panels {
 			cell := area(c, lineHeight+panelWidth*vg.Length(i%columns), c.Max.Y-panelHeight*vg.Length(i/columns+1), panelWidth, panelHeight)
 			if panel.Title != "" {
-				drawText(c, headingFont, cell.Min.X+2*margin, cell.Max.Y-lineHeight/2, alignLeft, shorten(headingFont, panel.Title, panelWidth-2*margin))
-				cell.Max.Y -= lineHeight - margin
+				drawLabel(c, headingFont, cell.Min.X+2*margin, cell.Max.Y-(lineHeight+titleHeight)/2, panelWidth-2*margin, alignLeft, panel.Title)
+				cell.Max.Y -= lineHeight + titleHeight - margin
 			}
 			p := l.build(panel)
 			l.X.configure(&p.X, xs)

@@ -3,7 +3,7 @@
 const isPlayground = () => Boolean(view?.Link.protocol);
 
 // playgroundAddress returns the address of a new playground with the given designs.
-const playgroundAddress = ({ nodes, protocol, versus }) => addressOf({ nodes, protocol, versus, seed: "1", lang });
+const playgroundAddress = ({ question, nodes, protocol, versus }) => addressOf({ question, nodes, protocol, versus, seed: "1", lang });
 
 // drawToolbar shows the playground's controls, or hides them if a scenario is open.
 function drawToolbar() {
@@ -15,17 +15,23 @@ function drawToolbar() {
     type: "checkbox", id: "routine", checked: view.ShowsRoutine && "", onchange: (e) => intervene({ do: "routine", number: +e.target.checked }),
   }), label("page.playground.heartbeats"));
   const tool = (id, text, onclick) => button(text, onclick, { id, class: id === "partition" && !view.Link.branch && "main" });
+  const read = tool("read", label("page.playground.read"), () => chooseNode("read", "page.choose.read"));
+  const otherQuestion = view.Settings.find((s) => s.Name === "question").Choices.find((choice) => !choice.IsCurrent);
   replaceKeepingFocus(toolbar,
-    element("div", {},
+    view.Link.question ? element("div", {},
+      tool("transfer", label("page.playground.transfer"), () => intervene({ do: "transfer", node: 1 })), read,
+      tool("heal", label("page.playground.repair"), () => intervene({ do: "repair" }))) : element("div", {},
       tool("partition", label("page.playground.network"), openPartitions),
-      tool("write", label("page.playground.write"), () => chooseNode("write", "page.choose.write")),
-      tool("read", label("page.playground.read"), () => chooseNode("read", "page.choose.read")),
+      tool("write", label("page.playground.write"), () => chooseNode("write", "page.choose.write")), read,
       tool("heal", label("page.playground.heal"), () => intervene({ do: "heal" }))),
     !showsClusters() && element("div", {}, designHeading(0), heartbeats),
     element("div", {},
+      otherQuestion && tool("other-question", label(view.Link.question ? "page.playground.replicas" : "page.playground.transfers"), () => confirmDiscard(() => send(otherQuestion.Command))),
       tool("settings", label("page.playground.settings"), openSettings),
       tool("open", label("page.playground.open"), () => confirmDiscard(chooseFile)),
-      tool("save", label("page.playground.save"), saveExperiment)));
+      tool("save", label("page.playground.save"), saveExperiment)),
+    view.Link.question && element("section", { id: "aims" }, ...view.AimedFailures.map((failures) => element("div", { role: "group", "aria-label": failures.Title },
+      element("b", {}, failures.Title), ...failures.Steps.map((step) => tool("aim" + step.Command.number, step.Label, () => intervene(step.Command)))))));
 }
 
 // settingMenu returns the control for a setting. then is called once a choice has taken effect.
@@ -33,7 +39,7 @@ function settingMenu(setting, then) {
   const onchange = (e) => {
     const { Command } = setting.Choices[e.target.selectedIndex], change = () => send(Command).then(then);
     e.target.selectedIndex = setting.Choices.findIndex((choice) => choice.IsCurrent);
-    if (setting.Name === "size") confirmDiscard(change);
+    if (setting.Name === "size" || setting.Name === "question") confirmDiscard(change);
     else change();
   };
   return element("select", { "data-setting": setting.Name, "data-cluster": setting.Cluster, "aria-label": setting.Label, onchange },

@@ -33,7 +33,7 @@ function scrollToCurrentAction() {
 function clusterElement(cluster, index) {
   const nodes = cluster.Sides.flatMap((side) => side.Nodes), isPair = view.Values.Clusters.length > 1;
   const parts = cluster.Sides.flatMap((side, i) => [i > 0 && cutElement(), sideElement(side)]);
-  const offersCut = isPlayground() && cluster.Sides.length === 1 && !view.Values.Actions.length;
+  const offersCut = isPlayground() && !view.Link.question && cluster.Sides.length === 1 && !view.Values.Actions.length;
   if (offersCut) parts.push(element("div", { class: "side empty" }, label("page.values.drop")));
   const longest = Math.max(2, ...nodes.flatMap((node) => node.HasFacts ? [] : node.Lines).map(textWidth));
   const style = `--columns:${Math.min(nodes.length, 8) + 0.5 * (cluster.Sides.length - 1) + offersCut};--letters:${Math.min(longest, 9)}`;
@@ -41,6 +41,7 @@ function clusterElement(cluster, index) {
     isPlayground() ? designHeading(index) : cluster.Title && element("h2", {}, cluster.Title),
     element("div", { class: "sides" }, ...parts),
     cluster.Cuts && paragraph("cuts", "✕ " + cluster.Cuts),
+    cluster.Money && paragraph("money", cluster.Money),
     element("p", { class: "verdict", "data-outcome": cluster.Verdict.Outcome }, cluster.Verdict.Text),
     isPair && currentLevel() === "messages" && rowList(cluster.Rows, nodes.toSorted((a, b) => a.ID - b.ID)));
 }

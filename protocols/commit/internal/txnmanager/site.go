@@ -111,7 +111,7 @@ type Protocol interface {
 // nodes, the interval between snapshots, the Limits, and automatic resolution.
 func Parameters() []protocols.Parameter {
 	return []protocols.Parameter{
-		resource.RangesParameter(),
+		commit.RangesParameter(),
 		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "1", "5"}, Help: "number of log records after which a snapshot replaces the log (more if the data is large), or 0 for never"},
 		{Name: "lock_queue", Default: "8", Help: "number of requests that may wait for one key however long it takes; further ones are refused after half a timeout"},
 		{Name: "window", Default: "2048", Help: "bytes of unanswered requests to one node at which a coordinator begins to adapt its rate to the link; a request counts for 256 or more"},

@@ -47,9 +47,11 @@ func newReport(l *lab) *cobra.Command {
 		Use:   "report",
 		Short: "Run every protocol through the same faults, and report what each gives up",
 		Long: "Report runs every protocol through the same partition, crash and slow network, with the\n" +
-			"same workload and seeds, and measures what each gives up in the terms of CAP and BASE.\n\n" +
+			"same workload and seeds, and measures what each gives up. It asks two questions: of replicas\n" +
+			"CAP, and of transfers between databases ACID or BASE. For those it also plays each failure\n" +
+			"at each step of one transfer.\n\n" +
 			"With --scenario it compares the runs of one scenario instead. That may have regions, several\n" +
-			"failures, and targets for latency, outage and lost writes; see reports/examples in the source.\n" +
+			"failures, and targets such as latency, outage or isolation; see reports/examples in the source.\n" +
 			"Every failure is then run with the leader at each voter, and the worst result counts.\n" +
 			"With --history it measures recorded histories, in the formats\n" +
 			"that linearize reads, including list transactions.\n\n" +
@@ -288,25 +290,14 @@ func prepareReportFolder(folder string) (undo func(), err error) {
 	return undo, cli.CheckWritable(filepath.Join(folder, "report.html"))
 }
 
-// printAnswer prints the first screen of a report. It then prints any results that point to a bug in quorumlab, and
+// printAnswer prints the first screens of a report. It then prints any results that point to a bug in quorumlab, and
 // the scenario's expected results that were not checked.
 func (l *lab) printAnswer(report *reports.Report) {
-	if report.Inputs != nil {
-		l.PrintWrapped("", "", report.Inputs.Title)
-		l.PrintWrapped("", "", report.DescribeAssumptions())
-		l.PrintWrapped("", "", report.Inputs.RoundTrips)
-		fmt.Fprintln(l.Out)
-	}
-	fmt.Fprintln(l.Out, l.Paint.Strong(l.Text(report.Answer)))
-	l.PrintWrapped("", "", report.Price)
-	table := report.Table()
-	l.printAnswerTable(table)
-	l.PrintWrapped("", "", table.Note)
-	l.PrintWrapped("", "", table.Legend)
-	for _, row := range report.Rows {
-		for _, cell := range row.OpenTargets() {
-			labcli.PrintParagraph(l.Out, cell.Status.Symbol()+" "+l.Text(row.Title)+": ", "    ", l.Text(cell.DescribeFinding()))
+	for i, question := range report.Questions {
+		if i > 0 {
+			fmt.Fprintln(l.Out)
 		}
+		l.printQuestion(question)
 	}
 	l.PrintWrapped("", "    ", report.Prediction())
 	for _, row := range report.Partition {

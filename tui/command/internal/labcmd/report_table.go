@@ -29,6 +29,30 @@ func (c tableColumn) width() (width int) {
 	return width
 }
 
+// printQuestion prints the first screen of a question.
+func (l *lab) printQuestion(q *reports.Question) {
+	if q.Inputs != nil {
+		l.PrintWrapped("", "", q.Inputs.Title)
+		l.PrintWrapped("", "", q.Inputs.Describe())
+		l.PrintWrapped("", "", q.Inputs.RoundTrips)
+		fmt.Fprintln(l.Out)
+	}
+	fmt.Fprintln(l.Out, l.Paint.Strong(l.Text(q.Answer)))
+	for line := range strings.Lines(l.Text(q.Price)) {
+		labcli.PrintParagraph(l.Out, "", "", strings.TrimSpace(line))
+	}
+	table := q.Table()
+	l.printAnswerTable(table)
+	l.PrintWrapped("", "", table.Note)
+	l.PrintWrapped("", "", table.Legend)
+	if outcomes := q.OutcomeTable(); outcomes != nil {
+		l.printAnswerTable(outcomes)
+	}
+	for _, f := range q.Findings() {
+		labcli.PrintParagraph(l.Out, "", "    ", strings.TrimSpace(f.Status.Symbol()+" "+l.Text(f.Design)+": "+l.Text(f.Text)+" "+f.Link))
+	}
+}
+
 // printAnswerTable prints the table of a report. If it is wider than the text, the columns of BASE and any others that do
 // not fit follow below, with the names of the designs again.
 func (l *lab) printAnswerTable(t *reports.Table) {
@@ -45,7 +69,7 @@ func (l *lab) printAnswerTable(t *reports.Table) {
 	part, width := columns[:1:1], columns[0].width()
 	for i := 1; i < len(columns); i++ {
 		own := len(columnGap) + columns[i].width()
-		if len(part) > 1 && (width+own > labcli.TextWidth || t.Columns[i].IsStrips && total > labcli.TextWidth) {
+		if len(part) > 1 && (width+own > labcli.TextWidth || beginsPart(t, i) && total > labcli.TextWidth) {
 			l.printColumns(part)
 			part, width = columns[:1:1], columns[0].width()
 		}
@@ -55,6 +79,13 @@ func (l *lab) printAnswerTable(t *reports.Table) {
 	fmt.Fprintln(l.Out)
 }
 
+// beginsPart reports whether a table that is too wide should be divided before a column: that of the strips, or the first
+// of several with the same title.
+func beginsPart(t *reports.Table, i int) bool {
+	isLikeNext := func(i int) bool { return i+1 < len(t.Columns) && t.Columns[i].Title.Equal(t.Columns[i+1].Title) }
+	return t.Columns[i].Axis != "" || isLikeNext(i) && !isLikeNext(i-1)
+}
+
 // headingLines returns the heading of a column, wrapped at the given width or after its longest word.
 func (l *lab) headingLines(heading reports.Column, width int) (lines []string) {
 	title, note := l.Text(heading.Title), l.Text(heading.Note)
@@ -62,10 +93,13 @@ func (l *lab) headingLines(heading reports.Column, width int) (lines []string) {
 		width = max(width, tui.Columns(word))
 	}
 	lines = cli.Map(tui.Wrap(title, width, 0), l.Paint.Strong)
-	if note == "" {
-		return lines
+	if note != "" {
+		lines = append(lines, cli.Map(tui.Wrap(note, width, 0), l.Paint.Faint)...)
 	}
-	return append(lines, cli.Map(tui.Wrap(note, width, 0), l.Paint.Faint)...)
+	if heading.Axis != "" {
+		lines = append(lines, l.Paint.Faint(heading.Axis))
+	}
+	return lines
 }
 
 func (l *lab) cellLines(cell *reports.TableCell) (lines []string) {

@@ -16,13 +16,13 @@ import (
 )
 
 // openPlayground returns the playground whose designs, nodes and parameters the flag --set gives. A design that is named
-// alone is shown alone.
+// alone is shown alone, and designs for transfers get their three databases.
 func (l *lab) openPlayground(flags *scenarioFlags) (source *stepper.Source, err error) {
 	const example = "for example --set protocol=strict-quorum --set r=1 --set versus=zab --set versus.reads=local --set nodes=5"
 	if slices.ContainsFunc([]string{"mutant", "mode", "refine"}, l.Command.Flags().Changed) {
 		return nil, cli.UsageError("save the experiment with the key e, and open that file", "the playground has no --mutant, --mode or --refine")
 	}
-	p, versus := stepper.DefaultPlayground(), ""
+	p, versus, hasSize := stepper.DefaultPlayground(), "", false
 	for _, setting := range flags.sets {
 		switch name, value, _ := strings.Cut(setting, "="); name {
 		case "protocol":
@@ -30,6 +30,7 @@ func (l *lab) openPlayground(flags *scenarioFlags) (source *stepper.Source, err 
 		case "versus":
 			p.Versus, versus = value, value
 		case "nodes":
+			hasSize = true
 			if p.Nodes, err = strconv.Atoi(value); err != nil {
 				return nil, cli.UsageError(example, "--set %q: expected a number", setting)
 			}
@@ -40,6 +41,9 @@ func (l *lab) openPlayground(flags *scenarioFlags) (source *stepper.Source, err 
 				p.Settings = strings.TrimSpace(p.Settings + " " + setting)
 			}
 		}
+	}
+	if transfers := stepper.TransfersPlayground(); stepper.QuestionFor(l.Lab, p.Protocol, p.Versus) == transfers.Question && (!hasSize || p.Nodes == transfers.Nodes) {
+		p.Question, p.Nodes = transfers.Question, transfers.Nodes
 	}
 	source, refusal := p.Source(l.Lab, flags.seed)
 	if !refusal.IsZero() {
