@@ -101,31 +101,63 @@ func (m *Measurements) playAimedFailures(ctx context.Context, lab *scenarios.Lab
 	})
 }
 
-// aimFailure adds the runs in which a phase's failure meets each step of a transfer. It adds none if the scenario
-// aims that failure itself.
+// aimFailure adds the runs in which each fault of a phase meets each step of a transfer.
 func (r *Row) aimFailure(ctx context.Context, lab *scenarios.Lab, phase *Phase, seed uint64) error {
-	design, start := phase.Run, failureStart(phase.Run)
-	if !phase.hasFaults() || design.IsAnchored() || slices.ContainsFunc(design.Timeline, func(e spec.Entry) bool {
-		crash, _ := e.Action.(spec.Crash)
-		return e.At == start && (e.On != nil || crash.OnFsync > 0)
-	}) {
+	design := withFixedTimes(*phase.Run)
+	starts, hasTriggers := faultStarts(design)
+	if phase.isUnaimed = hasTriggers; starts == nil {
 		return nil
 	}
 	placements, err := findPlacements(ctx, lab, design, seed)
-	for _, p := range placements {
-		probe := newProbe(*design, p)
-		steps, err := findSteps(ctx, lab, withoutFailure(probe), start, seed)
-		if err != nil {
-			return err
-		}
-		for _, s := range steps {
-			for _, keep := range keepsToTry(&probe, start, s) {
-				name := fmt.Sprintf("%s-step%d", phase.Name, len(r.aimed)+1)
-				r.aimed = append(r.aimed, Phase{Name: name, Run: aimAt(probe, start, s, keep), aim: &aim{phase.Name, p, s}})
+	for _, start := range starts {
+		for _, p := range placements {
+			probe := newProbe(*design, p, start)
+			steps, err := findSteps(ctx, lab, withoutFailure(probe), start, seed)
+			if err != nil {
+				return err
+			}
+			for _, s := range steps {
+				for _, keep := range keepsToTry(&probe, start, s) {
+					name := fmt.Sprintf("%s-step%d", phase.Name, len(r.aimed)+1)
+					r.aimed = append(r.aimed, Phase{Name: name, Run: aimAt(probe, start, s, keep), aim: &aim{phase.Name, p, s}})
+				}
 			}
 		}
 	}
 	return err
+}
+
+// withFixedTimes returns a copy of a run without narration, in which an entry that directly follows one with a time has that time.
+func withFixedTimes(run spec.Run) *spec.Run {
+	run.Timeline = slices.Clone(run.Timeline)
+	previous := &spec.Entry{}
+	for _, e := range pointersTo(run.Timeline) {
+		if e.FollowsPrevious && e.On == nil && !previous.FollowsPrevious && previous.On == nil {
+			e.At, e.FollowsPrevious = max(e.At, previous.At), false
+		}
+		previous = e
+	}
+	run.Timeline = slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool { return e.IsNarration() })
+	return &run
+}
+
+// faultStarts returns the times at which faults begin that can be aimed. hasTriggers is true if others wait for events of their own.
+func faultStarts(run *spec.Run) (starts []time.Duration, hasTriggers bool) {
+	if run.IsAnchored() {
+		return nil, true
+	}
+	for _, e := range run.Timeline {
+		if crash, _ := e.Action.(spec.Crash); e.On != nil || crash.OnFsync > 0 {
+			hasTriggers = true
+		} else if isAimable(run, &e) {
+			starts = append(starts, e.At)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(starts))), hasTriggers
+}
+
+func isAimable(run *spec.Run, e *spec.Entry) bool {
+	return e.On == nil && e.Action.Kind() != "" && !spec.IsRepair(*e) && !isSetUp(run, e)
 }
 
 // findPlacements returns transfers of a run's workload that differ in how its failure affects their nodes, or in
@@ -195,10 +227,10 @@ const (
 	settlingTicks = 60
 )
 
-// newProbe returns a copy of a run whose only transfer begins together with its failure. A client at each of the two
+// newProbe returns a copy of a run whose only transfer begins at the time start. A client at each of the two
 // databases reads its account during the failure, and again at the end.
-func newProbe(run spec.Run, p placement) spec.Run {
-	start, last := failureStart(&run), time.Duration(0)
+func newProbe(run spec.Run, p placement, start time.Duration) spec.Run {
+	last := start
 	run.Timeline = slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool { return e.IsNarration() })
 	for _, e := range run.Timeline {
 		last = max(last, e.At+spec.LengthOf(e.Action))
@@ -248,13 +280,13 @@ func aimAt(probe spec.Run, start time.Duration, s step, keep spec.Keep) *spec.Ru
 	probe.Timeline = slices.Clone(probe.Timeline)
 	for i := range probe.Timeline {
 		switch e := &probe.Timeline[i]; {
-		case e.At == start && !isSetUp(&probe, e):
+		case e.At == start && isAimable(&probe, e):
 			if e.On, e.Within = &s.trigger, s.offset+probe.Deadline; keepsAtRandom(e) {
 				crash := e.Action.(spec.Crash)
 				crash.Keep = keep
 				e.Action = crash
 			}
-		case e.At > start:
+		case e.At >= start:
 			e.At += s.offset
 		}
 	}

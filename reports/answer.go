@@ -94,6 +94,9 @@ func (q *Question) answer() (answer, price i18n.Message) {
 	case best.Targets.Status == verdict.Unknown:
 		return i18n.New("report.answer.undecided", "Design", best.Title), find(best.Cells, func(c *Cell) bool { return c.Status == verdict.Unknown }).describeFinding()
 	case best.Targets.Status == verdict.Violated:
+		if len(ranking) > 1 && ranking[1].Targets != nil && best.countCells(verdict.Violated) < ranking[1].countCells(verdict.Violated) {
+			price = i18n.New("report.closest", "Design", best.Title)
+		}
 		return i18n.New("report.answer.missed"), price
 	}
 	winners := q.winners()
@@ -204,7 +207,7 @@ func (q *Question) findLeads() (leads []lead) {
 
 // isClearlyWorse reports whether a reader can see that c is worse than other. Both must have values.
 func (c *Cell) isClearlyWorse(other *Cell) bool {
-	own, others := max(*c.Value, c.resolution), max(*other.Value, other.resolution)
+	own, others := max(*cmp.Or(c.atBest, c.Value), c.resolution), max(*other.Value, other.resolution)
 	return c.isWorse(own, others) && max(own, others) > leadFactor*min(own, others) && !c.describeValue().Equal(other.describeValue())
 }
 

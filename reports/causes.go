@@ -69,37 +69,45 @@ func (s *sample) outageFigure(phase *Phase, p *place) figure {
 	return f
 }
 
-// explainLatency says why the selected requests of a place take long, or get no answer. report must have its costs.
-func (s *sample) explainLatency(report *RowReport, p *place, key waitKey, isUnanswered bool) i18n.Message {
-	kind := cost.Write
-	if key.kind == history.Read {
-		kind = cost.Read
-	}
-	switch c := find(report.Cost, func(c *CostReport) bool { return c.Kind == kind }); {
+// explainLatency says why the selected requests of a place take long, or get no answer.
+func (s *sample) explainLatency(p *place, key waitKey, isUnanswered bool) i18n.Message {
+	switch {
 	case isUnanswered && key.period == duringFault:
 		return s.explainUnserved(p, min(p.slowest[key].at, s.during.To))
 	case isUnanswered:
 		return p.describeErrors(beforeFault)
 	case key.period == duringFault:
 		return i18n.New("report.cause.delayed")
-	case c != nil && c.MessageDelays != nil && c.MessageDelays.Max > 0:
-		return i18n.New("report.cause.delays", "Delays", formatBriefly(c.MessageDelays.Max))
+	case s.cost == nil: // The row has no targets.
+		return i18n.Message{}
 	}
-	return i18n.New("report.cause.distance")
+	kind, usual := cost.Write, cost.Delays{}
+	if key.kind == history.Read {
+		kind = cost.Read
+	}
+	for _, d := range s.cost.Of(kind).Delays {
+		if d.Delays > 0 && d.Operations > usual.Operations {
+			usual = d
+		}
+	}
+	if usual.Delays == 0 {
+		return i18n.New("report.cause.distance")
+	}
+	return i18n.New("report.cause.delays", "Delays", usual.Delays)
 }
 
 // explainLoss says why the run of s has lost writes.
 func (s *sample) explainLoss() i18n.Message {
 	cause := "overwritten"
 	switch {
-	case s.mixedTxns > 0:
+	case s.isSplit:
 		cause = "split"
 	case s.promise.lapse == "disk":
 		cause = "disk"
+	case s.electedAt > 0 && !s.hasHalted:
+		cause = "takeover"
 	case s.isCopyGone:
 		cause = "no-copy"
-	case s.electedAt > 0:
-		cause = "takeover"
 	}
 	return i18n.New("report.cause." + cause)
 }

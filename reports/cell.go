@@ -66,6 +66,8 @@ type Cell struct {
 	heading, target i18n.Message
 	// resolution is the value below which figures cannot be told apart.
 	resolution float64
+	// atBest is the best that Value may be, given that it is a share of few requests, or nil.
+	atBest *float64
 	// isUnpromised is true if the design does not guarantee that the harm never occurs.
 	isUnpromised bool
 	moment       moment
@@ -153,7 +155,7 @@ func (c *Cell) setStatus() {
 	switch {
 	case c.Limit == nil:
 		c.Doubt = i18n.Message{}
-	case c.Value != nil && (c.IsForEver || c.isWorse(*c.Value, *c.Limit)):
+	case c.Value != nil && (c.IsForEver || c.isWorse(*cmp.Or(c.atBest, c.Value), *c.Limit)):
 		c.Status, c.Doubt = verdict.Violated, i18n.Message{}
 		return
 	case !c.Doubt.IsZero():

@@ -83,6 +83,11 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 		}
 		m.seeds, samples = append(m.seeds, seed), samples[len(jobs):]
 	}
+	for _, row := range pointersTo(m.rows) {
+		if !row.hasKind(row.transferKind()) { // The design does not offer the workload's transactions.
+			row.aimed = nil
+		}
+	}
 	return m, err
 }
 

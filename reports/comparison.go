@@ -153,6 +153,8 @@ type Phase struct {
 	Run *spec.Run
 
 	samples []sample
+	// isUnaimed is true if some of its faults wait for events of their own, and so cannot be aimed at each step of a transfer.
+	isUnaimed bool
 	// aim is nil except in Row.aimed.
 	aim *aim
 }

@@ -138,7 +138,7 @@ func visibilitySeries(name string, buckets []VisibilityBucket) charts.Series {
 	series := charts.Series{Name: name}
 	for _, b := range buckets {
 		x := (b.FromMillis + b.ToMillis) / 2
-		low, high := b.confidenceInterval()
+		low, high := confidenceInterval(b.Fresh, b.Reads)
 		series.Points = append(series.Points, charts.Point{X: x, Y: 100 * float64(b.Fresh) / float64(b.Reads)})
 		series.ErrorBars = append(series.ErrorBars, charts.ErrorBar{X: x, Low: 100 * low, High: 100 * high})
 	}

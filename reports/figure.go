@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"math"
 	"slices"
 
 	"quorumlab/checker/history"
@@ -127,4 +128,12 @@ func mapOf[T, U any](list []T, convert func(T) U) (converted []U) {
 		converted = append(converted, convert(element))
 	}
 	return converted
+}
+
+// confidenceInterval returns the 95% Wilson score interval of a probability.
+func confidenceInterval(successes, trials int) (low, high float64) {
+	const z = 1.96
+	n, hits := float64(trials), float64(successes)
+	center, radius := (hits+z*z/2)/(n+z*z), z/(n+z*z)*math.Sqrt(hits*(n-hits)/n+z*z/4)
+	return max(0, center-radius), min(1, center+radius)
 }

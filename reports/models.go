@@ -33,7 +33,7 @@ const (
 	maxSequentialSteps   = 30_000
 	// The order of the commits proves a history of transfers right without a search, and a single transfer refutes a
 	// design more clearly than thousands do.
-	maxTransferSteps = 100_000
+	maxTransferSteps = 20_000
 )
 
 // maxCausalOperations is the length of the longest history that is checked for causal consistency, which takes minutes

@@ -49,9 +49,10 @@ var outcomesByGravity = []string{
 
 func gravity(outcome string) int { return slices.Index(outcomesByGravity, outcome) }
 
-// outcomeOf classifies the only transaction of the run of s, whose figures are f. names holds those of the nodes.
+// outcomeOf classifies the only transaction of the run of s, whose figures are f, by its state at the end of the
+// fault that meets it. names holds those of the nodes.
 func (s *sample) outcomeOf(t *measure.Transaction, f *transferFigures, names []string) string {
-	end := min(max(s.during.To, s.during.From+s.deadline), s.end) - 1
+	end := min(max(f.metFault.To, f.metFault.From+s.deadline), s.end) - 1
 	blocked := measure.HoldersAt(t.Locks, end, 0)
 	hasFinished := func(node protocols.NodeID) bool {
 		return !slices.Contains(blocked, node) && !slices.ContainsFunc(s.faults, func(f faultlog.FaultSpan) bool {
@@ -84,11 +85,19 @@ func (s *sample) outcomeOf(t *measure.Transaction, f *transferFigures, names []s
 // summarizeOutcomes returns the outcome for each failure and stage that the row's aimed runs have met, in their order.
 func (r *Row) summarizeOutcomes() (outcomes []Outcome) {
 	for _, phase := range r.Phases {
+		var longest float64
+		for _, s := range r.aimedSamples(phase.Name) {
+			longest = max(longest, s.metFault.Seconds())
+		}
+		// Any design may wait out a brief fault. That says nothing beside a long one.
+		isTelling := func(s *sample) bool {
+			return s.outcome != "" && (2*s.metFault.Seconds() >= longest || gravity(s.outcome) >= gravity(outcomeStaysHalf))
+		}
 		for _, stage := range stages {
 			o := Outcome{Failure: phase.Name, Stage: stage}
 			for i := range r.aimed {
 				run := &r.aimed[i]
-				if run.aim.failure != phase.Name || run.aim.stage != stage || len(run.samples[0].faults) == 0 {
+				if run.aim.failure != phase.Name || run.aim.stage != stage || !isTelling(&run.samples[0]) {
 					continue
 				}
 				// The last of equally bad steps of one transfer shows best what the stage means.

@@ -159,7 +159,7 @@ func (q *Question) showsMeasure(name string) bool {
 		case c.Value == nil:
 			return false
 		case q.Name == questionTransfers || slices.Contains(transferMeasures, name):
-			return q.Name == questionTransfers && slices.Contains(transferMeasures, name)
+			return q.Name == questionTransfers && (slices.Contains(transferMeasures, name) || name == measureLost && *c.Value > 0 && !row.cell(measureHalfVisible).IsForEver)
 		case name == measureLost || name == measureStale:
 			return row.Targets == nil || *c.Value > 0 && row.cell(measureConsistency).Limit == nil
 		case name == measureRead:

@@ -184,7 +184,7 @@ func TestVisibilityCurves(t *testing.T) {
 			t.Errorf("%s does not rise to 100%%: %+v", row.ID, curve)
 		}
 	}
-	if low, high := (VisibilityBucket{Reads: 100, Fresh: 90}).confidenceInterval(); formatNumber(100*low) != "82.6" || formatNumber(100*high) != "94.5" {
+	if low, high := confidenceInterval(90, 100); formatNumber(100*low) != "82.6" || formatNumber(100*high) != "94.5" {
 		t.Errorf("90 of 100: from %v to %v", low, high)
 	}
 }

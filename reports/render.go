@@ -56,6 +56,7 @@ func (r *Report) writeTemplate(w io.Writer, title i18n.Message, name string, dat
 		"barOf":       func(c TableCell) *float64 { return c.bar },
 		"groupsOf":    (*Table).groups,
 		"rowOf":       func(c TableCell) *RowReport { return c.row },
+		"linkTo":      func(q *Question) i18n.Message { return i18n.New("report.question." + q.Name) },
 		"describeBug": describeBug,
 	}).Parse(reportTemplate))
 	var body strings.Builder

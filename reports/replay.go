@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
@@ -32,18 +33,19 @@ func (m *Measurements) writeReplay(ctx context.Context, w *rowWriter, q *Questio
 	shown, stage := q.chooseReplay(report)
 	worst := worstSample(w.row.Phases[shown].samples)
 	var runs []spec.Run
+	takesWrites := true
 	for _, design := range slices.DeleteFunc([]*RowReport{report, q.bestOther(report)}, func(row *RowReport) bool { return row == nil }) {
 		row := find(m.rows, func(row *Row) bool { return row.ID == design.ID })
 		run := row.withNamedLeader(w.lab, *row.Phases[shown].Run, worst.leader)
 		if o := design.outcome(row.Phases[shown].Name, stage); o != nil {
 			run = *o.worst.Run
 		} else if p, isKnown := row.somePlacement(); isKnown && len(run.Random) > 0 && q.Name == questionTransfers {
-			run = newProbe(run, p)
+			run = newProbe(run, p, failureStart(&run))
 		}
 		run.Name, run.Title = row.ID, render.In(w.lang, row.Title)
-		runs = append(runs, run)
+		runs, takesWrites = append(runs, run), takesWrites && isKeyValue(&run) && !slices.Contains(design.Unsupported, history.Write) && design.Family != familyBASE
 	}
-	if len(runs[0].Random) > 0 && !slices.ContainsFunc(runs, func(run spec.Run) bool { return !isKeyValue(&run) }) {
+	if len(runs[0].Random) > 0 && takesWrites {
 		if err := replaceStreams(ctx, w.lab, runs, worst); err != nil {
 			return err
 		}
@@ -52,7 +54,7 @@ func (m *Measurements) writeReplay(ctx context.Context, w *rowWriter, q *Questio
 	if stage != "" {
 		seed = m.seeds[0]
 	}
-	_, report.ReplayPage, err = w.writeExperiment(ctx, "replay", q.Inputs.Title, seed, runs...)
+	_, report.ReplayPage, err = w.writeExperiment(ctx, "replay", q.Inputs.Title, seed, 0, runs...)
 	return err
 }
 
@@ -76,18 +78,19 @@ func (q *Question) chooseReplay(report *RowReport) (phase int, stage string) {
 // writeOutcomes writes the experiment for each cell of the table of outcomes, and records its paths.
 func (w *rowWriter) writeOutcomes(ctx context.Context, report *RowReport) (err error) {
 	for _, o := range pointersTo(report.Outcomes) {
-		run := *o.worst.Run
+		run, s := *o.worst.Run, &o.worst.samples[0]
 		run.Name, run.Title = w.row.ID, render.In(w.lang, report.Title)
 		title := i18n.New("report.finding.cause", "Where", i18n.List(w.row.describeFailure(o.Failure), i18n.New("report.stage."+o.Stage)), "Cause", o.tableCell().Text)
-		if o.ScenarioFile, o.ReplayPage, err = w.writeExperiment(ctx, o.Failure+"-"+o.Stage, title, o.worst.samples[0].seed, run); err != nil {
+		if o.ScenarioFile, o.ReplayPage, err = w.writeExperiment(ctx, o.Failure+"-"+o.Stage, title, s.seed, time.Duration(s.metFault.From), run); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// writeExperiment writes one run, or two side by side, as a scenario and as a page with the given name. It returns their paths.
-func (w *rowWriter) writeExperiment(ctx context.Context, name string, title i18n.Message, seed uint64, runs ...spec.Run) (file, page string, err error) {
+// writeExperiment writes one run, or two side by side, as a scenario and as a page with the given name, which opens as
+// site.WriteReplay does with the time at. It returns their paths.
+func (w *rowWriter) writeExperiment(ctx context.Context, name string, title i18n.Message, seed uint64, at time.Duration, runs ...spec.Run) (file, page string, err error) {
 	for i := range runs {
 		runs[i].Level, runs[i].Beside = spec.Values, ""
 	}
@@ -104,7 +107,7 @@ func (w *rowWriter) writeExperiment(ctx context.Context, name string, title i18n
 	if err := w.create(file, textWriter(scenario.YAML())); err != nil {
 		return "", "", err
 	}
-	return file, page, w.create(page, func(out io.Writer) error { return site.WriteReplay(tree, w.lang, out) })
+	return file, page, w.create(page, func(out io.Writer) error { return site.WriteReplay(tree, at, w.lang, out) })
 }
 
 // withNamedLeader returns a copy of one of the row's runs in which the named node leads, if the report may choose that.

@@ -82,7 +82,8 @@ type RowReport struct {
 	Leaders []string `json:"leaders,omitempty"`
 	// CAP is "CP", "AP" or "neither", or "" if the runs do not show it.
 	CAP string `json:"cap"`
-	// Family is "ACID" if transactions are meant to be isolated, and "BASE" if they are not. It is "" in the question on replicas.
+	// Family is "ACID" if transactions are meant to be isolated, and "BASE" if they are not. It is "" if
+	// neither fits, and in the question on replicas.
 	Family string `json:"family,omitempty"`
 	// Outcomes says what happens to one transfer if each failure comes at each of its stages.
 	Outcomes []Outcome `json:"outcomes,omitempty"`

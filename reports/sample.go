@@ -65,6 +65,8 @@ type sample struct {
 	// lostIDs holds the IDs of the acknowledged writes that were lost, in order.
 	lostIDs    []int
 	lostWrites LostWritesReport
+	// hasHalted and hasUntracedWrites say why more may be lost; see record.GroundTruth.
+	hasHalted, hasUntracedWrites bool
 	// lostAt is when the first of them was acknowledged.
 	lostAt int64
 	// isCopyGone is true if some of them are lost because no running node has a copy.
@@ -316,7 +318,9 @@ func (s *sample) measureNodes(result *runner.Result) {
 	if truth == nil {
 		return
 	}
-	s.decidedTxns, s.mixedTxns = measure.CountOutcomes(truth.Decisions)
+	if s.decidedTxns, s.mixedTxns = measure.CountOutcomes(truth.Decisions); s.isSharded && s.promise.family() == familyBASE {
+		s.mixedTxns, s.inDoubt = 0, nil // It aborts by undoing what has committed, and its reservations block nobody.
+	}
 	if truth.LostKnown {
 		s.lostIDs = truth.Lost    // A last read that misses a write may only be stale.
 		if s.hasPlayedAllFaults { // No node is still to return.
@@ -326,7 +330,7 @@ func (s *sample) measureNodes(result *runner.Result) {
 		s.lostWrites.Lost, s.lostWrites.InspectedRuns = len(s.lostIDs), 1
 	}
 	if !s.hasCountedAllLosses(result) {
-		s.lostWrites.UnsettledRuns = 1
+		s.lostWrites.UnsettledRuns, s.hasHalted, s.hasUntracedWrites = 1, truth.HasHalted, truth.HasUntracedWrites
 	}
 	s.replicaFigures, s.transferFigures = s.measureReplicas(truth), s.measureTransfers(result)
 }

@@ -18,9 +18,8 @@ import (
 // leadersToTry returns the nodes at which a report places the leader of a run, one after another. It returns only 0,
 // which places none, if the protocol decides who leads, or if the run is a story that is told as it stands.
 func leadersToTry(run *spec.Run, protocol protocols.Protocol) []protocols.NodeID {
-	isStory := len(run.Random) == 0 && run.Targets == spec.ServiceTargets{}
 	switch fixed := fixedLeaders(run); {
-	case isStory || !protocol.HasLeader() || !protocol.SupportsReconfigure || run.Capabilities().IsOpaque:
+	case isStory(run) || !protocol.HasLeader() || !protocol.SupportsReconfigure || run.Capabilities().IsOpaque:
 		return []protocols.NodeID{0}
 	case fixed != nil:
 		return fixed[:1]
@@ -29,6 +28,8 @@ func leadersToTry(run *spec.Run, protocol protocols.Protocol) []protocols.NodeID
 	}
 	return run.Cluster.Voters()
 }
+
+func isStory(run *spec.Run) bool { return len(run.Random) == 0 && run.Targets == spec.ServiceTargets{} }
 
 // fixedLeaders returns the nodes that the last handover of a run's set-up names. There are several if it names a region.
 func fixedLeaders(run *spec.Run) (nodes []protocols.NodeID) {

@@ -53,7 +53,7 @@ func withStream(lab *scenarios.Lab, run spec.Run, seed uint64) *streamedRun {
 func withPools(run spec.Run) spec.Run {
 	run.Clients = slices.Clone(run.Clients)
 	for i := range run.Clients {
-		if c := &run.Clients[i]; len(c.Nodes) > 1 && !c.IsFinalReader && !run.IsAnchored() {
+		if c := &run.Clients[i]; len(c.Nodes) > 1 && !c.IsFinalReader && !isStory(&run) {
 			c.Pool = cmp.Or(c.Pool, c.Name)
 		}
 	}

@@ -91,7 +91,7 @@ func (r *Row) summarize(models []Model) RowReport {
 	}
 	row.CAP, row.PACELC = r.classify(&row)
 	if r.question == questionTransfers {
-		row.Family, row.Outcomes = r.Phases[0].samples[0].promise.family(), r.summarizeOutcomes()
+		row.Family, row.Outcomes = r.family(), r.summarizeOutcomes()
 	}
 	row.Cells, row.Targets = r.checkTargets(&row)
 	row.explain()

@@ -35,8 +35,8 @@ func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
 	}
 	cells := []Cell{
 		r.loadCell(report, targets != spec.ServiceTargets{}),
-		r.latencyCell(report, measureRead, targets.ReadLatency, history.Read),
-		r.latencyCell(report, measureWrite, targets.WriteLatency, r.writeKinds()...),
+		r.latencyCell(measureRead, targets.ReadLatency, history.Read),
+		r.latencyCell(measureWrite, targets.WriteLatency, r.writeKinds()...),
 		r.outageCell(millisOf(targets.Outage)),
 		r.inDoubtCell(report),
 		r.lostCell(targets.LostWrites),
@@ -44,7 +44,7 @@ func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
 		r.consistencyCell(report, targets.Consistency),
 		r.worstCell(measureSoftState, r.eachRun, func(s *sample) *float64 { return s.softStateMillis }),
 		r.convergenceCell(millisOf(targets.Convergence)),
-		r.latencyCell(report, measureTransfer, targets.TransferLatency, r.transferKind()),
+		r.latencyCell(measureTransfer, targets.TransferLatency, r.transferKind()),
 		r.allOrNothingCell(targets.AllOrNothing),
 		r.halfVisibleCell(millisOf(targets.HalfVisible)),
 		r.lockedCell(millisOf(targets.Locked)),
@@ -56,7 +56,7 @@ func (r *Row) checkTargets(report *RowReport) ([]Cell, *TargetReport) {
 		c := &cells[i]
 		for _, phase := range append(slices.Clip(r.Phases), *r.healthyPhase()) {
 			for _, s := range phase.samples {
-				c.doubt(phase.hasFaults() && (!s.hasPlayedAllFaults || len(s.faults) == 0), "unplayed")
+				c.doubt(c.Measure != measureLoad && phase.hasFaults() && (!s.hasPlayedAllFaults || len(s.faults) == 0), "unplayed")
 				c.doubt(s.isLeaderMisplaced, "leader")
 			}
 		}
@@ -159,9 +159,6 @@ func (r *Row) loadCell(report *RowReport, hasTargets bool) Cell {
 	return c
 }
 
-// servedRequestsMin is the number of requests from which a share says something.
-const servedRequestsMin = 10
-
 // servedCell returns the lowest percentage of a place's requests that have succeeded during a partition that has not cut it off.
 // In the question on transfers only those count. limit may be nil.
 func (r *Row) servedCell(limit *network.Probability) Cell {
@@ -175,7 +172,10 @@ func (r *Row) servedCell(limit *network.Probability) Cell {
 		measure.Share
 	}
 	var pools []pool
+	hasPartition := false
 	r.eachSample(func(phase *Phase, s *sample) {
+		hasPartition = hasPartition || hasFault(s.faults, sim.FaultPartition)
+		c.doubt(hasFault(s.faults, sim.FaultPartition) && s.isEveryPlaceGivenUp(), "given-up")
 		for k := range s.places {
 			p := &s.places[k]
 			if !hasFault(s.faults, sim.FaultPartition) || !p.isInLargestSide || p.isGivenUp() {
@@ -194,12 +194,15 @@ func (r *Row) servedCell(limit *network.Probability) Cell {
 		}
 	})
 	for _, p := range pools {
-		if p.Total > 0 {
-			c.offer(figure{value: *mean(100*p.Answered, p.Total), place: p.place.name, cause: p.sample.explainUnserved(p.place, p.at), moment: p.moment})
-			c.doubt(p.Total < servedRequestsMin, "requests")
+		if p.Total == 0 {
+			continue
 		}
+		low, high := confidenceInterval(p.Answered, p.Total)
+		c.offer(figure{value: *mean(100*p.Answered, p.Total), place: p.place.name, cause: p.sample.explainUnserved(p.place, p.at), moment: p.moment})
+		c.atBest = new(min(100*high, *cmp.Or(c.atBest, new(100.0))))
+		c.doubt(limit != nil && p.Answered < p.Total && 100*low < *c.Limit, "chance")
 	}
-	c.doubt(pools == nil, "no-partition")
+	c.doubt(!hasPartition, "no-partition")
 	return c
 }
 
@@ -227,23 +230,24 @@ func (r *Row) writeKinds() []history.Kind {
 }
 
 // latencyCell returns the highest percentile of the latency of one of the kinds at any place. target may be nil.
-func (r *Row) latencyCell(report *RowReport, name string, target *spec.LatencyTarget, kinds ...history.Kind) Cell {
+func (r *Row) latencyCell(name string, target *spec.LatencyTarget, kinds ...history.Kind) Cell {
 	c, goal := newCell(name, nil), *cmp.Or(target, &spec.LatencyTarget{Percentile: spec.Median})
 	if target != nil {
 		c.Limit = millisOf(&goal.Limit)
 	}
 	c.target = describeLatencyTarget(goal, c.Limit)
 	for _, kind := range kinds {
-		c.offerLatency(report, r.healthyPhase(), waitKey{beforeFault, kind, name == measureTransfer}, goal.Percentile)
+		c.offerLatency(r.healthyPhase(), waitKey{beforeFault, kind, name == measureTransfer}, goal.Percentile)
 		for p := range r.Phases {
 			if goal.DuringFailure && r.Phases[p].hasFaults() {
-				c.offerLatency(report, &r.Phases[p], waitKey{duringFault, kind, name == measureTransfer}, goal.Percentile)
+				c.offerLatency(&r.Phases[p], waitKey{duringFault, kind, name == measureTransfer}, goal.Percentile)
 			}
 		}
 	}
 	r.eachSample(func(_ *Phase, s *sample) {
 		c.doubt(goal.DuringFailure && s.isEveryPlaceGivenUp(), "given-up")
 	})
+	c.doubt(name == measureTransfer && c.Value == nil, "transfers")
 	c.doubt(goal.DuringFailure && !slices.ContainsFunc(r.Phases, Phase.hasFaults), "no-failure")
 	return c
 }
@@ -253,7 +257,7 @@ const ownPercentileFactor = 5
 
 // offerLatency offers a percentile of the selected requests at each place: of all runs with the same leader together,
 // and of each single run that has enough of them.
-func (c *Cell) offerLatency(report *RowReport, phase *Phase, key waitKey, percentile network.Probability) {
+func (c *Cell) offerLatency(phase *Phase, key waitKey, percentile network.Probability) {
 	type pool struct {
 		first *sample
 		place *place
@@ -263,7 +267,7 @@ func (c *Cell) offerLatency(report *RowReport, phase *Phase, key waitKey, percen
 		sorted := slices.Sorted(slices.Values(p.waits))
 		rank := (int64(len(sorted))*int64(percentile) + int64(network.Certain) - 1) / int64(network.Certain)
 		f := figure{value: toMillis(sorted[rank-1]), isLowerBound: sorted[rank-1] == history.Never, place: p.place.name}
-		f.cause, f.moment = p.first.explainLatency(report, p.place, key, f.isLowerBound), moment{phase, p.first, p.place.slowest[key].at}
+		f.cause, f.moment = p.first.explainLatency(p.place, key, f.isLowerBound), moment{phase, p.first, p.place.slowest[key].at}
 		c.offer(f)
 	}
 	needed := int(math.Ceil(float64(network.Certain) / float64(cmp.Or(network.Certain-percentile, network.Certain))))
@@ -272,7 +276,7 @@ func (c *Cell) offerLatency(report *RowReport, phase *Phase, key waitKey, percen
 		s := &phase.samples[i]
 		for k := range s.places {
 			p := &s.places[k]
-			if key.period == duringFault && p.isGivenUp() || !slices.Contains(p.kinds, key.kind) {
+			if key.period == duringFault && p.isGivenUp() || !slices.Contains(p.kinds, key.kind) || key.isAcross && !s.hasTransferredAcross(key.kind) {
 				continue
 			}
 			c.doubt(key.period == duringFault && p.missesFault, "requests")
@@ -305,6 +309,9 @@ func (r *Row) lostCell(limit *int) Cell {
 		}
 		c.doubt(isIdle(phase.samples), "requests")
 		c.requirePromise(s, limit == nil || *limit > 0 || s.promise.keepsWrites)
+		c.doubt(s.hasHalted, "halted")
+		c.doubt(s.hasUntracedWrites, "untraced")
+		c.doubt(s.lostWrites.InspectedRuns == 0, "opaque")
 		c.doubt(isOpen, "unsettled")
 	})
 	return c

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"quorumlab/checker/faultlog"
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/protocols/i18n"
@@ -20,15 +21,17 @@ type transferFigures struct {
 	// locked for one. Both end with the run at the latest.
 	half, locked measure.Window
 	lockedNode   string
-	// isStillLocked is true if that lock has outlasted the run.
-	isStillLocked bool
+	// isLockedForEver is true if that lock has outlasted the run, long after the last fault had begun or ended.
+	isLockedForEver bool
 	// brokenAt is when one was split, or else when half of one became visible that never settled, or 0.
 	brokenAt int64
 	isSplit  bool
 	// undoneAt is when a change that clients could read was first undone, or 0.
 	undoneAt int64
-	// outcome is that of the only one, if there is only one.
+	// outcome is that of the only one, if there is only one and a fault has met it.
 	outcome string
+	// metFault is the period of the fault that has met that one.
+	metFault measure.Window
 }
 
 // measureTransfers returns the figures of a run with a ground truth.
@@ -54,7 +57,7 @@ func (s *sample) measureTransfers(result *runner.Result) (f transferFigures) {
 		}
 		for _, lock := range t.Locks {
 			if w := (measure.Window{From: lock.From, To: min(lock.To, s.end)}); w.Seconds() > f.locked.Seconds() {
-				f.locked, f.lockedNode, f.isStillLocked = w, result.Run.Cluster.Nodes[lock.Node-1].Name, lock.To == history.Never
+				f.locked, f.lockedNode, f.isLockedForEver = w, result.Run.Cluster.Nodes[lock.Node-1].Name, isLasting(lock.Window)
 			}
 		}
 		if t.SplitAt > 0 && !f.isSplit {
@@ -62,7 +65,11 @@ func (s *sample) measureTransfers(result *runner.Result) (f transferFigures) {
 		}
 		f.undoneAt = cmp.Or(f.undoneAt, t.UndoneAt)
 	}
-	if f.hasTransactions = len(transactions) > 0; len(transactions) == 1 {
+	if f.hasTransactions = len(transactions) > 0; len(transactions) != 1 {
+		return f
+	}
+	if met := find(s.faults, func(f *faultlog.FaultSpan) bool { return int64(f.From) >= transactions[0].StartedAt }); met != nil {
+		f.metFault = windowOf(*met)
 		f.outcome = s.outcomeOf(&transactions[0], &f, result.Run.Cluster.Names())
 	}
 	return f
@@ -72,11 +79,19 @@ func (s *sample) measureTransfers(result *runner.Result) (f transferFigures) {
 // Every transaction of a design that has only one database counts.
 func (s *sample) isAcross(op *measure.Operation) bool {
 	keys := mapOf(op.MicroOps, func(m history.MicroOp) string { return m.Key })
-	if op.Kind == history.Transfer && (op.Swapped || op.Outcome != history.OK) {
+	if op.Kind == history.Transfer && (op.Swapped || op.Wait() == history.Never) {
 		keys = []string{op.Key, op.To}
 	}
 	owner := s.promise.Owner
 	return len(keys) > 0 && (owner == nil || slices.ContainsFunc(keys, func(key string) bool { return owner(key) != owner(keys[0]) }))
+}
+
+// hasTransferredAcross reports whether a transaction of the kind has changed several databases before the faults. Without
+// funds or with all accounts in one database, none does.
+func (s *sample) hasTransferredAcross(kind history.Kind) bool {
+	return slices.ContainsFunc(s.places, func(p place) bool {
+		return slices.ContainsFunc(p.waits[waitKey{beforeFault, kind, true}], func(wait int64) bool { return wait != history.Never })
+	})
 }
 
 // transferKind returns the kind of request that the question on transfers is about: transfers, or else transactions on lists.
@@ -85,6 +100,15 @@ func (r *Row) transferKind() history.Kind {
 		return history.Txn
 	}
 	return history.Transfer
+}
+
+// family returns RowReport.Family. A design without transactions has none, and neither has a store that only replicates them loosely.
+func (r *Row) family() string {
+	family := r.Phases[0].samples[0].promise.family()
+	if !r.hasKind(r.transferKind()) || family == familyBASE && !r.IsCommitProtocol {
+		return ""
+	}
+	return family
 }
 
 func (r *Row) hasKind(kind history.Kind) bool {
@@ -103,6 +127,7 @@ func (r *Row) transferCell(name string, limit *float64, measure func(c *Cell, ph
 		// One database changes both accounts in one step.
 		if s.hasTransactions || !s.isSharded && r.hasKind(r.transferKind()) {
 			measure(&c, phase, s)
+			c.doubt(phase.isUnaimed, "unaimed")
 		}
 	})
 	c.doubt(c.Value == nil, "transfers")
@@ -118,19 +143,21 @@ func (r *Row) allOrNothingCell(isTarget bool) Cell {
 			cause = "split"
 		case s.brokenAt > 0:
 			cause = "half-for-ever"
+		case !s.isSharded && s.lostIDs != nil && (!s.isCopyGone || s.electedAt > 0):
+			cause, at = "unsettled", max(s.lostAt, s.during.From)
 		case slices.Contains(s.expectedViolations, "booked-once"), slices.Contains(s.expectedViolations, "settled"):
 			cause, at = "unsettled", s.end
 		}
 		c.offerHarm(cause, moment{phase, s, at})
-		c.requirePromise(s, s.promise.coversAllOrNothing() || !s.isSharded && s.promise.lapse == "")
+		c.requirePromise(s, s.isSharded && s.promise.coversAllOrNothing() || !s.isSharded && s.promise.keepsWrites)
 	})
 }
 
 // halfVisibleCell returns the longest time for which half a transfer was visible.
 func (r *Row) halfVisibleCell(limit *float64) Cell {
 	return r.transferCell(measureHalfVisible, limit, func(c *Cell, phase *Phase, s *sample) {
-		f := figure{value: toMillis(s.half.To - s.half.From), moment: moment{phase, s, s.half.From}, cause: i18n.New("report.cause.half")}
-		if f.isLowerBound = s.half.To == s.end && s.brokenAt > 0; f.isLowerBound {
+		f := figure{value: toMillis(s.half.To - s.half.From), moment: moment{phase, s, (s.half.From + s.half.To) / 2}, cause: i18n.New("report.cause.half")}
+		if f.isLowerBound = s.half.To == s.end; f.isLowerBound && s.brokenAt > 0 {
 			f.isForEver, f.at = true, s.brokenAt
 		}
 		if s.isSplit {
@@ -147,7 +174,7 @@ func (r *Row) halfVisibleCell(limit *float64) Cell {
 func (r *Row) lockedCell(limit *float64) Cell {
 	return r.transferCell(measureLocked, limit, func(c *Cell, phase *Phase, s *sample) {
 		c.offer(figure{
-			value: toMillis(s.locked.To - s.locked.From), isLowerBound: s.isStillLocked,
+			value: toMillis(s.locked.To - s.locked.From), isLowerBound: s.locked.To == s.end, isForEver: s.isLockedForEver,
 			moment: moment{phase, s, s.locked.To - 1}, cause: i18n.New("report.cause.locked", "Node", s.lockedNode),
 		})
 	})

@@ -266,6 +266,14 @@ func TestVerdictFollowsFromPromiseAndRuns(t *testing.T) {
 	}
 }
 
+// A declined transfer is quick, but says nothing about one that moves money.
+func TestTransfersWithoutFundsMeetNoTarget(t *testing.T) {
+	row := summarizeScenario(t, `{name: poor, protocol: twopc, workload: {random: {rate: 2/s, keys: 9, mix: {transfer: 1}}}, until: 9s, targets: {transfer-latency: 1s}}`, 1).Rows[0]
+	if !row.Targets.Describe().Has("report.doubt.transfers") {
+		t.Errorf("%s: %s", row.Targets.Status, row.Targets.Describe())
+	}
+}
+
 func TestBuiltInTransfers(t *testing.T) {
 	q := fullComparison(t).report.Questions[1]
 	for _, row := range q.rows {
@@ -314,6 +322,24 @@ func TestMissesLeadToTheirMoments(t *testing.T) {
 		}
 		if misses == 0 {
 			t.Errorf("%d targets are missed", misses)
+		}
+	}
+}
+
+// Each of these once met its targets.
+func TestNothingHidesAMissOfTransfers(t *testing.T) {
+	r := summarizeScenario(t, `{name: hidden, protocol: twopc, parameters: {ranges: "b,c"}, cluster: {tick: 100ms}, clients: [{at: n1}], until: 22s,
+		initial: {b: 999, c: 999}, workload: {random: {rate: 1/s, keys: [b, c], mix: {transfer: 1}}}, targets: {locked: 5s}, runs: {
+		harmless-fault-first: {timeline: [{at: 3s, crash: n2, for: 500ms}, {at: 10s, crash: n1, for: 10s}]},
+		narrated: {timeline: [{at: 10s, crash: n1, for: 10s}, {say: The coordinator is down.}]},
+		own-trigger: {targets: {locked: 1m}, timeline: [{at: 3s, on: {note: voted, count: 2}, crash: n1}]},
+		payee-gone: {protocol: bank, parameters: {transfers: outbox}, targets: {all-or-nothing: true}, timeline: [{at: 3s, crash: n3}]}}}`, 1)
+	replicated := summarizeScenario(t, `{name: loose, protocol: primarybackup, parameters: {replication: async, takeover: timeout}, until: 16s, initial: {b: 99, c: 99},
+		workload: {random: {rate: 2/s, keys: [b, c], mix: {transfer: 1}}}, timeline: [{at: 3s, partition: {isolate: n1}, for: 8s}], targets: {all-or-nothing: true},
+		runs: {undone: {}, left-behind: {timeline: [{at: 3s, partition: {isolate: n1}, for: 8s}, {at: 7s, crash: n1}]}}}`, 1)
+	for _, row := range append(r.Rows, replicated.Rows...) {
+		if row.Targets.Status != verdict.Violated {
+			t.Errorf("%s: %s", row.ID, row.Targets.Describe())
 		}
 	}
 }

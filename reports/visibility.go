@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -145,13 +144,4 @@ func (r *Row) summarizeVisibility() []VisibilityBucket {
 		}
 	}
 	return buckets
-}
-
-// confidenceInterval returns the 95% Wilson score interval of the probability that a read in this
-// bucket sees the write.
-func (b VisibilityBucket) confidenceInterval() (low, high float64) {
-	const z = 1.96
-	n, fresh := float64(b.Reads), float64(b.Fresh)
-	center, radius := (fresh+z*z/2)/(n+z*z), z/(n+z*z)*math.Sqrt(fresh*(n-fresh)/n+z*z/4)
-	return max(0, center-radius), min(1, center+radius)
 }

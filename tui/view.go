@@ -234,7 +234,7 @@ func (m *Model) usefulKeys() []string {
 	case m.focus == panelNodes:
 		keys = "s " + keys
 	case t.IsAboutTransfers():
-		keys = "h r d w z right m e"
+		keys = "h r d w e z right m"
 	case t.IsPlayground() && len(t.Branch().Interventions) == 0:
 		keys = "p w r c d m"
 	case t.IsPlayground() && len(t.Branch().FaultsAt(t.Step()).Down) > 0:

@@ -18,7 +18,7 @@ type Transaction struct {
 	// Participants lists the nodes that store the keys which it changes.
 	Participants []protocols.NodeID
 	// Half lists the periods in which clients could read one participant's keys with its changes, and another's without them.
-	// Keys that are locked, or whose node does not run, cannot be read.
+	// Locked keys cannot be read. A node that does not run counts with what it last showed, unless it holds the keys.
 	Half []Window
 	// Locks lists the periods in which a running participant kept readers waiting.
 	Locks []Hold

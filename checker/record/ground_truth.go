@@ -38,8 +38,8 @@ type GroundTruth struct {
 	// HasHalted is true if the cluster, or one of its shards, has not gone on after a crash, or does not show its data. What its
 	// disks hold is then unknown, so Lost has only the writes that were lost before.
 	HasHalted bool
-	// BeyondSurvivors lists, for a cluster that has halted, acknowledged changes that no running node has. They are lost
-	// if the other nodes never return.
+	// BeyondSurvivors lists, acknowledged changes that no running node has, and that Lost lacks. They are lost if the
+	// other nodes never return.
 	BeyondSurvivors []int
 }
 
@@ -59,7 +59,9 @@ type truthRecorder struct {
 	// entries follows the log entry of each request. The node of its keys is 0.
 	entries map[requestAtNode]*appliedEntry
 	// undone lists those of them that some node has discarded.
-	undone       []*appliedEntry
+	undone []*appliedEntry
+	// restoredAt is when a node last took a snapshot for its state, which may hold entries that it has not applied itself.
+	restoredAt   time.Duration
 	transactions transactionMeter
 }
 
@@ -125,6 +127,9 @@ func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
 			if e.Kind == protocols.Leading {
 				t.electedAt = step.Time
 			}
+			if e.Kind == protocols.Restored {
+				t.restoredAt = step.Time
+			}
 			if e.Kind == protocols.Decided || e.Kind == protocols.Heuristic {
 				t.truth.Decisions = append(t.truth.Decisions, measure.Decision{Transaction: e.Slot, Commit: e.Text == protocols.Commit})
 			}
@@ -158,14 +163,23 @@ func (t *truthRecorder) recordEntry(w *sim.World, step *sim.Step, note *protocol
 	}
 }
 
+// indexIn returns the index of the entry's operation, or -1 unless that has changed data and was acknowledged.
+func (e *appliedEntry) indexIn(ops history.History) int {
+	return slices.IndexFunc(ops, func(op history.Operation) bool {
+		return op.Session == uint64(e.session) && op.Invoke < int64(e.ackedAt) && int64(e.ackedAt) <= op.Return && hasChangedData(&op)
+	})
+}
+
+// hasChangedData reports whether an operation has certainly done so.
+func hasChangedData(op *history.Operation) bool {
+	return op.Outcome == history.OK && (op.MayWrite() || op.Swapped || slices.ContainsFunc(op.MicroOps, func(m history.MicroOp) bool { return !m.Read }))
+}
+
 // findUndoneWrites records the acknowledged operations whose entries no node has kept.
 func (t *truthRecorder) findUndoneWrites(ops history.History) {
 	t.truth.UndoneAt = map[int]time.Duration{}
 	for _, entry := range t.undone {
-		i := slices.IndexFunc(ops, func(op history.Operation) bool {
-			return op.Session == uint64(entry.session) && op.Outcome == history.OK && op.Invoke < int64(entry.ackedAt) && int64(entry.ackedAt) <= op.Return
-		})
-		if i >= 0 && len(entry.holders) == 0 && (ops[i].MayWrite() || ops[i].Swapped) {
+		if i := entry.indexIn(ops); i >= 0 && len(entry.holders) == 0 {
 			t.truth.UndoneAt[ops[i].ID] = entry.undoneAt
 			t.truth.Lost = append(t.truth.Lost, ops[i].ID)
 		}
@@ -189,19 +203,27 @@ func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
 		return
 	}
 	store, ok := narrate.StoreOf(machine.Node).(*kv.KV)
-	before := t.values[step.Node-1]
-	if !ok || before != nil && maps.Equal(before, store.Values) {
+	known := t.values[step.Node-1]
+	if !ok || known != nil && maps.Equal(known, store.Values) {
 		return
+	}
+	if known == nil {
+		known = map[string]string{}
+		t.values[step.Node-1] = known
 	}
 	changed := map[string]history.Value{}
 	for key, value := range store.Values {
-		if old, had := before[key]; !had || old != value {
-			changed[key] = history.Some(value)
+		if old, had := known[key]; !had || old != value {
+			changed[key], known[key] = history.Some(value), value
 		}
 	}
-	for key := range before {
+	for key := range known {
+		if len(known) == len(store.Values) {
+			break
+		}
 		if _, has := store.Values[key]; !has {
 			changed[key] = history.Value{}
+			delete(known, key)
 		}
 	}
 	name := w.Setup().Name(step.Node)
@@ -210,7 +232,6 @@ func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
 		update := measure.ReplicaValue{At: int64(step.Time), Node: name, Key: key, Value: changed[key], Applied: applied[key]}
 		t.truth.ReplicaValues = append(t.truth.ReplicaValues, update)
 	}
-	t.values[step.Node-1] = maps.Clone(store.Values)
 }
 
 // appliedValues returns, by key, the values in the writes that a node has applied in a step.
@@ -247,6 +268,8 @@ func (t *truthRecorder) finish(r *Recording) *GroundTruth {
 		t.findDiscardedWrites(r, halt)
 		if t.truth.HasHalted {
 			t.truth.BeyondSurvivors = writesBeyondSurvivors(r, replicas)
+		} else {
+			t.truth.BeyondSurvivors = t.transactionsLeftBehind(r)
 		}
 	}
 	t.findSplitTransactions(r.History)
@@ -273,7 +296,7 @@ func (t *truthRecorder) haltTime(r *Recording) int64 {
 	}
 	for _, f := range r.Faults {
 		isLaterWrite := func(op history.Operation) bool {
-			return op.MayWrite() && op.Outcome == history.OK && op.Invoke > int64(f.From)
+			return hasChangedData(&op) && op.Invoke > int64(f.From)
 		}
 		if f.Kind == sim.FaultCrash && f.From >= t.electedAt && !slices.ContainsFunc(r.History, isLaterWrite) {
 			return int64(f.From)

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/sim"
@@ -67,5 +68,24 @@ func writesBeyondSurvivors(r *Recording, survivors []Replica) (ids []int) {
 			ids = append(ids, op.ID)
 		}
 	}
+	return ids
+}
+
+// transactionsLeftBehind returns the IDs of the acknowledged transactions that only stopped nodes have, although another
+// leader has gone on since. Their values do not identify them, as those of writes do.
+func (t *truthRecorder) transactionsLeftBehind(r *Recording) (ids []int) {
+	if g := r.World.Setup().Guarantees(); g.KeepsWrites || !slices.Contains(g.Waived, property.Linearizable) {
+		return nil // A survivor may have them in its log, and not have applied them yet.
+	}
+	isUp := func(node protocols.NodeID) bool { return r.World.Nodes[node-1].Up }
+	for _, entry := range t.entries {
+		if entry.holders == nil || slices.ContainsFunc(entry.holders, isUp) || entry.ackedAt > t.electedAt || entry.undoneAt == 0 && entry.ackedAt < t.restoredAt {
+			continue
+		}
+		if i := entry.indexIn(r.History); i >= 0 && !r.History[i].MayWrite() {
+			ids = append(ids, r.History[i].ID)
+		}
+	}
+	slices.Sort(ids)
 	return ids
 }

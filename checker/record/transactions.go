@@ -149,7 +149,7 @@ func (t *followedTransaction) record(isRunning []bool, now int64) {
 		case !isHolding && last >= 0:
 			(*holds)[last].To = now
 		}
-		if isRunning[b.node-1] && !b.isReadOnly && (b.isUnisolated || !b.isHeld) {
+		if isRunning := isRunning[b.node-1]; !b.isReadOnly && (b.isUnisolated && (isRunning || !b.isHeld) || isRunning && !b.isHeld) {
 			showsNew, showsOld = showsNew || b.isApplied, showsOld || !b.isApplied
 		}
 	}

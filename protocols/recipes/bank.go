@@ -407,7 +407,7 @@ func (env *Environment) newBank(banks map[string]protocols.NodeID) Bank {
 // simulated nodes. A bank stores accounts, and applies the debits and credits of money transfers.
 func bankRecipe() Recipe {
 	return Recipe{
-		Name: "bank", Standalone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names",
+		Name: "bank", Standalone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names; `protocol: bank` gives every node a bank and a teller, and places accounts by `ranges`",
 		Parameters:    []protocols.Parameter{{Name: "guards", Default: "on", Choices: []string{"on", "off"}, Help: "whether banks check what they already know of a transfer before they act on it"}},
 		SummaryFields: []string{"balances=Balances"},
 		Types: protocols.Types{

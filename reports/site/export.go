@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
+	"time"
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
@@ -110,10 +112,15 @@ func (e *excerpt) writePage(w io.Writer) error {
 const replayViewsMax = 60
 
 // WriteReplay writes a self-contained web page that plays the current run of t, beside the other one if it has one, from
-// one request or fault to the next. The run must have been checked. WriteReplay moves t.
-func WriteReplay(t *stepper.Tree, lang string, w io.Writer) error {
+// one request or fault to the next. It opens with the result of the one at the given time, or at the start if that is 0. The run
+// must have been checked. WriteReplay moves t.
+func WriteReplay(t *stepper.Tree, at time.Duration, lang string, w io.Writer) error {
 	e := &excerpt{Lang: lang, tree: t}
-	page := stagePage(pageData{Recording: e.recordMoments()})
+	r, moments := e.recordMoments(), t.Moments()
+	if next, _ := slices.BinarySearch(moments, at+1); at > 0 && next < len(moments) {
+		r.At = t.Branch().StepAt(moments[next])
+	}
+	page := stagePage(pageData{Recording: r})
 	page.Title, page.Lang = e.render(t.Title()), lang
 	return page.Write(w)
 }

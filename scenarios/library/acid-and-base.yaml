@@ -1,9 +1,9 @@
 name: acid-and-base
 title: ACID and BASE
 about: |
-  A teller at n1 moves 30 from kim's account, in the database n2, to zoe's, in n3. The
-  network fails in the middle. A transaction waits, so that nobody sees half a transfer.
-  The other way is to go on, and to finish later.
+  A teller at n1 moves 30 from kim to zoe. kim asks n2 for her balance, and zoe asks n3.
+  The network fails in the middle. A transaction waits, so that nobody sees half a
+  transfer. The other way is to go on, and to finish later.
 conclusion: >-
   ACID waits rather than show half a transfer. BASE answers, shows it for a while, and
   completes it later.
@@ -95,7 +95,7 @@ runs:
             correct: true
             why: "Her read will miss a transfer that was confirmed before."
       - on: {return: zoe, value: 100}
-        say: "zoe reads 100. That is out of date, but no copy has ever shown half a transfer."
+        say: "zoe reads 100. That is out of date, but n3 would say 100 for kim too. No copy holds half a transfer."
       - {at: 5s, heal: all}
       - on: {return: zoe, value: 130}
         say: "So one word has two meanings. The C of ACID: the data obey their rules. The C of CAP: all copies act as one, and every read is up to date."

@@ -39,8 +39,8 @@ func (b *Branch) allActions() []*action {
 	for i := range b.result.OperationSteps {
 		op := &b.result.History[i]
 		f, request := b.outcomeOf(op.ID), op.DescribeRequest()
-		if op.Kind == history.Transfer && t.IsAboutTransfers() {
-			request = abbreviateTransfer(op)
+		if op.Kind == history.Transfer && (t.IsAboutTransfers() || b.Run.HasNarration()) {
+			request = i18n.New("playground.amount", "Amount", op.Amount, "From", op.Key, "To", op.To)
 		}
 		text := i18n.New("playground.request", "Client", op.Client, "Request", request, "Node", b.firstContact(f))
 		b.actions = append(b.actions, &action{step: f.invokeStep, time: b.Time(f.invokeStep), text: text, request: f, isOwn: slices.Contains(own, op.ID)})

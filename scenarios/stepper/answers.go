@@ -206,11 +206,12 @@ func (b *Branch) missesTransfer(read *history.Operation) bool {
 		if op.Key == read.Key {
 			change = -change
 		}
-		switch {
-		case op.Kind == history.Read || op.Key != read.Key && op.To != read.Key:
+		switch x := b.transactionFor(op.ID); {
+		case op.Kind == history.Read || op.Key != read.Key && op.To != read.Key || op.Invoke > read.Return:
 		case op.Kind != history.Transfer:
 			return false
-		case op.Swapped && op.Return < read.Invoke:
+		case x != nil && x.Applied == nil && (x.UndoneAt < read.Invoke && !x.IsHalfAt(read.Invoke)):
+		case op.Swapped && op.Return < read.Invoke, x != nil && x.SplitAt == 0 && x.UndoneAt == 0 && 0 < x.SettledAt && x.SettledAt < read.Invoke:
 			lowest += change
 			highest += change
 		default:

@@ -45,6 +45,8 @@ func explain(clusters []Cluster, past []sharedAction) i18n.Message {
 			return i18n.Sentences(because(cause, clauses[worst]), because(second, clauses[other]))
 		}
 		return i18n.Sentences(because(cause, i18n.And(clauses...)), remark)
+	case outcomes[other] == Answered && clusters[worst].Tree.accountsOf() != nil: // The cause is only that of one design.
+		return i18n.Sentences(because(cause, clauses[worst]), i18n.New("playground.sentence", "Clause", clauses[other]))
 	case outcomes[other] == Answered && outcome.Gravity() >= Stale.Gravity():
 		if outcome == Lost {
 			clauses[other] = i18n.New("playground.result.kept", "Design", clusters[other].name(2))

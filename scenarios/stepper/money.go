@@ -45,9 +45,9 @@ func (t *Tree) addHolds(n *ValueNode, facts []display.Fact) {
 	}
 }
 
-// abbreviateTransfer returns a text such as "10 b→c", which fits below a node.
+// abbreviateTransfer returns a text such as "b→c: 10", which fits below a node.
 func abbreviateTransfer(op *history.Operation) i18n.Message {
-	return i18n.Plain(fmt.Sprintf("%d %s→%s", op.Amount, op.Key, op.To))
+	return i18n.Plain(fmt.Sprintf("%s→%s: %d", op.Key, op.To, op.Amount))
 }
 
 // describeMoney returns Cluster.Money. A node that is down counts with what it last had.
@@ -89,14 +89,14 @@ const (
 	stateHalf     = "half"
 	stateBlocked  = "blocked"
 	stateReserved = "reserved"
-	stateUnderWay = "under-way"
 	stateWasHalf  = "was-half"
 	stateUndone   = "undone"
+	stateUnderWay = "under-way"
 	stateDone     = "done"
 	stateAborted  = "aborted"
 )
 
-var statesByGravity = []string{stateSplit, stateHalf, stateBlocked, stateReserved, stateUnderWay, stateWasHalf, stateUndone, stateDone, stateAborted}
+var statesByGravity = []string{stateSplit, stateHalf, stateBlocked, stateReserved, stateWasHalf, stateUndone, stateUnderWay, stateDone, stateAborted}
 
 // transferState is what has become of a transfer by the time being viewed.
 type transferState struct {
@@ -123,13 +123,13 @@ func (t *Tree) stateOf(x *measure.Transaction) transferState {
 		return transferState{name: stateBlocked, nodes: blocked}
 	case reserving != nil:
 		return transferState{name: stateReserved, nodes: reserving}
-	case x.SettledAt == 0 || now < x.SettledAt:
+	case (x.SettledAt == 0 || now < x.SettledAt) && now < x.StartedAt+deadline: // Its coordinator may have forgotten it.
 		return transferState{name: stateUnderWay}
-	case x.UndoneAt > 0:
+	case x.UndoneAt > 0 && x.UndoneAt <= now:
 		return transferState{name: stateUndone, length: half}
 	case half >= time.Duration(deadline):
 		return transferState{name: stateWasHalf, length: half}
-	case x.Applied != nil:
+	case x.Applied != nil || x.UndoneAt > 0:
 		return transferState{name: stateDone}
 	}
 	return transferState{name: stateAborted}
@@ -180,8 +180,11 @@ func explainTransfers(clusters []Cluster, past []sharedAction) i18n.Message {
 		}
 		var names, states []i18n.Message
 		for i, c := range clusters {
-			x := c.Tree.transactionOf(s[i])
-			if x == nil || c.Tree.accountsOf() == nil {
+			if !c.Tree.hasHappened(s[i]) || c.Tree.accountsOf() == nil {
+				return i18n.Message{}
+			}
+			x := c.Tree.Branch().transactionFor(s[i].request.operation.ID)
+			if x == nil {
 				return i18n.Message{}
 			}
 			names, states = append(names, c.name(len(clusters))), append(states, c.Tree.stateOf(x).describe("playground.transfer.", c.Tree.NodeNames()))
@@ -194,11 +197,13 @@ func explainTransfers(clusters []Cluster, past []sharedAction) i18n.Message {
 	return i18n.Message{}
 }
 
-// transactionOf returns the latest transaction for a request, or nil. a may be nil.
-func (t *Tree) transactionOf(a *action) *measure.Transaction {
-	for _, x := range slices.Backward(t.transactions()) {
-		if a != nil && x.Operation == a.request.operation.ID {
-			return &x
+// transactionFor returns the last transaction with several participants for an operation of a checked run, or nil.
+func (b *Branch) transactionFor(operation int) *measure.Transaction {
+	if truth := b.result.GroundTruth; truth != nil {
+		for i := range slices.Backward(truth.Transactions) {
+			if truth.Transactions[i].Operation == operation {
+				return &truth.Transactions[i]
+			}
 		}
 	}
 	return nil

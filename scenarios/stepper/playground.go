@@ -257,6 +257,9 @@ func (p Playground) Source(lab *scenarios.Lab, seed uint64, interventions ...tra
 		if !refusal.IsZero() {
 			return nil, refusal
 		}
+		if d.family() == familyBASE && p.Question != QuestionTransfers {
+			return nil, i18n.New("playground.only-transfers", "Design", d.title())
+		}
 		e.designs = append(e.designs, d)
 	}
 	document := slices.Concat(spec.Mapping{"name", PlaygroundName}, e.describeClusters(nil), spec.Mapping{"until", 2 * restTime, "runs", e.describeRuns()})

@@ -113,3 +113,18 @@ func TestNameOfADesignSaysItsVariant(t *testing.T) {
 		}
 	}
 }
+
+// Transfers without an answer, whose fate the run knows, must not hide that a balance lacks an acknowledged one.
+func TestBalanceIsStaleAfterManyFailures(t *testing.T) {
+	c := openPlayground(t, transfersOf("tcc", "outbox"))
+	mustDo(t, c, aim(1), aim(2), aim(3), aim(4), aim(5), aim(6), atNode(stepper.Read, 3))
+	if actions := c.Values().Actions; actions[len(actions)-1].Answers[0].Outcome != stepper.Stale || actions[len(actions)-1].Answers[1].Outcome != stepper.Stale {
+		t.Errorf("the outcomes are %s", outcomes(c))
+	}
+	mustDo(t, c, atNode(stepper.Transfer, 3), stepper.Command{Name: stepper.Repair})
+	for _, cluster := range c.Values().Clusters {
+		if !cluster.Verdict.Text.Has("playground.verdict.transfer.was-half") {
+			t.Errorf("in the end: %s", render.English(cluster.Verdict.Text))
+		}
+	}
+}

@@ -260,7 +260,7 @@ func (t *Tree) describeValueNode(id protocols.NodeID, key string) ValueNode {
 	switch status, state := t.NodeStatus(id), transactionState(&d); {
 	case status == NodeDown || status == NodePaused:
 		n.Status, n.Note = status, status.Describe()
-	case isInDoubt(state):
+	case isInDoubt(state) && !d.Leads:
 		n.Note = display.Word("in doubt")
 	case (state == display.Committed || state == display.Aborted) && !d.Leads && t.Branch().Run.HasNarration():
 		n.Note = display.Word(state)

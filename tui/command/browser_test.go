@@ -171,7 +171,7 @@ func TestReportPageInABrowser(t *testing.T) {
 	if n := ask[int](b, `return document.querySelectorAll("figure svg").length`); n < 4 {
 		t.Errorf("%d plots", n)
 	}
-	if n := ask[int](b, `return [...document.querySelectorAll(".strips")].filter((e) => e.offsetParent).length`); n != 3 {
+	if n := ask[int](b, `return [...document.querySelectorAll("tbody .strips")].filter((e) => e.offsetParent).length`); n != 3 {
 		t.Errorf("the three designs show the strips of %d failures", n)
 	}
 	suitsAllMedia(t, b, "report")
@@ -203,11 +203,8 @@ func TestTransfersReportInABrowser(t *testing.T) {
 	b.keep("transfers-report")
 	suitsAllMedia(t, b, "transfers-report")
 	b.click(".outcomes .harm a")
-	for range 2 { // The transfer, and the partition.
-		b.clickAndWait("#next")
-	}
-	b.keep("transfers-replay")
 	b.shows("#values", `<playground.verdict.transfer.split>`)
+	b.keep("transfers-replay")
 }
 
 func TestHistoryPageOpensAtItsWitnessInABrowser(t *testing.T) {

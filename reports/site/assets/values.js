@@ -21,7 +21,7 @@ function drawValues() {
   Object.assign(byId("level"), { hidden: !view.Values, textContent: label(isValues ? "page.level.messages" : "page.level.values") });
   if (!showsClusters()) return byId("values").replaceChildren();
   const { Clusters } = view.Values;
-  replaceKeepingFocus(byId("values"), element("div", { id: "clusters", class: classes(Clusters.length > 1 && "pair", view.Picture.Nodes.length > 3 && "large") }, ...Clusters.map(clusterElement)), actionTable());
+  replaceKeepingFocus(byId("values"), element("div", { id: "clusters", class: classes(Clusters.length > 1 && "pair", (view.Picture.Nodes.length > 3 || Clusters[0].Money) && "large") }, ...Clusters.map(clusterElement)), actionTable());
   scrollToCurrentAction();
 }
 

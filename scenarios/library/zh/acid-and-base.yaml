@@ -1,6 +1,6 @@
 # The narration of acid-and-base in Chinese, by the English line.
 title: "ACID 与 BASE"
-about: "n1 处的柜员把 30 从 kim 的账户（在数据库 n2）转到 zoe 的账户（在 n3）。网络中途出了故障。事务会等待，不让任何人看到半笔转账。另一种办法是继续服务，事后再做完。"
+about: "n1 处的柜员把 30 从 kim 转给 zoe。kim 向 n2 查余额，zoe 向 n3 查。网络中途出了故障。事务会等待，不让任何人看到半笔转账。另一种办法是继续服务，事后再做完。"
 conclusion: "ACID 宁可等待，也不露出半笔转账。BASE 照常应答，让它暂时可见，事后再完成。"
 run acid: "ACID：一个事务"
 run base: "BASE：两步加一个发件箱"
@@ -49,7 +49,7 @@ run two-cs: "ACID 的 C 与 CAP 的 C"
   "CAP 的一致性"
 "Her read will miss a transfer that was confirmed before.":
   "她的读会错过此前已经确认的转账。"
-"zoe reads 100. That is out of date, but no copy has ever shown half a transfer.":
-  "zoe 读到 100。这个值过时了，但任何副本都不曾露出半笔转账。"
+"zoe reads 100. That is out of date, but n3 would say 100 for kim too. No copy holds half a transfer.":
+  "zoe 读到 100。这个值过时了，但 n3 上 kim 的余额也是 100。没有哪个副本存着半笔转账。"
 "So one word has two meanings. The C of ACID: the data obey their rules. The C of CAP: all copies act as one, and every read is up to date.":
   "所以同一个词有两个意思。ACID 的 C：数据遵守自己的规则。CAP 的 C：所有副本如同一个，每次读都是最新的。"
