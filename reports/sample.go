@@ -48,6 +48,8 @@ type sample struct {
 	workloadStart, workloadEnd, end int64
 	// deadline is the latency above which a request counts as unanswered.
 	deadline int64
+	// settling is the run's settlingTime.
+	settling time.Duration
 
 	places []place
 	// hasWritesInFault is true if the workload has tried to change something during the faults.
@@ -157,6 +159,7 @@ func (s *sample) markUnsupported() {
 func measureRun(result *runner.Result, seed uint64) *sample {
 	s := newSample(result, seed)
 	s.promise, s.isSharded = findPromise(result), result.World.Setup().Protocol.Sharded
+	s.settling = settlingTime(result.World.Setup())
 	s.measureHistory()
 	s.measureNodes(result)
 	s.softStateMillis, s.lostAt = softState(result.History, s.lostIDs), firstLossTime(result.History, s.lostIDs)

@@ -44,7 +44,7 @@ func (s *sample) measureTransfers(result *runner.Result) (f transferFigures) {
 		}
 	}
 	isLasting := func(w measure.Window) bool {
-		return w.To == history.Never && s.hasPlayedAllFaults && s.end-max(w.From, lastChange) >= int64(settlingTicks*result.Run.Cluster.Tick)
+		return w.To == history.Never && s.hasPlayedAllFaults && s.end-max(w.From, lastChange) >= int64(s.settling)
 	}
 	for _, t := range transactions {
 		for _, w := range t.Half {
