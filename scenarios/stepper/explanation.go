@@ -346,15 +346,18 @@ func (t *Tree) suggestAction() i18n.Message {
 		isRead = isRead || writerSide >= 0 && side != writerSide && kind == history.Read
 		isWritten = isWritten || side != writerSide && kind == history.Write
 	}
+	// Both designs accept a write on the largest side, and differ on the smallest.
+	groups := groupBySide(sides)
+	slices.SortStableFunc(groups, func(a, b []protocols.NodeID) int { return len(b) - len(a) })
 	other := ""
-	for i, side := range sides {
-		if side != writerSide {
-			other = t.NodeNames()[i]
+	for _, group := range groups {
+		if last := group[len(group)-1]; sides[last-1] != writerSide {
+			other = t.NodeNames()[last-1]
 		}
 	}
 	switch {
 	case writerSide < 0:
-		return i18n.New("playground.hint.write", "Node", t.NodeNames()[0])
+		return i18n.New("playground.hint.write", "Node", t.NodeNames()[groups[0][0]-1])
 	case isWritten:
 		return i18n.New("playground.hint.heal")
 	case isRead:

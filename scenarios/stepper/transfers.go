@@ -143,7 +143,7 @@ func (b *Branch) markAimedFault(a *action) {
 func (t *Tree) suggestFailure() i18n.Message {
 	for _, failure := range aimedFailures {
 		if !slices.ContainsFunc(t.ownRequests(), func(r *trace.Request) bool { return r.Aim != nil && r.Aim.Failure == failure }) {
-			return i18n.New("playground.hint." + failure)
+			return i18n.New("playground.hint.transfer." + failure)
 		}
 	}
 	if !slices.ContainsFunc(t.experiment.designs, func(d chosenDesign) bool { return d.family() == familyBASE }) {
