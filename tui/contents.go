@@ -21,7 +21,7 @@ func (m *Model) showContents() {
 	}
 }
 
-// ShowContents shows a menu of the playground and the entries. cursor is an index into entries, or -1 for the playground.
+// ShowContents shows a menu of the playgrounds and the entries. cursor is an index into entries, or -1 for the first playground.
 func (m *Model) ShowContents(entries []Entry, cursor int) {
 	contents := &menu{title: i18n.New("terminal.contents.title"), extraHint: i18n.New("terminal.hint.contents")}
 	open := func(p stepper.Playground) func() tea.Cmd {

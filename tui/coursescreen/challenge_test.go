@@ -20,7 +20,7 @@ func showChallenge(t *testing.T, name, lang string) (*screen, *Course, *challeng
 	offered := &Course{Lang: lang}
 	s := show(t, offered, nil)
 	at := slices.IndexFunc(offered.Challenges.Challenges, func(c *challenge.Challenge) bool { return c.Name == name })
-	s.press(strings.Repeat("j", 1+at), "enter") // The playground comes first.
+	s.press(strings.Repeat("j", 2+at), "enter") // The two playgrounds come first.
 	return s, offered, offered.Challenges.Challenges[at]
 }
 

@@ -108,7 +108,7 @@ func TestCourse(t *testing.T) {
 	s.says(fmt.Sprintf("▸ +<terminal.contents.minutes Minutes=%d>  %s", third.Minutes, third.Title))
 	s.press("/", "two-thousand", "enter")
 	s.shows("too many for the stepper") // and the course goes on
-	s.press("g", "j", "enter")          // The playground comes before the first lesson.
+	s.press("g", "j", "j", "enter")     // The two playgrounds come before the first lesson.
 	for range 30 {                      // through both runs
 		if s.Controller().Tree.Scenario.Name == second.Name {
 			break

@@ -16,6 +16,7 @@ import (
 
 // beyondQuestions says what a question would need to state the conclusion of a lesson.
 var beyondQuestions = map[string]string{
+	"acid-and-base":        "sagas and an outbox",
 	"paxos-duel":           "liveness",
 	"paxos-log":            "several slots",
 	"zab-snap":             "snapshots",
