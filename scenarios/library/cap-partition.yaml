@@ -45,7 +45,7 @@ timeline:
   - {at: 5s, partition: [[N1], [N2]]}
   - at: 7s
     on: {send: ReadIndexRequest, from: N2}
-    ask: "Again the link is cut, A has written V1, and B reads. On the right, N2 asks N1 before it answers. How long will B wait there?"
+    ask: "Again the link is cut, A has written V1, and B reads. This time N2 asks N1 before it answers. How long will B wait?"
     shows: [{return: A, operation: write, outcome: ok}, {invoke: B}]
     choices:
       - text: "One round trip"
@@ -54,11 +54,11 @@ timeline:
         correct: true
         why: "That may take arbitrarily long."
   - at: 9s
-    say: "On the left, B has an answer, and it is wrong. On the right, B is still waiting."
+    say: "The N2 that asks keeps B waiting. The N2 that did not ask has answered wrongly."
     never: [{return: B}]
   - {at: 12s, heal: all}
   - on: {return: B, value: V1}
-    say: "The link is healed, M arrives, and on the right B gets V1 after five seconds. N2 was consistent, but not available during the partition."
+    say: "The link is healed, M arrives, and the waiting B gets V1 after five seconds. N2 was consistent, but not available during the partition."
     shows: [{receive: Append, node: N2}]
     never: [{return: B, value: V0}]
   - say: "This is the CAP theorem: during a partition, a system must give up consistency or availability. A system that keeps C is called CP, and one that keeps A is called AP."

@@ -7,8 +7,8 @@ run stale-answer: "N2 用自己的副本回答"
 run no-answer: "N2 先问 N1"
 "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2.":
   "N1 和 N2 各存一份 V，都是 V0。客户端 A 连 N1，客户端 B 连 N2。"
-"Again the link is cut, A has written V1, and B reads. On the right, N2 asks N1 before it answers. How long will B wait there?":
-  "链路再次断开，A 已写入 V1，B 来读。在右边，N2 先问 N1 再回答。B 在那里要等多久？"
+"Again the link is cut, A has written V1, and B reads. This time N2 asks N1 before it answers. How long will B wait?":
+  "链路再次断开，A 已写入 V1，B 来读。这一次 N2 先问 N1 再回答。B 要等多久？"
 "One round trip":
   "一个来回"
 "The question cannot cross the cut either.":
@@ -17,8 +17,8 @@ run no-answer: "N2 先问 N1"
   "直到链路恢复"
 "That may take arbitrarily long.":
   "而这可能要等任意长的时间。"
-"The link is healed, M arrives, and on the right B gets V1 after five seconds. N2 was consistent, but not available during the partition.":
-  "链路恢复，M 到达，右边的 B 在五秒后得到 V1。N2 保持了一致，但在分区期间不可用。"
+"The link is healed, M arrives, and the waiting B gets V1 after five seconds. N2 was consistent, but not available during the partition.":
+  "链路恢复，M 到达，一直在等的 B 在五秒后得到 V1。N2 保持了一致，但在分区期间不可用。"
 "This is the CAP theorem: during a partition, a system must give up consistency or availability. A system that keeps C is called CP, and one that keeps A is called AP.":
   "这就是 CAP 定理：分区期间，系统必须放弃一致性或可用性。保留 C 的系统称为 CP，保留 A 的称为 AP。"
 "A writes V1. N1 changes its copy, and sends V1 to N2. Call this message M.":
@@ -51,5 +51,5 @@ run no-answer: "N2 先问 N1"
   "原因：在 N2 看来，M 迟到和根本没有写入是一样的。如果没有写入，V0 就是唯一正确的回答。所以无论怎样回答，总有一种情况下是错的。"
 "The link is healed, M has arrived, and B reads V1. The copies agree again, but the stale answer cannot be taken back.":
   "链路恢复，M 已经到达，B 读到 V1。两份副本重新一致，但那个过时的回答已经收不回来了。"
-"On the left, B has an answer, and it is wrong. On the right, B is still waiting.":
-  "左边的 B 得到了回答，但它是错的。右边的 B 还在等。"
+"The N2 that asks keeps B waiting. The N2 that did not ask has answered wrongly.":
+  "先问的那个 N2 让 B 一直等着。不问的那个 N2 已经答错了。"

@@ -3,7 +3,10 @@ package labcli
 import (
 	"fmt"
 	"io"
+	"os"
 	"unicode/utf8"
+
+	"github.com/charmbracelet/x/term"
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/i18n"
@@ -11,14 +14,27 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// TextWidth is the number of columns at which paragraphs are wrapped.
-const TextWidth = 100
+// Text is wrapped at the terminal's width, within these numbers of columns.
+const minTextWidth, maxTextWidth = 40, 100
 
-// PrintParagraph prints text wrapped at 100 columns. The first line begins with firstPrefix, and
+// TextWidth returns the number of columns at which text for w is wrapped.
+func TextWidth(w io.Writer) int {
+	if tracked, ok := w.(*cli.ErrorTrackingWriter); ok {
+		w = tracked.W
+	}
+	if file, ok := w.(*os.File); ok {
+		if columns, _, err := term.GetSize(file.Fd()); err == nil && columns > 0 {
+			return min(max(columns, minTextWidth), maxTextWidth)
+		}
+	}
+	return maxTextWidth
+}
+
+// PrintParagraph prints text wrapped at TextWidth. The first line begins with firstPrefix, and
 // the other lines with indent.
 func PrintParagraph(w io.Writer, firstPrefix, indent, text string) {
 	margin := utf8.RuneCountInString(indent)
-	for i, line := range tui.Wrap(text, TextWidth-margin, tui.Columns(firstPrefix)-margin) {
+	for i, line := range tui.Wrap(text, TextWidth(w)-margin, tui.Columns(firstPrefix)-margin) {
 		if i > 0 {
 			firstPrefix = indent
 		}

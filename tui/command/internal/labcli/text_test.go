@@ -17,7 +17,7 @@ func TestParagraph(t *testing.T) {
 	var w bytes.Buffer
 	PrintParagraph(&w, "  "+"\x1b[36m✓ a:\x1b[0m"+" ", "    ", strings.Repeat("word ", 20))
 	lines := strings.Split(strings.TrimSuffix(w.String(), "\n"), "\n")
-	if len(lines) != 2 || tui.Columns(lines[0]) > TextWidth || tui.Columns(lines[0]) < TextWidth-5 || !strings.HasPrefix(lines[1], "    word") {
+	if len(lines) != 2 || tui.Columns(lines[0]) > maxTextWidth || tui.Columns(lines[0]) < maxTextWidth-5 || !strings.HasPrefix(lines[1], "    word") {
 		t.Errorf("found %q", lines)
 	}
 }

@@ -66,10 +66,10 @@ func (l *lab) printAnswerTable(t *reports.Table) {
 		columns[i][0] = l.headingLines(heading, max(columns[i].width(), headingWidthMin))
 		total += columns[i].width() + len(columnGap)
 	}
-	part, width := columns[:1:1], columns[0].width()
+	part, width, room := columns[:1:1], columns[0].width(), labcli.TextWidth(l.Out)
 	for i := 1; i < len(columns); i++ {
 		own := len(columnGap) + columns[i].width()
-		if len(part) > 1 && (width+own > labcli.TextWidth || beginsPart(t, i) && total > labcli.TextWidth) {
+		if len(part) > 1 && (width+own > room || beginsPart(t, i) && total > room) {
 			l.printColumns(part)
 			part, width = columns[:1:1], columns[0].width()
 		}
