@@ -97,6 +97,7 @@ func interventionKeys() []binding {
 		{"W", "delay", runCmd(func(m *Model) tea.Cmd { return m.applyToSelection(stepper.Delay) })},
 		{"z", "undo", sendCommand(stepper.Undo)},
 		{"ctrl+r", "redo", sendCommand(stepper.Redo)},
+		{"l", "return", sendCommand(stepper.ReturnToLesson)},
 	}
 }
 

@@ -251,6 +251,9 @@ func (m *Model) usefulKeys() []string {
 	if m.isSimple && !t.IsPlayground() && t.Branch().Parent != nil {
 		keys += " z"
 	}
+	if m.isSimple && m.controller.CanReturnToLesson() {
+		keys = "l " + keys
+	}
 	faults := t.Branch().FaultsAt(t.Step())
 	isHealable := len(faults.Cut) > 0 || t.IsAboutTransfers() && len(faults.Down) > 0
 	return slices.DeleteFunc(strings.Fields(keys), func(key string) bool {

@@ -14,9 +14,6 @@ import (
 // of the node's links.
 const maxNodesWithLinkActions = 7
 
-// maxOfferedClients is how many of the latest clients a node's menu offers to move there.
-const maxOfferedClients = 2
-
 // actions returns the menu of what the user can do to the node request.Node, or to the message
 // whose ID is request.Text. If neither is set, the menu offers to partition or heal the network.
 // Actions that are impossible at the current step are omitted. The web page asks for this menu with
@@ -56,8 +53,7 @@ func (b *viewBuilder) nodeActions(node protocols.NodeID) (entries []stepper.Menu
 	}
 	common, others := requests[:2], requests[2:] // The first are the write and the read of the main key.
 	entries = slices.Clone(common)
-	clients := t.MovableClients()
-	for _, client := range clients[:min(len(clients), maxOfferedClients)] {
+	for _, client := range t.MovableClients() {
 		for _, entry := range common {
 			if entry.Command.Client = client; t.PlaceOf(client) != node {
 				entries = append(entries, action("move-client", entry.Command, "Client", client, "Request", entry.Label))

@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net/url"
@@ -201,6 +202,7 @@ func repeatChanges(c *stepper.Controller, beside string, interventions []trace.I
 		if intervention.At > 0 { // It may share its step with the one before.
 			at.Step = c.Tree.Branch().StepAt(intervention.At + 1)
 		}
+		c.Tree.GoTo(at) // Undo and the way back to the lesson lead there.
 		if stepper.RunTasks(c.Intervene(at, intervention)); c.Err != nil {
 			return refusal{i18n.New("page.link.misfit")}
 		}
@@ -208,7 +210,7 @@ func repeatChanges(c *stepper.Controller, beside string, interventions []trace.I
 	return nil
 }
 
-// goToMoment moves to the time or the step of a link. A playground without either stays where it has opened.
+// goToMoment moves to the time or the step of a link. A playground or a saved experiment without either stays where it has opened.
 func goToMoment(c *stepper.Controller, link *Link) error {
 	t := c.Tree
 	if link.Time != "" {
@@ -219,7 +221,7 @@ func goToMoment(c *stepper.Controller, link *Link) error {
 		t.GoToTime(until)
 		return nil
 	}
-	if link.Step == 0 && t.IsPlayground() {
+	if link.Step == 0 && (t.IsPlayground() || t.Scenario.Moment > 0) {
 		return nil
 	}
 	t.GoToStep(link.Step)
@@ -331,6 +333,15 @@ func packInterventions(b *stepper.Branch) string {
 	}
 	data, _ := json.Marshal(b.Interventions) // Interventions are plain data, so this cannot fail.
 	return pack(data)
+}
+
+// identifyWork returns View.Work.
+func identifyWork(t *stepper.Tree) string {
+	b := cmp.Or(t.Work(), t.Branch())
+	if len(b.Interventions) == 0 {
+		return ""
+	}
+	return fmt.Sprint(packInterventions(b), b.Playground())
 }
 
 // nothingBeside is the value of Link.Beside for a run that is shown alone. It cannot begin the name of a run.

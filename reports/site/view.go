@@ -68,8 +68,12 @@ type View struct {
 	Suggestions []stepper.MenuEntry
 	// IsFinished is true at the end of the scenario's last run.
 	IsFinished bool
-	// Work is Link.Branch for the run that the user has changed, or ""; see stepper.Tree.Work.
+	// Work identifies the user's requests and faults together with their designs. It is "" if there are none.
 	Work string `json:",omitempty"`
+	// OffersUndo is true if Notice is about an action that the user has just taken.
+	OffersUndo bool `json:",omitempty"`
+	// CanReturnToLesson is true in a lesson's run that the user has changed.
+	CanReturnToLesson bool `json:",omitempty"`
 	// NextLeavesLesson is true if the command Next opens the following lesson.
 	NextLeavesLesson bool `json:",omitempty"`
 
@@ -153,7 +157,8 @@ func (b *viewBuilder) view() *View {
 		Event: b.render(b.event()), LastStep: b.render(t.DescribeLastStep()),
 		Violations: violations, Narration: c.Narration(),
 		Summary: b.render(summary), Suggestions: suggestions, IsFinished: t.IsFinished(),
-		Work: packInterventions(t.Work()), NextLeavesLesson: c.NextLeavesLesson(),
+		Work: identifyWork(t), NextLeavesLesson: c.NextLeavesLesson(),
+		OffersUndo: c.HasJustIntervened() && !c.Notice.IsZero(), CanReturnToLesson: c.CanReturnToLesson(),
 	}
 	if t.IsPlayground() {
 		v.RunTitle = ""

@@ -185,7 +185,7 @@ func (o override) slot(t *tree, pathElement string) (**tree, *Problem) {
 // scenarioKeys returns the top-level YAML keys that describe a scenario file as a whole. The runs
 // listed in the file inherit all other top-level keys, but not these.
 func scenarioKeys() []string {
-	return []string{"name", "title", "about", "conclusion", "source", "code", "seed", "runs", "failures", "expect"}
+	return []string{"name", "title", "about", "conclusion", "source", "code", "seed", "moment", "runs", "failures", "expect"}
 }
 
 // merge combines two YAML mappings. The result has the entries of both; if both have a key, the

@@ -49,6 +49,8 @@ type Heading struct {
 	Code []Function `yaml:"code,omitempty"`
 	// Seed is the seed for a command that takes one, such as `run` or `step`, if its flag is not given. Default 1.
 	Seed *uint64 `yaml:"seed,omitempty"`
+	// Moment is the time at which the screen of `step` and the site open a run. A saved experiment has it. Default: the start.
+	Moment time.Duration `yaml:"moment,omitempty"`
 }
 
 // document is the top level of a scenario file as it is written: the scenario's name, the defaults

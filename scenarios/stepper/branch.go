@@ -47,6 +47,8 @@ type Branch struct {
 	// replaced is true if the user intervened again right after this branch's intervention. The
 	// resulting branch then replaces this one, under the same name.
 	replaced bool
+	// leftAt is the caption at which the user has left a lesson's own run, or the zero value.
+	leftAt stopID
 
 	path     *explore.Path // nil unless the run comes from the model checker
 	simSteps []int         // simSteps[i] is the number of simulator steps in the first i steps of path.
@@ -112,6 +114,9 @@ func (b *Branch) Heading() i18n.Message {
 	}
 	return b.Title()
 }
+
+// Playground returns the playground in which the run is played, or else the zero value.
+func (b *Branch) Playground() Playground { return b.source.Playground() }
 
 // Len returns the number of steps in this run.
 func (b *Branch) Len() int { return len(b.steps) }

@@ -34,11 +34,13 @@ const (
 	Previous      CommandName = "previous"       // Previous moves to the previous stop or key step.
 	NextViolation CommandName = "next-violation" // NextViolation moves to the next violation, or else to the first.
 	ShowRun       CommandName = "run"            // ShowRun moves to the start of the scenario's run with index Number.
-	ShowBranch    CommandName = "branch"         // ShowBranch moves to the same step of Tree.Branches()[Number].
+	ShowBranch    CommandName = "branch"         // ShowBranch moves to the same step of Tree.Branches()[Number], or acts as ReturnToLesson for that run.
 	ShowWork      CommandName = "work"           // ShowWork moves to the last intervention of Tree.Work, unless that run is being viewed.
 	JumpToMark    CommandName = "jump"           // JumpToMark moves to the bookmark named Text.
 	Undo          CommandName = "undo"           // Undo returns to the position before the last intervention.
 	Redo          CommandName = "redo"           // Redo reverses Undo.
+	// ReturnToLesson leaves a lesson that the user has changed for its own run, at the caption that the user has read last.
+	ReturnToLesson CommandName = "return"
 )
 
 // The debugger commands that change what is shown, and not the run itself. Text refers to the field
@@ -126,7 +128,7 @@ type Command struct {
 // returns any slow work that remains, for the caller to run. If the command is impossible, Do
 // changes nothing and gives the reason in c.Notice. A run must be open.
 func (c *Controller) Do(command Command) []Task {
-	c.Notice, c.Err = i18n.Message{}, nil
+	c.Notice, c.Err, c.hasJustIntervened = i18n.Message{}, nil, false
 	defer c.recordProgress()
 	t := c.Tree
 	if _, number := c.currentStop(); number != c.selectedStop.number || !c.Narration().IsAtStop {
@@ -153,7 +155,7 @@ func (c *Controller) Do(command Command) []Task {
 		c.goToViolation()
 	case ShowRun:
 		return c.showRun(command.Number)
-	case ShowBranch, ShowWork, JumpToMark, Undo, Redo:
+	case ShowBranch, ShowWork, JumpToMark, Undo, Redo, ReturnToLesson:
 		c.Notice = c.switchBranch(command)
 		return c.applyFilter()
 	case ChangePlayground:
@@ -381,7 +383,16 @@ func (c *Controller) switchBranch(command Command) (failure i18n.Message) {
 		if command.Number < 0 || command.Number >= len(branches) {
 			return i18n.New("stepper.notice.no-such-branch")
 		}
-		t.GoTo(Position{branches[command.Number], t.Step()})
+		if b := branches[command.Number]; b == t.Branch().leftAt.branch {
+			c.returnToLesson()
+		} else {
+			t.GoTo(Position{b, t.Step()})
+		}
+	case ReturnToLesson:
+		if !c.CanReturnToLesson() {
+			return i18n.New("stepper.notice.no-lesson-left")
+		}
+		c.returnToLesson()
 	case ShowWork:
 		if b := t.Work(); b != nil && b != t.Branch() {
 			t.Enter(b)

@@ -59,6 +59,8 @@ type Controller struct {
 
 	// saved is the run whose interventions the user has last saved or opened.
 	saved *Branch
+	// hasJustIntervened is true if the last command has changed the run.
+	hasJustIntervened bool
 	// soughtViolation is where the user has last gone to see a violation.
 	soughtViolation Position
 
@@ -159,7 +161,9 @@ func (c *Controller) Open(runIndex, step int) []Task {
 		c.Tree, c.openAtViolation = t, step == AtViolation
 		t.GoToStep(step)
 		c.MarkSaved()
-		if step == 0 && t.IsPlayground() {
+		if moment := source.Scenario.Moment; step == 0 && moment > 0 {
+			t.GoToTime(moment)
+		} else if step == 0 && t.IsPlayground() {
 			t.GoToTime(t.Branch().lastActionTime() + time.Nanosecond)
 			c.settle()
 		}
@@ -234,7 +238,9 @@ func (c *Controller) setError(err error) bool {
 // at.Step. It returns the background tasks that execute the changed run and then show it. If they
 // fail, c.Err is set and the debugger stays where it was.
 func (c *Controller) Intervene(at Position, interventions ...trace.Intervention) []Task {
-	return StartTask(c, i18n.New("stepper.activity.branching"), c.executor(c.Tree.NewBranch(at, interventions...)), c.enterBranch)
+	b := c.Tree.NewBranch(at, interventions...)
+	b.leftAt = c.lastCaption()
+	return StartTask(c, i18n.New("stepper.activity.branching"), c.executor(b), c.enterBranch)
 }
 
 // executor returns the work that executes b. Where the user is to see answers at once, it also checks b.
@@ -264,7 +270,7 @@ func (c *Controller) enterBranch(b *Branch, err error) []Task {
 		return append(c.checkBranch(b), c.applyFilter()...)
 	}
 	c.settle()
-	switch {
+	switch c.hasJustIntervened = true; {
 	case b.Parent.beside != nil && b.beside == nil:
 		c.Notice = i18n.New("stepper.notice.alone")
 	case c.Tree.IsPlayground() && b.Parent.lastActionTime() > b.lastActionTime():
@@ -285,6 +291,9 @@ func (c *Controller) Level() spec.Level {
 
 // MarkSaved records that the user has a file or a link with the experiment as it is now.
 func (c *Controller) MarkSaved() { c.saved = c.Tree.Branch() }
+
+// HasJustIntervened reports whether the last command has changed the run, so that Undo would reverse that command.
+func (c *Controller) HasJustIntervened() bool { return c.hasJustIntervened }
 
 // HasUnsavedWork reports whether closing the playground or the scenario would discard the user's requests or faults.
 func (c *Controller) HasUnsavedWork() bool {

@@ -26,7 +26,7 @@ func (t *Tree) Experiment() (file string, refusal i18n.Message) {
 	if !t.IsPlayground() {
 		return "", i18n.New("stepper.refusal.no-playground")
 	}
-	file, ok := t.experiment.write(t.Branch().Interventions, t.Seed)
+	file, ok := t.experiment.write(t.Branch().Interventions, t.Seed, t.Now())
 	if !ok {
 		refusal = i18n.New("stepper.refusal.single-message")
 	}
@@ -34,7 +34,7 @@ func (t *Tree) Experiment() (file string, refusal i18n.Message) {
 }
 
 // write returns the scenario file. ok is false if the scenario language has no words for one of the interventions.
-func (e *experiment) write(interventions []trace.Intervention, seed uint64) (file string, ok bool) {
+func (e *experiment) write(interventions []trace.Intervention, seed uint64, moment time.Duration) (file string, ok bool) {
 	var moved, script, timeline []spec.Mapping
 	var names []string
 	until := 2 * restTime
@@ -65,7 +65,7 @@ func (e *experiment) write(interventions []trace.Intervention, seed uint64) (fil
 			timeline = append(timeline, append(entry, action...))
 		}
 	}
-	heading := spec.Mapping{"name", "experiment", "title", "An experiment from the playground", "seed", seed}
+	heading := spec.Mapping{"name", "experiment", "title", "An experiment from the playground", "seed", seed, "moment", moment}
 	plan := spec.Mapping{"workload", spec.Mapping{"script", script}, "timeline", timeline, "until", until, "runs", e.describeRuns()}
 	return slices.Concat(heading, e.describeClusters(moved), plan).YAML(), true
 }
@@ -230,7 +230,7 @@ func OpenExperiment(lab *scenarios.Lab, scenario *spec.Scenario, seed uint64) *S
 	if !refusal.IsZero() {
 		return nil
 	}
-	file, _ := source.experiment.write(interventions, seed)
+	file, _ := source.experiment.write(interventions, seed, scenario.Moment)
 	again, err := lab.Parse(scenario.Name, strings.NewReader(file))
 	if err != nil {
 		return nil
@@ -241,6 +241,7 @@ func OpenExperiment(lab *scenarios.Lab, scenario *spec.Scenario, seed uint64) *S
 	if again.Heading = scenario.Heading; spec.Render(again) != spec.Render(scenario) {
 		return nil
 	}
+	source.Scenario.Moment = scenario.Moment
 	return source
 }
 

@@ -254,12 +254,23 @@ func (t *Tree) explainRefusal(a *action) i18n.Message {
 	case slices.Contains(faults.Paused, node):
 		return i18n.New("playground.cause.paused", "Node", op.Node)
 	}
-	holders := t.holdersOf(op.Key, op.To)
+	holders, quorums, few := t.holdersOf(op.Key, op.To), t.quorums(), "playground.cause.few"
+	if quorums.IsSloppy {
+		holders, few = nil, "playground.cause.few-nodes"
+		for i := range t.World().Setup().Servers() {
+			holders = append(holders, protocols.NodeID(i+1))
+		}
+	}
 	missing := slices.DeleteFunc(slices.Clone(holders), func(holder protocols.NodeID) bool {
 		isCut := slices.Contains(faults.Cut, network.Pair{From: node, To: holder}) || slices.Contains(faults.Cut, network.Pair{From: holder, To: node})
 		return !slices.Contains(stopped, holder) && !isCut
 	})
-	quorums := t.quorums()
+	needed := quorums.Write
+	if op.Kind == history.Read {
+		if needed = quorums.Read; quorums.JoinsBeforeReading {
+			needed = max(needed, quorums.Election)
+		}
+	}
 	switch reached, locker := len(holders)-len(missing), t.findLocker(a, op.Key, op.To); {
 	case len(missing) == 0 && locker != "":
 		return i18n.New("playground.cause.locked", "Node", locker)
@@ -269,8 +280,8 @@ func (t *Tree) explainRefusal(a *action) i18n.Message {
 		return i18n.Message{}
 	case t.World().Setup().Protocol.Sharded:
 		return i18n.New("playground.cause.owner", "Node", op.Node, "Owner", t.NodeNames()[missing[0]-1])
-	case reached < max(quorums.Read, quorums.Write):
-		return i18n.New("playground.cause.few", "Node", op.Node, "Reached", reached, "Total", len(holders), "Key", op.Key)
+	case reached < needed:
+		return i18n.New(few, "Node", op.Node, "Needed", needed, "Reached", reached, "Total", len(holders), "Key", op.Key)
 	case !slices.ContainsFunc(leadersOf(b.worldAt(a.step)), func(name string) bool { return !slices.Contains(namesOf(t.NodeNames(), missing), name) }) && t.World().Setup().Protocol.HasLeader():
 		return i18n.New("playground.cause.no-leader", "Node", op.Node)
 	}

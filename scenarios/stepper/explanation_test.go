@@ -2,6 +2,7 @@ package stepper_test
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"quorumlab/protocols"
@@ -26,6 +27,23 @@ func TestHintsLeadToAStaleReadBesideARefusal(t *testing.T) {
 		}
 		if got := outcomes(c); got != "answered stale | answered refused" {
 			t.Errorf("sides %v: the outcomes are %q", cut.Sides, got)
+		}
+	}
+}
+
+func TestVerdictsOfLessons(t *testing.T) {
+	for _, test := range []struct {
+		lesson string
+		run    int
+		want   string
+	}{
+		{"paxos-one-value", 0, "Nothing has gone wrong"}, // The second proposer is rightly refused.
+		{"3pc-split", 1, "n3 was blocked"},
+	} {
+		c := openRunOf(t, test.lesson, test.run)
+		mustDo(t, c, goToEnd)
+		if got := render.English(c.Tree.Verdict().Text); !strings.Contains(got, test.want) {
+			t.Errorf("%s ends with %q", test.lesson, got)
 		}
 	}
 }

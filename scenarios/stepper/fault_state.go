@@ -24,6 +24,9 @@ type FaultState struct {
 	heldLinks      int                       // the number of links of all holds that are in effect
 }
 
+// count returns the number of cut links and of nodes that do not run.
+func (f FaultState) count() int { return len(f.Cut) + len(f.Down) + len(f.Paused) }
+
 // HasFaults reports whether any link is cut or any node is down or paused.
 func (s *FaultState) HasFaults() bool { return len(s.Cut)+len(s.Down)+len(s.Paused) > 0 }
 

@@ -85,25 +85,26 @@ func (t *Tree) describeMoney() i18n.Message {
 
 // These are the values of transferState.name, from the worst to the best.
 const (
-	stateSplit    = "split"
-	stateHalf     = "half"
-	stateBlocked  = "blocked"
-	stateReserved = "reserved"
-	stateWasHalf  = "was-half"
-	stateUndone   = "undone"
-	stateUnderWay = "under-way"
-	stateDone     = "done"
-	stateAborted  = "aborted"
+	stateSplit      = "split"
+	stateHalf       = "half"
+	stateBlocked    = "blocked"
+	stateReserved   = "reserved"
+	stateWasHalf    = "was-half"
+	stateUndone     = "undone"
+	stateWasBlocked = "was-blocked"
+	stateUnderWay   = "under-way"
+	stateDone       = "done"
+	stateAborted    = "aborted"
 )
 
-var statesByGravity = []string{stateSplit, stateHalf, stateBlocked, stateReserved, stateWasHalf, stateUndone, stateUnderWay, stateDone, stateAborted}
+var statesByGravity = []string{stateSplit, stateHalf, stateBlocked, stateReserved, stateWasHalf, stateUndone, stateWasBlocked, stateUnderWay, stateDone, stateAborted}
 
 // transferState is what has become of a transfer by the time being viewed.
 type transferState struct {
 	name string
 	// nodes holds those that wait, or that have committed a split transfer. others holds the other participants.
 	nodes, others []protocols.NodeID
-	// length is the time for which half of it was visible.
+	// length is the time for which half of it was visible, or for which nodes were blocked.
 	length time.Duration
 }
 
@@ -112,6 +113,12 @@ func (t *Tree) stateOf(x *measure.Transaction) transferState {
 	var half time.Duration
 	for _, w := range x.Half {
 		half += time.Duration(max(0, min(w.To, now)-w.From))
+	}
+	released := transferState{name: stateWasBlocked}
+	for _, lock := range x.Locks {
+		if length := lock.To - lock.From; lock.To <= now && length >= deadline && t.wasRepairedDuring(lock.Window) && !slices.Contains(released.nodes, lock.Node) {
+			released.nodes, released.length = append(released.nodes, lock.Node), max(released.length, time.Duration(length))
+		}
 	}
 	switch blocked, reserving := measure.HoldersAt(x.Locks, now, deadline), measure.HoldersAt(x.Reservations, now, deadline); {
 	case x.SplitAt > 0 && x.SplitAt <= now:
@@ -129,10 +136,25 @@ func (t *Tree) stateOf(x *measure.Transaction) transferState {
 		return transferState{name: stateUndone, length: half}
 	case half >= time.Duration(deadline):
 		return transferState{name: stateWasHalf, length: half}
+	case released.nodes != nil:
+		slices.Sort(released.nodes)
+		return released
 	case x.Applied != nil || x.UndoneAt > 0:
 		return transferState{name: stateDone}
 	}
 	return transferState{name: stateAborted}
+}
+
+// wasRepairedDuring reports whether the last change of the faults in a period has ended one. A lock that only a repair
+// has freed was blocked, unlike one that a timeout has freed.
+func (t *Tree) wasRepairedDuring(period measure.Window) bool {
+	b := t.Branch()
+	after := b.FaultsAt(b.StepAt(time.Duration(period.To + 1)))
+	if b.Time(after.Step) <= time.Duration(period.From) {
+		return false
+	}
+	before := b.FaultsAt(after.Step - 1)
+	return after.count() < before.count()
 }
 
 // stateOfTransfers returns the worst state of any transfer. Its name is "" if there is none.
@@ -161,7 +183,7 @@ func (t *Tree) verdictOnTransfers() (v Verdict, isKnown bool) {
 		v.Outcome = Lost
 	case stateHalf, stateWasHalf, stateUndone:
 		v.Outcome = Stale
-	case stateBlocked, stateReserved:
+	case stateBlocked, stateReserved, stateWasBlocked:
 		v.Outcome = Refused
 	case stateUnderWay:
 		return Verdict{Answered, i18n.New("playground.verdict.fine")}, t.accountsOf() != nil

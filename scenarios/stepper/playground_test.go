@@ -157,8 +157,9 @@ func TestCausesAreTrue(t *testing.T) {
 		{"sync-primary-backup", []stepper.Command{halves, write(5), healAll, partition(0, 0, 0, 0, 1), write(2), read(2)}, "“write x=B”"},
 		{"paxos-commit", []stepper.Command{twoAgainstThree, write(1), healAll, read(1)}, "“write x=A” got no answer from Paxos Commit, but took effect later"},
 		{"async-primary-backup", []stepper.Command{halves, write(1), write(5), read(1)}, "Zab had not acknowledged “write x=B”"},
-		{"async-primary-backup", []stepper.Command{ring, atNode(stepper.Crash, 2), write(3)}, "n3 reaches only 2 of the 5"},
-		{"sloppy-quorum", []stepper.Command{alone, write(1), read(1)}, "n1 reaches only 1 of the 5 copies of x: Zab refused"},
+		{"async-primary-backup", []stepper.Command{ring, atNode(stepper.Crash, 2), write(3)}, "n3 needs 3 of the 5 copies of x, and reaches 2"},
+		{"sloppy-quorum", []stepper.Command{alone, write(1), read(1)}, "n1 needs 3 of the 5 copies of x, and reaches 1: Zab refused"},
+		{"sloppy-quorum", []stepper.Command{partition(0, 0, 0, 0, 1), read(5)}, "n5 needs any 2 nodes, and reaches 1"},
 		{"sloppy-quorum", []stepper.Command{halves, write(1), write(4), healAll}, "Both sides of the partition changed x"},
 	} {
 		c := openPlayground(t, stepper.Playground{Protocol: test.design, Versus: "zab", Nodes: 5})

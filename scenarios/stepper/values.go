@@ -454,10 +454,12 @@ func (t *Tree) countOutcomes() (outcomes map[Outcome]int, unserved, cutOff int) 
 		if outcome != Refused && outcome != Unanswered && !a.request.isLate(t.Now()) && !isRetried {
 			continue
 		}
+		faults, node, reason := t.Branch().FaultsAt(a.step), t.nodeOf(a), a.request.operation.Error
+		if faults.count() == 0 && outcome == Refused && reason == protocols.Conflict && !a.request.isLate(t.Now()) { // Another request has won, which is an answer.
+			continue
+		}
 		unserved++
-		faults, node := t.Branch().FaultsAt(a.step), t.nodeOf(a)
-		isDeclined := a.request.operation.Error == protocols.Unsupported
-		if len(faults.Cut) > 0 && !slices.Contains(faults.Down, node) && !slices.Contains(faults.Paused, node) && !isDeclined {
+		if len(faults.Cut) > 0 && !slices.Contains(faults.Down, node) && !slices.Contains(faults.Paused, node) && reason != protocols.Unsupported {
 			cutOff++
 		}
 	}

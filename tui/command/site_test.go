@@ -39,6 +39,7 @@ func TestSiteInABrowser(t *testing.T) {
 	b.part("experiment", func() { replaysPartition(b, page) })
 	b.part("transfers", func() { aimsFailures(b, page) })
 	b.part("leaving a lesson", func() { asksBeforeLeavingLesson(b) })
+	b.part("unsaved work", func() { keepsUnsavedWork(b) })
 	b.part("dragging", func() { partitionsByDragging(b) })
 	b.part("frame rate", func() { holdsFrameRate(b) })
 	b.part("sizes", func() { fitsAllScreens(b) })
@@ -73,7 +74,7 @@ func (b *browser) openSite(url string) {
 // goTo follows a link within the site, and waits until the page has opened it and stands still.
 func (b *browser) goTo(fragment string) {
 	b.t.Helper()
-	await[any](b, `savedBranch = view?.Work;
+	await[any](b, `savedWork = view?.Work;
 	await new Promise((resolve) => {
 		addEventListener("hashchange", resolve, { once: true });
 		history.replaceState(null, "", "#elsewhere");
@@ -332,7 +333,7 @@ func aimsFailures(b *browser, page string) {
 		b.shows("#clusters", `<playground.answer.split>[\s\S]*<playground.money.lost>\s*<playground.verdict.transfer.split>`)
 		b.keep("split-" + name)
 		sound(b.t, b, "transfers")
-		b.openSite(page + ask[string](b, `saveAddress(); savedBranch = view.Work; return location.hash`))
+		b.openSite(page + ask[string](b, `saveAddress(); savedWork = view.Work; return location.hash`))
 		b.shows("#clusters", `<playground.verdict.transfer.split>`)
 	}
 }
@@ -341,6 +342,9 @@ func aimsFailures(b *browser, page string) {
 func asksBeforeLeavingLesson(b *browser) {
 	b.goTo("scenario=cap-partition&run=stale-answer&seed=1&step=8")
 	await[any](b, `await send({ do: "crash", node: 1 })`)
+	b.keep("way-back")
+	b.clickAndWait(`[data-does="return"]`)
+	b.expect(`!view.Link.branch && view.Narration.IsAtStop && currentStep() <= 8`)
 	b.click("#home")
 	b.shows("#dialog", `<page.unsaved>`)
 	b.press(keyEscape)
@@ -352,6 +356,20 @@ func asksBeforeLeavingLesson(b *browser) {
 	b.expect(`view.Link.scenario === "cap-partition" && view.IsFinished`)
 	b.click("#discard")
 	b.waitFor(`view.Link.scenario !== "cap-partition" && !hasUnsavedWork()`)
+}
+
+// keepsUnsavedWork asks before an experiment is lost, also after a change of its language or of a design.
+func keepsUnsavedWork(b *browser) {
+	b.goTo("nodes=3&protocol=raft&seed=1")
+	await[any](b, `await send({ do: "crash", node: 1 })`)
+	for _, lang := range []string{"zh", "en"} {
+		b.click("#language")
+		b.waitFor(fmt.Sprintf(`document.documentElement.lang === %q && view?.Link.branch && hasUnsavedWork()`, lang))
+	}
+	b.clickAndWait("#save")
+	b.expect(`!hasUnsavedWork() && !document.querySelector("[data-does=undo]")`)
+	await[any](b, `await send(view.Settings.find((s) => s.Name === "protocol").Choices.find((c) => !c.IsCurrent).Command)`)
+	b.expect(`hasUnsavedWork()`)
 }
 
 // partitionsByDragging cuts off one node, and then drags a second one to its side.

@@ -136,6 +136,7 @@ func TestStepOnATerminal(t *testing.T) {
 		{"ctrl+r", `↳ <stepper.branch.default-name Number=1>`},
 		{"b", `▸ 4 <stepper.branch.default-name Number=1>`},
 		{"esc z", " 23/66 "},
+		{"l", `<stepper.notice.no-lesson-left>`},
 		{"M", `<keys.help.mark>`},
 		{"a G", " 66/66 "},
 		{"' a", " 23/66 "},
@@ -206,7 +207,7 @@ func TestStepOnATerminal(t *testing.T) {
 // experiment and the printed link.
 func TestExperimentOnATerminal(t *testing.T) {
 	const lostBesideKept, staleBesideRefused = `<playground.answer.lost> +<playground.answer.answered>`, `<playground.answer.stale Value=old> +<playground.answer.refused>`
-	term := onTmux(t, 80, 24, nil, "quorumlab step playground; quorumlab step experiment.yaml")
+	term := onTmux(t, 80, 24, nil, "quorumlab step playground; echo closed; read -r line; quorumlab step experiment.yaml")
 	term.shows(`<playground.hint.cut>`, `p <keys.footer.partition>  w <keys.footer.write>  r <keys.footer.read>`)
 	for _, step := range []struct{ keys, want string }{
 		{"p", `<terminal.sides.question> 1–5`},
@@ -218,7 +219,9 @@ func TestExperimentOnATerminal(t *testing.T) {
 		{"left", `▸ +20 s`},
 		{"q", `<page.unsaved>`},
 		{"1 1 enter", `<terminal.export.saved File=experiment\.yaml>`},
-		{"q", `▸ +25 s`},
+		{"q", "closed"},
+		{"enter", `▸ +20 s`},
+		{"right", `▸ +25 s`},
 		{"d 2 1", `Asynchronous backups \(AP\).*Asynchronous backups \(AP\)`},
 		{"z", lostBesideKept},
 		{"ctrl+c", "ended"},

@@ -90,7 +90,7 @@ async function request(message) {
   const opens = message.do === "open" || message.do === "open-file";
   if (["next", "advance"].includes(message.do) && view.NextLeavesLesson && hasUnsavedWork()) {
     confirmDiscard(() => {
-      savedBranch = view.Work;
+      savedWork = view.Work;
       send(message);
     });
     return { ...view, IsStop: true, StopsPlayback: true };

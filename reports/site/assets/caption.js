@@ -59,7 +59,8 @@ function captionOffers() {
   const actions = { crash: () => chooseNode("crash", "page.choose.crash"), cut: openPartitions };
   const offers = view.Suggestions.map((s) => offer(s.Label, s.Command.do, actions[s.Command.do]));
   if (!offers.length && view.Violations.length && view.CanPreventFault && currentLevel() === "messages") offers.push(offer(label("page.prevent-fault"), "prevent"));
-  if (view.Notice && view.Link.branch) offers.unshift(offer(label("page.undo"), "undo"));
+  if (view.OffersUndo) offers.unshift(offer(label("page.undo"), "undo"));
+  if (view.CanReturnToLesson) offers.unshift(offer(label("page.return"), "return"));
   return offers;
 }
 

@@ -13,6 +13,12 @@ const currentStep = () => +view.Link.step;
 const linkInAddress = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
 const addressOf = (link) => "#" + new URLSearchParams(Object.entries(link).filter(([name, value]) => value && (value !== "0" || name === "seed")));
 
+// An address without a language gets the one that the reader has chosen before, or else the browser's.
+// The history has a state only just after such a choice.
+if (!recording && !history.state && !linkInAddress().lang && Object.hasOwn(pageData.Home.Content, "zh") && (remembered("language") || navigator.language).startsWith("zh")) {
+  history.replaceState(history.state, "", "#" + new URLSearchParams({ ...linkInAddress(), lang: "zh" }));
+}
+
 // lang is the code of the reader's language, or "" for English.
 const lang = !recording && Object.hasOwn(pageData.Home.Content, linkInAddress().lang ?? "") ? linkInAddress().lang : "";
 
@@ -30,7 +36,7 @@ function saveAddress() {
 // copyLink copies the address of the current moment, or shows it if the browser forbids that.
 async function copyLink() {
   saveAddress();
-  savedBranch = view.Link.branch;
+  if (view.Link.branch) savedWork = view.Work;
   try {
     await navigator.clipboard.writeText(location.href);
     byId("copy").lastElementChild.textContent = label("page.copied");
@@ -42,8 +48,10 @@ async function copyLink() {
 }
 
 function switchLanguage() {
-  savedBranch = view?.Link.branch; // The address keeps it.
-  history.replaceState(null, "", addressOf({ ...view?.Challenge ? Object.fromEntries(new URLSearchParams(view.Challenge.Address.slice(1))) : view?.Link ?? { ask: linkInAddress().ask, history: linkInAddress().history }, level: view && chosenLevel, lang: lang === "zh" ? "" : "zh" }));
+  const state = { isUnsaved: hasUnsavedWork() };
+  savedWork = view?.Work; // The address keeps it.
+  remembered("language", lang === "zh" ? "en" : "zh");
+  history.replaceState(state, "", addressOf({ ...view?.Challenge ? Object.fromEntries(new URLSearchParams(view.Challenge.Address.slice(1))) : view?.Link ?? { ask: linkInAddress().ask, history: linkInAddress().history }, level: view && chosenLevel, lang: lang === "zh" ? "" : "zh" }));
   location.reload();
 }
 
@@ -74,7 +82,7 @@ function showError(error) {
 async function showView(next, duration) {
   const isNewScenario = !isSameRun(next);
   if (view && view.Link.scenario !== next.Link.scenario) chosenLevel = "";
-  if (view && view.Link.scenario !== next.Link.scenario) savedBranch = next.Link.branch;
+  if (view && view.Link.scenario !== next.Link.scenario) savedWork = next.Work;
   view = next;
   if (isNewScenario) showPage("stage");
   if (isNewScenario) isIntroductionRead = false;
@@ -149,7 +157,7 @@ function openAddress() {
   if (hasUnsavedWork()) { // A link or the browser's Back button has led here.
     history.pushState(null, "", lastAddress = addressOf({ ...view.Link, level: chosenLevel }));
     return confirmDiscard(() => {
-      savedBranch = view.Work;
+      savedWork = view.Work;
       location.hash = wanted;
     });
   }
@@ -172,13 +180,13 @@ function openAddress() {
 async function openRun(link) {
   showNotice(label("page.loading"), "");
   chosenLevel = link.level ?? "";
-  const preview = homeContent().Playground;
+  const preview = homeContent().Playground, isUnsaved = history.state?.isUnsaved;
   if (!document.body.dataset.simulator && addressOf(link) === playgroundAddress(preview.Link)) {
     await showView(parseJSON(JSON.stringify({ ...preview, Link: { ...preview.Link, lang } })));
     await afterPaint();
   }
   const next = await request({ do: "open", link });
-  savedBranch = next.Link.branch;
+  savedWork = isUnsaved ? "" : next.Work;
   await showView(next);
 }
 
@@ -190,7 +198,7 @@ function connectControls() {
   for (const e of document.querySelectorAll("[data-label]")) e.textContent = label(e.dataset.label);
   for (const e of document.querySelectorAll("[data-aria]")) e.ariaLabel = e.title = label(e.dataset.aria);
   const clicks = {
-    previous: goToPreviousStop, next: goToNextStop, copy: copyLink, language: switchLanguage, help: openHelp, level: switchLevel,
+    previous: goToPreviousStop, next: goToNextStop, copy: copyLink, language: () => view?.Link.branch ? switchLanguage() : confirmDiscard(switchLanguage), help: openHelp, level: switchLevel,
     play: () => view ? togglePlayback() : player.mode === "play" ? pause() : playDemo(),
     "show-details": () => showDetails(byId("details").hidden), "hide-details": () => showDetails(false),
   };

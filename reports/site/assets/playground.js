@@ -57,16 +57,16 @@ function openSettings() {
   openDialog(label("page.playground.settings"), form);
 }
 
-// savedBranch is the Link.Branch that the reader has last saved, copied, opened or given up.
-let savedBranch = "";
+// savedWork is the View.Work that the reader has last saved, copied, opened or given up.
+let savedWork = "";
 
-const hasUnsavedWork = () => !recording && Boolean(view?.Work) && view.Work !== savedBranch;
+const hasUnsavedWork = () => !recording && Boolean(view?.Work) && view.Work !== savedWork;
 
 function saveExperiment() {
   return perform("busy", async () => {
     saveFile("experiment.yaml", await request({ do: "experiment" }));
-    savedBranch = view.Link.branch;
-    view.Notice = label("page.playground.saved");
+    if (view.Link.branch) savedWork = view.Work;
+    Object.assign(view, { Notice: label("page.playground.saved"), OffersUndo: false });
   });
 }
 
@@ -91,7 +91,7 @@ const chooseFile = () => Object.assign(byId("file"), { value: "" }).click();
 function openFile() {
   perform("busy", async () => {
     const next = await request({ do: "open-file", text: await byId("file").files[0].text(), link: { lang } });
-    savedBranch = next.Link.branch;
+    savedWork = next.Work;
     await showView(next);
   });
 }

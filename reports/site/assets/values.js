@@ -76,7 +76,7 @@ function dragNode(start, control, node) {
   control.setPointerCapture(start.pointerId);
   control.onpointermove = (e) => {
     const x = e.clientX - start.clientX, y = e.clientY - start.clientY;
-    control.wasDragged ||= Math.hypot(x, y) > 10;
+    control.wasDragged ||= Math.hypot(x, y) > control.offsetWidth / 2; // Less is a click that has slipped.
     if (control.wasDragged) control.style.translate = `${x}px ${y}px`;
   };
   control.onpointerup = control.onpointercancel = (e) => {

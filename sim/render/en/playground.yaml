@@ -125,7 +125,8 @@ playground.cause.down:
 playground.cause.paused: "{{.Node}} is paused"
 playground.cause.locked: "{{.Node}} keeps the account locked"
 playground.cause.owner: "{{.Node}} cannot reach {{.Owner}}, which has the only copy"
-playground.cause.few: "{{.Node}} reaches only {{.Reached}} of the {{.Total}} copies of {{.Key}}"
+playground.cause.few: "{{.Node}} needs {{.Needed}} of the {{.Total}} copies of {{.Key}}, and reaches {{.Reached}}"
+playground.cause.few-nodes: "{{.Node}} needs any {{.Needed}} nodes, and reaches {{.Reached}}"
 playground.cause.one-design: "Only one design had accepted “{{.Write}}”"
 playground.remark.own-write: "{{.Client}} has missed their own “{{.Write}}”, so read-your-writes is violated."
 playground.remark.monotonic: "{{.Client}} had read {{.Value}} before, so reads are not monotonic."
@@ -145,6 +146,9 @@ playground.verdict.transfer.half: "✗ Half a transfer is visible"
 playground.verdict.transfer.blocked:
   one: "– Blocked: {{.Nodes}} keeps its lock"
   other: "– Blocked: {{.Nodes}} keep their locks"
+playground.verdict.transfer.was-blocked:
+  one: "– {{.Nodes}} was blocked for {{.Time}}"
+  other: "– {{.Nodes}} were blocked for {{.Time}}"
 playground.verdict.transfer.reserved: "– An amount stays reserved"
 playground.verdict.transfer.was-half: "✗ Half was visible for {{.Time}}"
 playground.transfers.alike:
@@ -157,6 +161,7 @@ playground.transfer.half: "one account has changed and the other not yet, and re
 playground.transfer.blocked:
   one: "{{.Nodes}} has voted yes, and must wait for the outcome"
   other: "{{.Nodes}} have voted yes, and must wait for the outcome"
+playground.transfer.was-blocked: "the transfer has ended at last, and the locks are free"
 playground.transfer.reserved: "the amount stays reserved at {{.Nodes}}, but readers need not wait"
 playground.transfer.under-way: "the transfer has not ended yet"
 playground.transfer.was-half: "the transfer is complete at last"
