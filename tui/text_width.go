@@ -1,12 +1,23 @@
 package tui
 
 import (
+	"os"
 	"regexp"
 	"strings"
 	"unicode"
 
 	"charm.land/lipgloss/v2"
+	"github.com/charmbracelet/x/term"
 )
+
+// TerminalColumns returns the width of the terminal that a file stands for, or 0 if it is none.
+func TerminalColumns(file *os.File) int {
+	columns, _, err := term.GetSize(file.Fd())
+	if err != nil {
+		return 0
+	}
+	return columns
+}
 
 // Columns returns the number of terminal columns that a text takes. Colour codes take none, and
 // Chinese characters take two.

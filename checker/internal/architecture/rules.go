@@ -190,7 +190,7 @@ reports/guides: reports/site scenarios/spec github.com/yuin/goldmark/v2
 reports/...: protocols/... network network/version sim/... checker/... scenarios/... reports/...
 tui/coursescreen: checker/verdict scenarios/course/... tui charm.land/bubbletea/v2
 tui: protocols/... network sim/... checker/... scenarios/... reports/site
-	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2
+	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2 github.com/charmbracelet/x/term
 tui/replicatest tests: protocols/... network/replica sim checker/property scenarios/labtest tui/command pgregory.net/rapid
 tui/command/...: ... github.com/go-zookeeper/zk github.com/spf13/cobra github.com/spf13/pflag charm.land/bubbletea/v2
 .: tui/command

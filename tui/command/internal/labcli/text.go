@@ -6,8 +6,6 @@ import (
 	"os"
 	"unicode/utf8"
 
-	"github.com/charmbracelet/x/term"
-
 	"quorumlab/checker/history"
 	"quorumlab/protocols/i18n"
 	"quorumlab/tui"
@@ -23,7 +21,7 @@ func TextWidth(w io.Writer) int {
 		w = tracked.W
 	}
 	if file, ok := w.(*os.File); ok {
-		if columns, _, err := term.GetSize(file.Fd()); err == nil && columns > 0 {
+		if columns := tui.TerminalColumns(file); columns > 0 {
 			return min(max(columns, minTextWidth), maxTextWidth)
 		}
 	}
