@@ -15,7 +15,7 @@ import (
 	"quorumlab/protocols/support/display"
 )
 
-// This file shows what has become of the transfers between databases: their locks, the money under way, and the verdict.
+// This file shows what has become of the transfers between databases: their locks, the money in flight, and the verdict.
 
 // transactions returns those with several participants that have begun by the time being viewed.
 func (t *Tree) transactions() []measure.Transaction {
@@ -69,7 +69,7 @@ func (t *Tree) describeMoney() i18n.Message {
 		}
 		total += balance
 	}
-	state := "under-way"
+	state := "in-flight"
 	switch isSplit := t.stateOfTransfers().name == stateSplit; {
 	case total == initial:
 		state = "whole"
@@ -92,12 +92,12 @@ const (
 	stateWasHalf    = "was-half"
 	stateUndone     = "undone"
 	stateWasBlocked = "was-blocked"
-	stateUnderWay   = "under-way"
+	statePending    = "pending"
 	stateDone       = "done"
 	stateAborted    = "aborted"
 )
 
-var statesByGravity = []string{stateSplit, stateHalf, stateBlocked, stateReserved, stateWasHalf, stateUndone, stateWasBlocked, stateUnderWay, stateDone, stateAborted}
+var statesByGravity = []string{stateSplit, stateHalf, stateBlocked, stateReserved, stateWasHalf, stateUndone, stateWasBlocked, statePending, stateDone, stateAborted}
 
 // transferState is what has become of a transfer by the time being viewed.
 type transferState struct {
@@ -131,7 +131,7 @@ func (t *Tree) stateOf(x *measure.Transaction) transferState {
 	case reserving != nil:
 		return transferState{name: stateReserved, nodes: reserving}
 	case (x.SettledAt == 0 || now < x.SettledAt) && now < x.StartedAt+deadline: // Its coordinator may have forgotten it.
-		return transferState{name: stateUnderWay}
+		return transferState{name: statePending}
 	case x.UndoneAt > 0 && x.UndoneAt <= now:
 		return transferState{name: stateUndone, length: half}
 	case half >= time.Duration(deadline):
@@ -185,7 +185,7 @@ func (t *Tree) verdictOnTransfers() (v Verdict, isKnown bool) {
 		v.Outcome = Stale
 	case stateBlocked, stateReserved, stateWasBlocked:
 		v.Outcome = Refused
-	case stateUnderWay:
+	case statePending:
 		return Verdict{Answered, i18n.New("playground.verdict.fine")}, t.accountsOf() != nil
 	default:
 		v.Outcome, s.name = Answered, stateDone

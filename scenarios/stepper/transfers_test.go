@@ -114,7 +114,7 @@ func TestNameOfADesignSaysItsVariant(t *testing.T) {
 	}
 }
 
-// Transfers without an answer, whose fate the run knows, must not hide that a balance lacks an acknowledged one.
+// Transfers without an answer, whose outcome the run knows, must not hide that a balance lacks an acknowledged one.
 func TestBalanceIsStaleAfterManyFailures(t *testing.T) {
 	c := openPlayground(t, transfersOf("tcc", "outbox"))
 	mustDo(t, c, aim(1), aim(2), aim(3), aim(4), aim(5), aim(6), atNode(stepper.Read, 3))

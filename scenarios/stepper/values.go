@@ -48,7 +48,7 @@ type Cluster struct {
 	Sides []Side
 	// Cuts lists the cut links that separate no groups. It may be empty.
 	Cuts i18n.Message
-	// Money gives the sum of the accounts in databases, and the amount that is under way. It may be empty.
+	// Money gives the sum of the accounts in databases, and the amount that is in flight. It may be empty.
 	Money i18n.Message
 	// Verdict says what the cluster has given up so far.
 	Verdict Verdict
